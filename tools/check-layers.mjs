@@ -30,7 +30,7 @@ const LAYERS = {
   sim: [...CORE, 'host', 'virtual', 'report'],
   node: [...CORE, 'host', 'system', 'sources', 'zk', 'report'],
   testing: [...CORE, 'host', 'virtual', 'system', 'sim', 'node'],
-  cli: [...CORE, 'host', 'system', 'sources', 'zk', 'report', 'root', 'sim', 'node'],
+  cli: [...CORE, 'host', 'virtual', 'system', 'sources', 'zk', 'report', 'root', 'sim', 'node'],
 };
 /** The files that register the jobs, each with an entry of a list, a member or a re-export. */
 const REGISTRATIONS = [

@@ -2,12 +2,12 @@
 import { pathToFileURL } from 'node:url';
 import type { Command } from 'commander';
 import type { ReconcileFunction } from '../data/outcome/reconcile-function.js';
-import type { DryRunOptions } from '../protocol/local/options.js';
 import type { Report } from '../report/model/report.js';
 import { excessInWords } from '../report/text/bank-words.js';
 import { isSound } from '../report/text/findings.js';
 import { counted } from '../report/text/numbers.js';
 import { inputError } from '../system/errors.js';
+import type { DryRunOptions } from '../virtual/options.js';
 import { profileOption, proofsOption, rateLimitOption, statisticsOption, wholeNumber } from './options.js';
 
 /** The parsed options of {@link addDryRunOptions}. */

@@ -15,8 +15,6 @@
  * Generate datasets, keys and a manifest for tests and examples.
  */
 
-export type { ProofCost } from '../protocol/local/epoch-record.js';
-export type { Random } from '../protocol/local/random.js';
 export type { OprfReport } from '../report/model/oprf-report.js';
 export type { ProofReport } from '../report/model/proofs-report.js';
 export type {
@@ -29,7 +27,9 @@ export type {
   StatisticsReport,
 } from '../report/model/report.js';
 export type { BreakEven, SweepPoint, SweepResult, SweepRow } from '../report/model/sweep.js';
+export type { ProofCost } from '../virtual/epoch-record.js';
 export type { NetworkModel, Partition } from '../virtual/network.js';
+export type { Random } from '../virtual/random.js';
 export { type AdversaryName, adversaries } from './adversaries/adversaries.js';
 export {
   type AdversarialSend,

@@ -1,10 +1,10 @@
 import { Dataset } from '../data/records/dataset.js';
 import { Bank, type BankCoreOptions } from '../protocol/bank.js';
-import type { Random } from '../protocol/local/random.js';
 import type { Effects, Input } from '../protocol/wire/effects.js';
 import { type AdversarialSend, type Adversary, createAttackTools } from '../sim/adversaries/adversary.js';
 import { Attacker } from '../sim/adversaries/attacker.js';
 import { NO_CORE_EFFECTS } from '../sim/adversaries/toolkit/attack-steps.js';
+import type { Random } from '../virtual/random.js';
 
 /** The facts of a simulation that a corruptible bank needs. */
 export interface Corruption {

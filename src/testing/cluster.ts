@@ -6,6 +6,7 @@
 
 import { dirname, join, resolve } from 'node:path';
 import { manifestDocument } from '../consortium/manifest/documents.js';
+import { termsOfFunction } from '../consortium/manifest/find-function.js';
 import { maxFaults } from '../consortium/manifest/quorum.js';
 import type { Suite } from '../consortium/signing/suite.js';
 import { BankSecrets } from '../crypto/keys/keys.js';
@@ -30,19 +31,18 @@ import type { LogFields, Logger } from '../node/service/logger.js';
 import { consentFile, latestConfiguration, reconfigurationEpochs } from '../node/service/reconfiguration.js';
 import type { RecordsRequest } from '../node/service/records-function.js';
 import { createNodeState } from '../node/setup/node-folder.js';
+import { type Adversary, checkedRecords } from '../sim/adversaries/adversary.js';
+import { existsSync, moduleImporter, readFileSync } from '../system/files.js';
+import { readJson } from '../system/input.js';
+import { makeDirectory, replaceFile, SECRET_FILE, SECRET_FOLDER } from '../system/output.js';
 import {
   type BankKeys,
   type Consortium,
   type ConsortiumOptions,
   createConsortium,
   drawKeys,
-} from '../protocol/local/consortium.js';
-import { termsOfFunction } from '../protocol/local/find-function.js';
-import type { Random } from '../protocol/local/random.js';
-import { type Adversary, checkedRecords } from '../sim/adversaries/adversary.js';
-import { existsSync, moduleImporter, readFileSync } from '../system/files.js';
-import { readJson } from '../system/input.js';
-import { makeDirectory, replaceFile, SECRET_FILE, SECRET_FOLDER } from '../system/output.js';
+} from '../virtual/consortium.js';
+import type { Random } from '../virtual/random.js';
 import { CorruptibleBank } from './byzantine-bank.js';
 import { SimulatedComputer, type SimulatedProcess } from './computer.js';
 import { copyEntry, type DiskDirectory, directoryAt, setEntry, syncEntry } from './disk.js';

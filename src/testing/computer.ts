@@ -2,11 +2,11 @@
 
 import { nodeProcesses } from '../host/storage/processes.js';
 import { loadSqlite, sqliteLoader } from '../host/storage/sqlite.js';
-import type { Random } from '../protocol/local/random.js';
 import { fileCalls } from '../system/files.js';
 import type { Facility } from '../system/platform.js';
 import { randomSource } from '../system/random.js';
 import { timeSource } from '../system/time.js';
+import type { Random } from '../virtual/random.js';
 import { copyEntry, DiskDirectory, throwSystemError } from './disk.js';
 import { type DiskDevice, FileCalls } from './file-calls.js';
 import { outside, type Scheduler, withSubstitutes } from './scheduler.js';

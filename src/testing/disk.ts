@@ -6,7 +6,7 @@
 
 import { basename, dirname, resolve, sep } from 'node:path';
 import { getOrInsert } from '../data/maps.js';
-import type { Random } from '../protocol/local/random.js';
+import type { Random } from '../virtual/random.js';
 
 /** Throws an error as Node.js does for a failed system call. */
 export function throwSystemError(systemCode: string, path: string): never {

@@ -14,7 +14,7 @@ import {
   type PeerTransport,
   type TransportFactory,
 } from '../host/transport/types.js';
-import type { Random } from '../protocol/local/random.js';
+import type { Random } from '../virtual/random.js';
 import type { SimulatedProcess } from './computer.js';
 import { outside, type Scheduler } from './scheduler.js';
 

@@ -4,10 +4,10 @@ import type { Suite } from '../consortium/signing/suite.js';
 import { isConcordatError } from '../crypto/encoding/error.js';
 import { expectKnownOptions, optionError } from '../data/option-error.js';
 import { keyTexts } from '../data/schema/row.js';
-import type { Consortium } from '../protocol/local/consortium.js';
 import { signRoot } from '../protocol/seal/receipts/cose.js';
 import { ReceiptIssuer, type SealedResult } from '../protocol/seal/receipts/issuer.js';
 import { type ReceiptDocument, type ReceiptError, receiptError } from '../protocol/seal/receipts/receipt.js';
+import type { Consortium } from './consortium.js';
 import { localTranscript } from './virtual-oprf.js';
 
 /** The key that a receipt is requested for, and whether it may prove an absence. */

@@ -1,5 +1,5 @@
 import { ConcordatError } from '../crypto/encoding/error.js';
-import type { Random } from '../protocol/local/random.js';
+import type { Random } from './random.js';
 
 /** The error for an invalid network model. */
 export type NetworkError = {

@@ -1,5 +1,6 @@
 /** Calls the reconcile function for all banks of a dry run or a simulation. */
 
+import { termsOfFunction } from '../consortium/manifest/find-function.js';
 import type { ConcordatError } from '../crypto/encoding/error.js';
 import {
   type CallResult,
@@ -8,7 +9,6 @@ import {
   functionError,
 } from '../data/outcome/function-call.js';
 import type { ReconcileFunction } from '../data/outcome/reconcile-function.js';
-import { termsOfFunction } from '../protocol/local/find-function.js';
 import type { CallRequest } from '../protocol/wire/effects.js';
 
 /** An answer that reaches the bank after this many virtual milliseconds. `take` is called only then. */

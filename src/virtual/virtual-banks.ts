@@ -11,7 +11,13 @@ import { countingSuite, type SignatureCounts } from '../consortium/signing/count
 import type { Suite } from '../consortium/signing/suite.js';
 import type { Dataset } from '../data/records/dataset.js';
 import { Bank } from '../protocol/bank.js';
-import type { Consortium } from '../protocol/local/consortium.js';
+import type { MachineInput } from '../protocol/machine/effects.js';
+import type { Output } from '../protocol/wire/effects.js';
+import { messageTypeOf } from '../protocol/wire/message-codec.js';
+import type { Message } from '../protocol/wire/messages.js';
+import { INCARNATION_LENGTH } from '../protocol/wire/statements.js';
+import type { BankProcess, BankProcessOptions } from './bank-process.js';
+import type { Consortium } from './consortium.js';
 import {
   beginRecord,
   countsAsDelay,
@@ -20,16 +26,10 @@ import {
   type RunningEpoch,
   recordDelivery,
   recordOutput,
-} from '../protocol/local/epoch-record.js';
-import { type DryRunProofs, ProofHost } from '../protocol/local/proof-host.js';
-import { trafficBetween } from '../protocol/local/traffic.js';
-import type { MachineInput } from '../protocol/machine/effects.js';
-import type { Output } from '../protocol/wire/effects.js';
-import { messageTypeOf } from '../protocol/wire/message-codec.js';
-import type { Message } from '../protocol/wire/messages.js';
-import { INCARNATION_LENGTH } from '../protocol/wire/statements.js';
-import type { BankProcess, BankProcessOptions } from './bank-process.js';
+} from './epoch-record.js';
+import { type DryRunProofs, ProofHost } from './proof-host.js';
 import type { TraceEvent } from './trace.js';
+import { trafficBetween } from './traffic.js';
 import { World, type WorldOptions } from './world.js';
 
 /** The options of {@link VirtualBanks}. */

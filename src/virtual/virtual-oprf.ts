@@ -3,10 +3,10 @@ import { DAY_MS } from '../consortium/manifest/oprf-terms.js';
 import type { Suite } from '../consortium/signing/suite.js';
 import { OprfElementCache } from '../data/oprf/element-cache.js';
 import type { Dataset } from '../data/records/dataset.js';
-import type { Consortium } from '../protocol/local/consortium.js';
 import { runOprfJob } from '../protocol/oprf/effects.js';
 import { OPRF_BATCH_SIZE } from '../protocol/oprf/messages.js';
 import { type OprfOutput, OprfParticipant } from '../protocol/oprf/participant.js';
+import type { Consortium } from './consortium.js';
 import type { CrashPoint } from './process.js';
 
 /** The OPRF state that survives a crash of a bank's host. */

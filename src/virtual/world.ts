@@ -9,10 +9,10 @@
 import type { OutgoingMessage } from '../consortium/machine/effects.js';
 import { EventQueue } from '../consortium/machine/event-queue.js';
 import { ConcordatError } from '../crypto/encoding/error.js';
-import type { Random } from '../protocol/local/random.js';
-import { type Traffic, TrafficMeter } from '../protocol/local/traffic.js';
 import { Network, type NetworkModel } from './network.js';
+import type { Random } from './random.js';
 import type { TraceEvent } from './trace.js';
+import { type Traffic, TrafficMeter } from './traffic.js';
 
 /** The errors that a {@link World} throws when a node requests something impossible. */
 export type WorldError =

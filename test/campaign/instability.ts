@@ -1,5 +1,5 @@
-import type { Random } from '../../src/protocol/local/random.js';
 import type { Instability } from '../../src/virtual/network.js';
+import type { Random } from '../../src/virtual/random.js';
 
 /** Draws a period of asynchrony that ends at `untilMs`, or null half of the time. `delta` is Δ in milliseconds. */
 export function drawInstability(untilMs: number, delta: number, random: Random): Instability | null {

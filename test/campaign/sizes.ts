@@ -1,6 +1,6 @@
 /** Consortia of five and six banks, whose quorum exceeds 2f + 1. The start barrier announces more in them. */
 
-import { Random } from '../../src/protocol/local/random.js';
+import { Random } from '../../src/virtual/random.js';
 
 /** Draws five or six banks for some seeds, and leaves the size of the others to their scenario. */
 export function drawSize(seed: number): number | undefined {

@@ -1,5 +1,5 @@
-import type { Random } from '../../src/protocol/local/random.js';
 import type { NetworkModel } from '../../src/virtual/network.js';
+import type { Random } from '../../src/virtual/random.js';
 
 /**
  * Returns a network that stretches Δ to its limit: each link has its own fixed delay of at most Δ − 1 ms.

@@ -11,8 +11,6 @@ import {
   type SealDocument,
   sealDocument,
 } from '../../src/protocol/index.js';
-import type { Consortium } from '../../src/protocol/local/consortium.js';
-import { Random } from '../../src/protocol/local/random.js';
 import { readSeal } from '../../src/protocol/seal/documents.js';
 import { type CoseReceipt, decodeCose, encodeCose, signRoot } from '../../src/protocol/seal/receipts/cose.js';
 import {
@@ -20,6 +18,8 @@ import {
   reconfigurationDocument,
 } from '../../src/protocol/seal/reconfiguration-document.js';
 import { type Seal, sealCodec } from '../../src/protocol/seal/seal.js';
+import type { Consortium } from '../../src/virtual/consortium.js';
+import { Random } from '../../src/virtual/random.js';
 import {
   basic,
   four,

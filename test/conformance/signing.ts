@@ -9,15 +9,15 @@ import { type Statement, statementDigest } from '../../src/consortium/signing/st
 import { defineSchema } from '../../src/index.js';
 import { agreedValue, draftDigest } from '../../src/protocol/draft/draft.js';
 import { loadSuite } from '../../src/protocol/index.js';
+import { resolutionStatement } from '../../src/protocol/seal/resolution.js';
+import { resultStatement, type Seal } from '../../src/protocol/seal/seal.js';
 import {
   type BankKeys,
   type Consortium,
   type ConsortiumOptions,
   createConsortium,
-} from '../../src/protocol/local/consortium.js';
-import { Random } from '../../src/protocol/local/random.js';
-import { resolutionStatement } from '../../src/protocol/seal/resolution.js';
-import { resultStatement, type Seal } from '../../src/protocol/seal/seal.js';
+} from '../../src/virtual/consortium.js';
+import { Random } from '../../src/virtual/random.js';
 
 export const suite = await loadSuite();
 

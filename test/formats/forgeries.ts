@@ -5,9 +5,9 @@ import type { Suite } from '../../src/consortium/signing/suite.js';
 import { fromHex, toHex } from '../../src/crypto/encoding/bytes.js';
 import { encode } from '../../src/crypto/encoding/encoding.js';
 import { readSetupFile } from '../../src/node/setup/bank-files.js';
-import type { Consortium } from '../../src/protocol/local/consortium.js';
 import { oprfEvidenceCodec } from '../../src/protocol/oprf/evidence.js';
 import { batchId, signOprfMessage } from '../../src/protocol/oprf/messages.js';
+import type { Consortium } from '../../src/virtual/consortium.js';
 
 const SIGNATURE_LENGTH = 64;
 const SHARE_LENGTH = 32;

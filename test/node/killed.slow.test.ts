@@ -9,7 +9,7 @@ import { genesisChain } from '../../src/consortium/manifest/chain.js';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { decodeFrame } from '../../src/host/transport/channels.js';
 import { statementDetector } from '../../src/protocol/evidence/evidence.js';
-import { Random } from '../../src/protocol/local/random.js';
+import { Random } from '../../src/virtual/random.js';
 import type { Fixture } from '../protocol/fixtures/network.js';
 import { signedIn } from '../protocol/fixtures/signed.js';
 import { booksOf, founded, type Said, type Told } from './bank-process.js';

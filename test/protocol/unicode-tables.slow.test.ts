@@ -15,8 +15,6 @@ import { allPartitions, partition } from '../../src/data/schema/partition.js';
 import type { Schema } from '../../src/data/schema/schema.js';
 import { Bank } from '../../src/protocol/bank.js';
 import { verifyEvidence } from '../../src/protocol/index.js';
-import { type ConsortiumOptions, createConsortium, drawKeys } from '../../src/protocol/local/consortium.js';
-import { Random } from '../../src/protocol/local/random.js';
 import { checkReceipt } from '../../src/protocol/seal/receipts/check-receipt.js';
 import { signRoot } from '../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../src/protocol/seal/receipts/issuer.js';
@@ -24,6 +22,8 @@ import type { Output } from '../../src/protocol/wire/effects.js';
 import type { SimulatedConsortiumOptions } from '../../src/sim/hosts/consortium-options.js';
 import { SimulatedConsortium } from '../../src/sim/hosts/simulated-consortium.js';
 import { defineAdversary, networkPreset } from '../../src/sim/index.js';
+import { type ConsortiumOptions, createConsortium, drawKeys } from '../../src/virtual/consortium.js';
+import { Random } from '../../src/virtual/random.js';
 
 /** Older tables find this text normalised. Unicode 17 assigns its first mark, and orders it after the second. */
 const NAME = 'Zo\u1acf\u0316';

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import type { Membership } from '../../src/host/transport/types.js';
-import { Random } from '../../src/protocol/local/random.js';
 import { SimulatedComputer } from '../../src/testing/computer.js';
 import { SimulatedNetwork } from '../../src/testing/network.js';
 import { Scheduler } from '../../src/testing/scheduler.js';
+import { Random } from '../../src/virtual/random.js';
 
 const BANKS = ['a', 'b', 'c'];
 const manifest = {

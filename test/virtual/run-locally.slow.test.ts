@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { defineSchema } from '../../src/data/definition/schema-json.js';
 import { Dataset } from '../../src/data/records/dataset.js';
-import { type DatasetsOptions, setUpReconcile } from '../../src/protocol/local/options.js';
 import { dryRun } from '../../src/report/model/dry-run.js';
 import type { ReconcileOutcome } from '../../src/report/model/dry-run-report.js';
 import { networkPreset } from '../../src/sim/network/presets.js';
 import { datasetsOutcome } from '../../src/sim/simulate/datasets-plan.js';
 import { runConsortium } from '../../src/sim/simulate/measured-consortium.js';
+import { type DatasetsOptions, setUpReconcile } from '../../src/virtual/options.js';
 import { runLocally } from '../../src/virtual/run-locally.js';
 import { alterResults } from '../sim/altered-results.js';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { setUpReconcile } from '../../src/protocol/local/options.js';
 import { verifyOprfTranscript } from '../../src/protocol/oprf/transcript.js';
+import { setUpReconcile } from '../../src/virtual/options.js';
 import { runLocally } from '../../src/virtual/run-locally.js';
 import { localTranscript } from '../../src/virtual/virtual-oprf.js';
 import { datasetOf, FOUNDED, suite } from '../node/oprf/harness.js';

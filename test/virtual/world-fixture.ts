@@ -1,6 +1,6 @@
-import { Random } from '../../src/protocol/local/random.js';
 import { networkPreset } from '../../src/sim/network/presets.js';
 import type { NetworkModel } from '../../src/virtual/network.js';
+import { Random } from '../../src/virtual/random.js';
 import { formatTraceEvent } from '../../src/virtual/trace.js';
 import { type NodeEffects, type SimNode, World, type WorldOptions } from '../../src/virtual/world.js';
 

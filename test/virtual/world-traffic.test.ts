@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { maxBytesPerBank, trafficBetween } from '../../src/protocol/local/traffic.js';
+import { maxBytesPerBank, trafficBetween } from '../../src/virtual/traffic.js';
 import type { NodeEffects, SimNode } from '../../src/virtual/world.js';
 import { ALL, both, NONE, node, PLAIN, send, timer, world } from './world-fixture.js';
 

@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toHex } from '../../dist/crypto/encoding/bytes.js';
 import { tlsTransport } from '../../dist/host/transport/tls.js';
-import { drawKeys } from '../../dist/protocol/local/consortium.js';
-import { Random } from '../../dist/protocol/local/random.js';
-import { trafficBetween } from '../../dist/protocol/local/traffic.js';
 import { oprfCost } from '../../dist/protocol/oprf/messages.js';
 import { SimulatedConsortium } from '../../dist/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../dist/sim/network/presets.js';
+import { drawKeys } from '../../dist/virtual/consortium.js';
+import { Random } from '../../dist/virtual/random.js';
+import { trafficBetween } from '../../dist/virtual/traffic.js';
 import { importTestModule } from '../import-test-module.mjs';
 
 const { drawScenario, networkOf } = await importTestModule('campaign/epochs/draw-scenario.ts');

@@ -5,7 +5,6 @@
 import { fromHex } from '../../src/crypto/encoding/bytes.js';
 import type { BaseSummary } from '../../src/data/base/base.js';
 import type { DecodedDraft } from '../../src/protocol/draft/decoded-draft.js';
-import type { BankKeys } from '../../src/protocol/local/consortium.js';
 import { STEP_HEIGHT, subtreeCount } from '../../src/protocol/wire/base-messages.js';
 import type { Message } from '../../src/protocol/wire/messages.js';
 import { byteSize } from '../../src/report/text/numbers.js';
@@ -15,6 +14,7 @@ import { decidedValue, signMessage } from '../../src/sim/adversaries/toolkit/att
 import { decodeDraft, keyedData, trackDrafts } from '../../src/sim/adversaries/toolkit/drafts.js';
 import { planOnGeneratedData } from '../../src/sim/simulate/generated-plan.js';
 import { MeasuredConsortium } from '../../src/sim/simulate/measured-consortium.js';
+import type { BankKeys } from '../../src/virtual/consortium.js';
 import { attack, expectSound, honestBytes } from './bad-day-cases.js';
 import { printHeader, printRow } from './markdown.js';
 

@@ -13,8 +13,6 @@ import { defaultSuite } from '../../src/consortium/signing/suite.js';
 import { loadBls } from '../../src/crypto/bls/load.js';
 import { decode } from '../../src/crypto/encoding/encoding.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
-import { createConsortium } from '../../src/protocol/local/consortium.js';
-import { Random } from '../../src/protocol/local/random.js';
 import { bytesOfChildren } from '../../src/protocol/wire/base-messages.js';
 import { messageCodec } from '../../src/protocol/wire/message-codec.js';
 import { adversaries, resolveAdversary } from '../../src/sim/adversaries/adversaries.js';
@@ -22,6 +20,8 @@ import type { Adversary } from '../../src/sim/adversaries/adversary.js';
 import { generate } from '../../src/sim/datasets/generate.js';
 import { SimulatedConsortium } from '../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../src/sim/network/presets.js';
+import { createConsortium } from '../../src/virtual/consortium.js';
+import { Random } from '../../src/virtual/random.js';
 import { draftSketchBytes } from '../../test/campaign/epochs/costs.js';
 import { printHeader, printRow } from './markdown.js';
 

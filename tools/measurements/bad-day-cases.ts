@@ -1,6 +1,5 @@
 // The runs behind the table of bad days in docs/generated/measurements.md.
-import type { BankKeys } from '../../src/protocol/local/consortium.js';
-import { Random } from '../../src/protocol/local/random.js';
+
 import type { Report } from '../../src/report/model/report.js';
 import { isSound } from '../../src/report/text/findings.js';
 import { byteSize, grouped } from '../../src/report/text/numbers.js';
@@ -13,6 +12,8 @@ import {
   simulationReport,
 } from '../../src/sim/simulate/generated-plan.js';
 import { MeasuredConsortium } from '../../src/sim/simulate/measured-consortium.js';
+import type { BankKeys } from '../../src/virtual/consortium.js';
+import { Random } from '../../src/virtual/random.js';
 
 export const COLUMNS = [
   'banks',

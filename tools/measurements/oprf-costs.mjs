@@ -17,10 +17,10 @@ import { loadBls } from '../../dist/crypto/bls/load.js';
 import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
 import { decodeFrame } from '../../dist/host/transport/channels.js';
 import { Node } from '../../dist/node/epochs/node.js';
-import { createConsortium } from '../../dist/protocol/local/consortium.js';
-import { Random } from '../../dist/protocol/local/random.js';
 import { SimulatedConsortium } from '../../dist/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../dist/sim/network/presets.js';
+import { createConsortium } from '../../dist/virtual/consortium.js';
+import { Random } from '../../dist/virtual/random.js';
 import { importTestModule } from '../import-test-module.mjs';
 
 const { datasetsOf, idsOf } = await importTestModule('campaign/epochs/inputs.ts');

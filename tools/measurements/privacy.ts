@@ -22,8 +22,6 @@ import { columnStatistics } from '../../src/data/records/statistics.js';
 import { claimsRoot } from '../../src/data/sketch/numbered-claims.js';
 import { Dataset, defineSchema } from '../../src/index.js';
 import { draftSalt, saltedRoot } from '../../src/protocol/draft/draft.js';
-import type { Consortium } from '../../src/protocol/local/consortium.js';
-import { Random } from '../../src/protocol/local/random.js';
 import { oprfTranscriptCodec } from '../../src/protocol/oprf/transcript.js';
 import { signRoot } from '../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../src/protocol/seal/receipts/issuer.js';
@@ -34,6 +32,8 @@ import { guessingAttack } from '../../src/sim/adversaries/strategies/guessing.js
 import { SimulatedConsortium } from '../../src/sim/hosts/simulated-consortium.js';
 import { createMessageReader } from '../../src/sim/network/message-reader.js';
 import { networkPreset } from '../../src/sim/network/presets.js';
+import type { Consortium } from '../../src/virtual/consortium.js';
+import { Random } from '../../src/virtual/random.js';
 import { combineAdversaries } from '../../test/sim/adversaries/combine.js';
 import { type Guesser, GuessSearch, type Intercepted } from '../../test/sim/confidentiality/guess-search.js';
 import { printHeader, printRow } from './markdown.js';

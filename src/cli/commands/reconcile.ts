@@ -8,7 +8,6 @@ import { collectTables, readTableFiles, tablesVisibleTo } from '../../node/datas
 import { readerWithState } from '../../node/feeds/export-state.js';
 import { readerOfSimilarFiles } from '../../node/feeds/similar-exports.js';
 import { expectNoRealManifest } from '../../node/setup/bank-files.js';
-import type { DatasetsOptions } from '../../protocol/local/options.js';
 import { paddingNotices } from '../../protocol/slices/padding.js';
 import { breaksCsv } from '../../report/files/breaks-csv.js';
 import { explainJsonl, rejectsCsv } from '../../report/files/result-texts.js';
@@ -39,6 +38,7 @@ import {
 import { readSchemaFile } from '../../sources/schema-file.js';
 import { outputError, usageError } from '../../system/errors.js';
 import { expectDirectory, expectNoInput, type OutputFiles, writeDirectory } from '../../system/output.js';
+import type { DatasetsOptions } from '../../virtual/options.js';
 import { addDryRunOptions, type DryRunFlags, dryRunOptionsOf, failUnlessSound } from '../dry-run.js';
 import {
   type Assignment,

@@ -29,3 +29,8 @@ export function expectRandom(bytes: Uint8Array, argument: string): Uint8Array {
     `"${argument}" must come from a secure random source, but it ${reason}`,
   );
 }
+
+/** Returns 32 bytes of the platform's cryptographic randomness. A state machine must never call this. */
+export function freshBytes(): Uint8Array {
+  return globalThis.crypto.getRandomValues(new Uint8Array(32));
+}

@@ -6,13 +6,13 @@
 
 import { EventEmitter, once } from 'node:events';
 import { join } from 'node:path';
+import { termsOfFunction } from '../../consortium/manifest/find-function.js';
 import { expectSignedSchema } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { KeystoreTerminal } from '../../host/keys/keystore.js';
 import { nodeFileSystem } from '../../host/storage/file-system.js';
 import { FileLock } from '../../host/storage/lock.js';
-import { termsOfFunction } from '../../protocol/local/find-function.js';
 import type { ReceiptDocument, ReceiptError } from '../../protocol/seal/receipts/receipt.js';
 import { decisionCalls, logCalls } from '../../replication/node/replication-calls.js';
 import { asOutput, usageError } from '../../system/errors.js';

@@ -2,13 +2,13 @@
 
 import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
+import { findFunction } from '../../consortium/manifest/find-function.js';
 import type { FunctionTerms } from '../../consortium/manifest/parameters.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { isError } from '../../crypto/encoding/error.js';
 import { type CallResult, callFunction, type FunctionCall } from '../../data/outcome/function-call.js';
 import { schemaCodec } from '../../data/schema/schema.js';
 import { openBaseStore } from '../../host/storage/base-store.js';
-import { findFunction } from '../../protocol/local/find-function.js';
 import { connectToParent, startWatchdog } from '../../system/subprocess.js';
 
 /** The parent's request. Without `task`, the child only checks that the module has the function. */

@@ -5,6 +5,7 @@
 
 import { join } from 'node:path';
 import { inspect } from 'node:util';
+import { findFunction } from '../../consortium/manifest/find-function.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { functionLabel } from '../../consortium/manifest/parameters.js';
 import { encode } from '../../crypto/encoding/encoding.js';
@@ -15,7 +16,6 @@ import {
   functionError,
 } from '../../data/outcome/function-call.js';
 import { schemaCodec } from '../../data/schema/schema.js';
-import { findFunction } from '../../protocol/local/find-function.js';
 import type { MachineInput } from '../../protocol/machine/effects.js';
 import type { CallRequest, Output, SealedOutput } from '../../protocol/wire/effects.js';
 import { uncertifiedInWords } from '../../report/model/resolution-words.js';

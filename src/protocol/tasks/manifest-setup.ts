@@ -41,9 +41,9 @@ import {
 } from '../../consortium/setup/setup-documents.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { freshBytes } from '../../crypto/keys/entropy.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { freshBytes } from '../local/consortium.js';
 
 /**
  * The options of {@link ManifestSetup.start}. All banks must give the same, apart from `bank`, `secrets`, `rows` and

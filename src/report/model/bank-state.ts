@@ -2,8 +2,8 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow, ConflictTable } from '../../data/conflict/conflict.js';
 import { knownRecord, type ReconcileRequest } from '../../data/outcome/request.js';
 import { mayAbstain } from '../../data/schema/field.js';
-import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 import { resultRootOf } from '../../protocol/seal/seal.js';
+import type { EpochRecord } from '../../virtual/epoch-record.js';
 import type { BankState } from './report.js';
 
 /**

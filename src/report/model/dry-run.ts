@@ -1,6 +1,6 @@
 import { expectKnownOptions } from '../../data/option-error.js';
-import { DATASETS_OPTIONS, type DatasetsOptions, setUpReconcile } from '../../protocol/local/options.js';
 import { describeNetwork } from '../../virtual/network.js';
+import { DATASETS_OPTIONS, type DatasetsOptions, setUpReconcile } from '../../virtual/options.js';
 import { LOCAL_NETWORK, type ReconcileProgress, runLocally } from '../../virtual/run-locally.js';
 import { dryRunOutcome, dryRunReport, type ReconcileOutcome, wallClock } from './dry-run-report.js';
 

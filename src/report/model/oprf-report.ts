@@ -5,7 +5,7 @@ import {
   type OprfTerms,
   oprfThreshold,
 } from '../../consortium/manifest/oprf-terms.js';
-import type { OprfRecord } from '../../protocol/local/epoch-record.js';
+import type { OprfRecord } from '../../virtual/epoch-record.js';
 
 /**
  * The OPRF budgets of an epoch under the `private` profile, and their use. Its traffic is the step `oprf` of the totals.

@@ -2,9 +2,9 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Field } from '../../data/schema/field.js';
 import { formatValue } from '../../data/schema/value.js';
-import type { ProofCost } from '../../protocol/local/epoch-record.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import type { ProofStatus } from '../../protocol/wire/proofs.js';
+import type { ProofCost } from '../../virtual/epoch-record.js';
 
 /**
  * The status and cost of one input's proof of its statistics.

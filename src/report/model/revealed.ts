@@ -3,8 +3,8 @@ import type { ConflictRow } from '../../data/conflict/conflict.js';
 import { describeOutcome, type Outcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Entry } from '../../data/records/dataset.js';
-import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 import type { Seal } from '../../protocol/seal/seal.js';
+import type { EpochRecord } from '../../virtual/epoch-record.js';
 
 /**
  * Returns each input's record for each row of the conflict table. A record that contradicts the table is left

@@ -11,11 +11,11 @@ import type { OprfElementCache } from '../../data/oprf/element-cache.js';
 import { Dataset } from '../../data/records/dataset.js';
 import type { Bank, BankCoreOptions } from '../../protocol/bank.js';
 import { BLS_STATEMENTS } from '../../protocol/evidence/signed-statement.js';
-import type { Random } from '../../protocol/local/random.js';
 import type { OprfMessageBody } from '../../protocol/oprf/messages.js';
 import type { Effects, Input } from '../../protocol/wire/effects.js';
 import { messageCodec } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';
+import type { Random } from '../../virtual/random.js';
 import { type ProtocolMessage, type ProtocolMessageType, resigned } from './protocol-message.js';
 import type * as protocolParts from './protocol-parts.js';
 

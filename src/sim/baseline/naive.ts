@@ -6,10 +6,10 @@
 import { expectTolerance, quorum } from '../../consortium/manifest/quorum.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
-import type { Random } from '../../protocol/local/random.js';
-import type { Traffic } from '../../protocol/local/traffic.js';
 import type { NetworkModel } from '../../virtual/network.js';
+import type { Random } from '../../virtual/random.js';
 import type { TraceEvent } from '../../virtual/trace.js';
+import type { Traffic } from '../../virtual/traffic.js';
 import {
   NO_EFFECTS,
   type NodeEffects,

@@ -2,7 +2,7 @@ import { settledBound } from '../../data/conflict/key-class.js';
 import { getOrInsert } from '../../data/maps.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
-import type { Random } from '../../protocol/local/random.js';
+import type { Random } from '../../virtual/random.js';
 import { misstateField, restateField } from './falsify.js';
 
 /**

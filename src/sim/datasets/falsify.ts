@@ -2,7 +2,7 @@ import { DAY_MS, MAX_DAY } from '../../data/schema/date.js';
 import { type Field, MAX_INTEGER } from '../../data/schema/field.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
-import type { Random } from '../../protocol/local/random.js';
+import type { Random } from '../../virtual/random.js';
 
 /** The probability that {@link falsifyRecord} changes each further field after the first. */
 const ANOTHER_FIELD = 0.25;

@@ -11,7 +11,7 @@ import { DAY_MS, daysFromCivil } from '../../data/schema/date.js';
 import { keyDigest } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
-import type { Random } from '../../protocol/local/random.js';
+import type { Random } from '../../virtual/random.js';
 import {
   addDisputes,
   addNoise,

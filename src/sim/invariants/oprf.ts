@@ -9,7 +9,6 @@ import { hashToGroup, oprfElementOf, oprfOutputOf } from '../../crypto/oprf/vopr
 import { getOrInsert } from '../../data/maps.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { keyDigest, recordDigest } from '../../data/schema/record.js';
-import type { Suspicion } from '../../protocol/local/epoch-record.js';
 import {
   batchId,
   batchOf,
@@ -18,6 +17,7 @@ import {
   oprfCost,
   oprfMessageCodec,
 } from '../../protocol/oprf/messages.js';
+import type { Suspicion } from '../../virtual/epoch-record.js';
 import type { Alarm } from './facts.js';
 
 /** The facts about the OPRF key that the checker takes as given. */

@@ -1,7 +1,7 @@
 // Turns the options of a simulation on given datasets into a plan.
 import { bankIndexOf, expectKnownOptions, expectSchema, optionError } from '../../data/option-error.js';
-import { DATASETS_OPTIONS, type DatasetsOptions, setUpReconcile } from '../../protocol/local/options.js';
 import { dryRunOutcome, type ReconcileOutcome } from '../../report/model/dry-run-report.js';
+import { DATASETS_OPTIONS, type DatasetsOptions, setUpReconcile } from '../../virtual/options.js';
 import { resolveAdversary } from '../adversaries/adversaries.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import { shareRecords } from '../datasets/share-records.js';

@@ -1,6 +1,6 @@
 import { expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import { Random } from '../../protocol/local/random.js';
+import { Random } from '../../virtual/random.js';
 import { generate, type PaymentsSchema } from '../datasets/generate.js';
 import { expectBankNames } from './test-manifest.js';
 

@@ -3,10 +3,10 @@
 import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
 import { expectTolerance, maxFaults } from '../../consortium/manifest/quorum.js';
 import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
-import { DRY_RUN_OPTIONS, type DryRunOptions, setUpDryRun } from '../../protocol/local/options.js';
-import { Random } from '../../protocol/local/random.js';
 import type { SimulationReport } from '../../report/model/report.js';
 import { counted } from '../../report/text/numbers.js';
+import { DRY_RUN_OPTIONS, type DryRunOptions, setUpDryRun } from '../../virtual/options.js';
+import { Random } from '../../virtual/random.js';
 import { resolveAdversary } from '../adversaries/adversaries.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import { generateEpochs, type TruthCache } from '../datasets/generate.js';

@@ -3,7 +3,7 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import { bankIndexOf, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
 import { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
-import type { BankDataset } from '../../protocol/local/options.js';
+import type { BankDataset } from '../../virtual/options.js';
 import type { Outage } from '../hosts/consortium-options.js';
 import type { DatasetsPlanOptions } from './datasets-plan.js';
 import type { FinishedSimulation, MeasuredConsortium, SimulationPlan } from './measured-consortium.js';

@@ -1,10 +1,11 @@
 import { MAX_BANKS, type Manifest } from '../../consortium/manifest/manifest.js';
 import type { ProtocolParameters } from '../../consortium/manifest/parameters.js';
 import { maxFaults } from '../../consortium/manifest/quorum.js';
+import { freshBytes } from '../../crypto/keys/entropy.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { Random } from '../../protocol/local/random.js';
+import { Random } from '../../virtual/random.js';
 
 /**
  * The options of {@link createTestManifest}.
@@ -70,7 +71,7 @@ export async function createTestManifest(options: TestManifestOptions): Promise<
   // Loaded on demand, to keep the import of `concordat/sim` fast.
   const { defaultSuite } = await import('../../consortium/signing/suite.js');
   const { loadBls } = await import('../../crypto/bls/load.js');
-  const { createConsortium, freshBytes, freshKeys } = await import('../../protocol/local/consortium.js');
+  const { createConsortium, freshKeys } = await import('../../virtual/consortium.js');
   const suite = defaultSuite(await loadBls());
   // The seeded generator is predictable, so keys without a seed must not come from it.
   const keys = seed === undefined ? ids.map(() => freshKeys(suite.bls)) : undefined;

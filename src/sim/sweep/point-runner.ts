@@ -1,6 +1,6 @@
-import type { BankKeys } from '../../protocol/local/consortium.js';
-import { wasSilent } from '../../protocol/local/epoch-record.js';
 import type { SweepPoint, SweepRow } from '../../report/model/sweep.js';
+import type { BankKeys } from '../../virtual/consortium.js';
+import { wasSilent } from '../../virtual/epoch-record.js';
 import { ChangesCounter } from '../baseline/changes-counter.js';
 import { runNaive } from '../baseline/naive.js';
 import { runCompressedNaive } from '../baseline/naive-compressed.js';

@@ -12,8 +12,8 @@ import {
   DECISIONS,
   encodeBarrierStatus,
 } from '../../../src/protocol/barrier/status.js';
-import type { Random } from '../../../src/protocol/local/random.js';
 import type { SimulatedNode } from '../../../src/testing/cluster.js';
+import type { Random } from '../../../src/virtual/random.js';
 import { reconfigurationDigest } from './checker.js';
 import type { BarrierSimulation } from './run.js';
 import { START, type Strategy } from './scenario.js';

@@ -1,8 +1,8 @@
 /** The scenarios of the campaign for the start barrier and the reconfiguration handshake. Times are milliseconds. */
 
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import type { Instability, Partition } from '../../../src/virtual/network.js';
+import { Random } from '../../../src/virtual/random.js';
 import { drawInstability } from '../instability.js';
 
 export const DELTA = 500;

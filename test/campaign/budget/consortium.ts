@@ -5,8 +5,6 @@
 
 import { bucketCapacity, DAY_MS, guessBound } from '../../../src/consortium/manifest/oprf-terms.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
-import { type Consortium, createConsortium } from '../../../src/protocol/local/consortium.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { OprfClient } from '../../../src/protocol/oprf/client.js';
 import type { OprfEffect, OprfJob, OprfJobResult } from '../../../src/protocol/oprf/effects.js';
 import {
@@ -17,6 +15,8 @@ import {
 } from '../../../src/protocol/oprf/messages.js';
 import { OprfServer } from '../../../src/protocol/oprf/server.js';
 import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
+import { type Consortium, createConsortium } from '../../../src/virtual/consortium.js';
+import { Random } from '../../../src/virtual/random.js';
 import { loadCryptography } from '../nodes/cryptography.js';
 
 const fields = { account: { type: 'integer' }, balance: { type: 'integer' } } as const;

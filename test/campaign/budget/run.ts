@@ -6,8 +6,8 @@
  */
 
 import { bucketCapacity } from '../../../src/consortium/manifest/oprf-terms.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { OPRF_BATCH_SIZE, oprfCost } from '../../../src/protocol/oprf/messages.js';
+import { Random } from '../../../src/virtual/random.js';
 import type { Campaign, Verdict } from '../campaign.js';
 import { BudgetConsortium } from './consortium.js';
 

@@ -17,9 +17,9 @@ import { type Codec, decode, encode } from '../../../src/crypto/encoding/encodin
 import type { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import { proposalStatement } from '../../../src/protocol/draft/draft.js';
 import { BLS_STATEMENTS } from '../../../src/protocol/evidence/signed-statement.js';
-import type { Random } from '../../../src/protocol/local/random.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
+import type { Random } from '../../../src/virtual/random.js';
 import type { ConsensusMessage } from './honest-node.js';
 
 /**

@@ -11,9 +11,9 @@ import { uint64 } from '../../../src/crypto/encoding/bytes.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
 import { BankSecrets, publicKeys } from '../../../src/crypto/keys/keys.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { withVoteRoute } from '../../../src/sim/hosts/routes.js';
+import { Random } from '../../../src/virtual/random.js';
 import type { simulatedSuite } from './signatures.js';
 
 /** A consortium for consensus on opaque values, with simulated signatures. */

@@ -1,7 +1,6 @@
 import type { OutgoingMessage } from '../../../src/consortium/machine/effects.js';
 import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { MessageInput, TimerInput } from '../../../src/host/host.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import type { Effects } from '../../../src/protocol/wire/effects.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
@@ -14,6 +13,7 @@ import {
   type InputBatch,
   type SimulatedStep,
 } from '../../../src/virtual/process.js';
+import { Random } from '../../../src/virtual/random.js';
 import {
   NO_EFFECTS,
   type NodeEffects,

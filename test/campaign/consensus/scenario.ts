@@ -1,8 +1,8 @@
 import type { VoteRoute } from '../../../src/consortium/consensus/committee.js';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import type { Instability, Partition } from '../../../src/virtual/network.js';
 import type { CrashPoint } from '../../../src/virtual/process.js';
+import { Random } from '../../../src/virtual/random.js';
 import { drawPartitions } from '../epochs/draw-scenario.js';
 import { drawCrashes } from '../epochs/recovery.js';
 import { drawInstability } from '../instability.js';

@@ -1,5 +1,4 @@
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import type { DecisionVoter } from '../../../src/replication/core/decisions/terms.js';
 import { DECISION_CHOICES, type DecisionChoice } from '../../../src/replication/core/decisions/votes.js';
 import {
@@ -8,6 +7,7 @@ import {
 } from '../../../src/replication/sim/decisions/adversaries.js';
 import { DecisionSimulation } from '../../../src/replication/sim/decisions/simulation.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
+import { Random } from '../../../src/virtual/random.js';
 import { violationOf } from '../campaign.js';
 import { simulatedVoters, successorVoters } from './voters.js';
 

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { Network } from '../../../src/virtual/network.js';
+import { Random } from '../../../src/virtual/random.js';
 import { sweep } from '../../sweep.js';
 import { ConsensusCampaign } from '../consensus/run.js';
 import {

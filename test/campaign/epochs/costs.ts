@@ -1,6 +1,6 @@
 import { decode } from '../../../src/crypto/encoding/encoding.js';
-import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
+import type { EpochRecord } from '../../../src/virtual/epoch-record.js';
 import type { TraceEvent } from '../../../src/virtual/trace.js';
 
 /** The cost of some epochs to a set of banks. */

@@ -1,10 +1,10 @@
 import { PROFILES, type Profile, STATISTICS_MODES } from '../../../src/consortium/manifest/parameters.js';
 import { OLDEST_RUNNING_PROTOCOL } from '../../../src/consortium/manifest/protocol-version.js';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { adversaries, OPRF_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import type { NetworkModel, Partition } from '../../../src/virtual/network.js';
+import { Random } from '../../../src/virtual/random.js';
 import type { Trigger } from '../../sim/adversaries/combine.js';
 import { drawInstability } from '../instability.js';
 import { farNetwork } from '../worst-case-networks.js';

@@ -4,8 +4,8 @@
  */
 
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import type { GeneratedDatasets } from '../../../src/sim/datasets/generate.js';
+import { Random } from '../../../src/virtual/random.js';
 import { type History, honestOf, type Scenario } from './scenario.js';
 
 /** The strategies that lie to a bank that fetches a base, or ask for too much, but take part in epochs honestly. */

@@ -3,8 +3,8 @@
 import { MIN_DIFFERENCES, type ProtocolParameters } from '../../../src/consortium/manifest/parameters.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { type GeneratedDatasets, generate, generateEpochs } from '../../../src/sim/datasets/generate.js';
+import { Random } from '../../../src/virtual/random.js';
 import { applyHistory } from './history.js';
 import { honestOf, profileIn, type Scenario } from './scenario.js';
 

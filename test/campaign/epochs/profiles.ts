@@ -1,6 +1,6 @@
-import { Random } from '../../../src/protocol/local/random.js';
 import { OPRF_BATCH_SIZE } from '../../../src/protocol/oprf/messages.js';
 import { OPRF_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
+import { Random } from '../../../src/virtual/random.js';
 import { drawCrashes, drawReconfiguration } from './recovery.js';
 import { honestOf, type Scenario } from './scenario.js';
 

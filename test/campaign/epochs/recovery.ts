@@ -1,6 +1,6 @@
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
-import type { Random } from '../../../src/protocol/local/random.js';
 import type { CrashPoint } from '../../../src/virtual/process.js';
+import type { Random } from '../../../src/virtual/random.js';
 import { type ByzantineBank, honestOf, type ReconfigurationPlan, type Scenario } from './scenario.js';
 
 /** The shares of scenarios with a lost disk, an outage and a reconfiguration. */

@@ -4,12 +4,12 @@ import { type Bls, type ProvenKey, proveEach } from '../../../src/crypto/bls/bls
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { checkEvidence } from '../../../src/protocol/evidence/evidence.js';
 import type { Evidence } from '../../../src/protocol/evidence/format.js';
-import { type BankKeys, createConsortium, drawKeys } from '../../../src/protocol/local/consortium.js';
-import type { EpochRecord, OprfRecord } from '../../../src/protocol/local/epoch-record.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import type { SimulatedConsortiumOptions } from '../../../src/sim/hosts/consortium-options.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
+import { type BankKeys, createConsortium, drawKeys } from '../../../src/virtual/consortium.js';
+import type { EpochRecord, OprfRecord } from '../../../src/virtual/epoch-record.js';
+import { Random } from '../../../src/virtual/random.js';
 import { violationOf } from '../campaign.js';
 import { ResolutionChecker, type ResolutionSituation } from '../resolution/checker.js';
 import { slowestNetwork } from '../worst-case-networks.js';

@@ -1,7 +1,7 @@
 /** Adds runs to a scenario: banks get new records in the middle of an epoch, at different times or not at all. */
 
-import type { Random } from '../../../src/protocol/local/random.js';
 import type { PlannedRun } from '../../../src/sim/hosts/consortium-options.js';
+import type { Random } from '../../../src/virtual/random.js';
 import { runDatasetsOf } from './inputs.js';
 import type { Scenario } from './scenario.js';
 

@@ -8,10 +8,10 @@ import { OUTPUT_LENGTH, PROOF_LENGTH, type Vrf } from '../../../src/crypto/hashe
 import type { identity } from '../../../src/crypto/keys/identity.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
-import { type BankKeys, drawKeys } from '../../../src/protocol/local/consortium.js';
-import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import type { ClusterOptions } from '../../../src/testing/cluster.js';
+import { type BankKeys, drawKeys } from '../../../src/virtual/consortium.js';
+import { memoisedSuite } from '../../../src/virtual/memoised-suite.js';
+import { Random } from '../../../src/virtual/random.js';
 import { simulatedSuite } from '../consensus/signatures.js';
 
 /** Returns the suite and the keys for one cluster. */

@@ -2,9 +2,9 @@
 
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { Bank } from '../../../src/protocol/bank.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import type { Cluster } from '../../../src/testing/cluster.js';
 import type { DiskDirectory } from '../../../src/testing/disk.js';
+import { Random } from '../../../src/virtual/random.js';
 import { loseFiles } from './files.js';
 import { SABOTAGE, type SabotageName } from './sabotage.js';
 import { type NodeScenario, PERIOD_MS } from './scenario.js';

@@ -1,9 +1,9 @@
 /** A script for a crash that few seeds reach: between setting a lost log aside and creating its replacement. */
 
 import { deepStrictEqual } from 'node:assert/strict';
-import { Random } from '../../../src/protocol/local/random.js';
 import { rmSync } from '../../../src/system/files.js';
 import { Cluster } from '../../../src/testing/cluster.js';
+import { Random } from '../../../src/virtual/random.js';
 import type { Cryptography } from './cryptography.js';
 import { MACHINE } from './replication-client.js';
 import { DELTA, PERIOD_MS } from './scenario.js';

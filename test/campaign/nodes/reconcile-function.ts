@@ -1,8 +1,8 @@
 /** The reconcile function of a campaign of nodes. With one, every bank holds its own value for one more key. */
 
 import type { ReconcileFunction } from '../../../src/data/outcome/reconcile-function.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import type { AdversaryName } from '../../../src/sim/adversaries/adversaries.js';
+import { Random } from '../../../src/virtual/random.js';
 import { DELTA, type NodeScenario } from './scenario.js';
 import { DISPUTED_KEY, resolvedValueOf } from './tables.js';
 

@@ -17,15 +17,15 @@ import {
   type RecoveringNode,
   startingPosition,
 } from '../../../src/node/setup/recovery.js';
-import {
-  type Consortium,
-  type ConsortiumOptions,
-  createConsortium,
-} from '../../../src/protocol/local/consortium.js';
 import { readJson } from '../../../src/system/input.js';
 import { deferSignals } from '../../../src/system/signals.js';
 import { type Cluster, SimulatedNode } from '../../../src/testing/cluster.js';
 import { awaitProcess } from '../../../src/testing/handle.js';
+import {
+  type Consortium,
+  type ConsortiumOptions,
+  createConsortium,
+} from '../../../src/virtual/consortium.js';
 import { filesOf, readSimulatedNode } from './files.js';
 
 /** The time after which an operator stops a command that still waits. */

@@ -12,17 +12,17 @@ import { decodeFrame } from '../../../src/host/transport/channels.js';
 import { sealedEpochs } from '../../../src/node/ledger/files.js';
 import type { LogFields } from '../../../src/node/service/logger.js';
 import type { ConsortiumConfiguration } from '../../../src/node/service/reconfiguration.js';
-import {
-  type Consortium,
-  type ConsortiumOptions,
-  createConsortium,
-} from '../../../src/protocol/local/consortium.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { EquivocationChecker } from '../../../src/sim/invariants/equivocation.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { Cluster, type SimulatedNode } from '../../../src/testing/cluster.js';
 import type { DiskDirectory } from '../../../src/testing/disk.js';
+import {
+  type Consortium,
+  type ConsortiumOptions,
+  createConsortium,
+} from '../../../src/virtual/consortium.js';
+import { Random } from '../../../src/virtual/random.js';
 import { type Verdict, violationOf } from '../campaign.js';
 import { sizeCoverage } from '../sizes.js';
 import type { Cryptography } from './cryptography.js';

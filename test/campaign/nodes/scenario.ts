@@ -1,9 +1,9 @@
 /** The scenarios of the campaign of whole nodes. Times are milliseconds after all nodes have first started. */
 
 import type { Profile } from '../../../src/consortium/manifest/parameters.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import type { AdversaryName } from '../../../src/sim/adversaries/adversaries.js';
 import type { ManifestChange } from '../../../src/testing/types.js';
+import { Random } from '../../../src/virtual/random.js';
 import type { DeadEnd } from './dead-end.js';
 
 export const DELTA = 200;

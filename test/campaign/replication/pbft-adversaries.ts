@@ -2,7 +2,6 @@ import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../src/crypto/encoding/error.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { frameEngineMessage } from '../../../src/replication/core/log/messages.js';
 import { isSignedByQuorum } from '../../../src/replication/core/pbft/checkpoints.js';
 import { PBFT_DEFAULTS } from '../../../src/replication/core/pbft/context.js';
@@ -32,6 +31,7 @@ import {
   verifyPbftProof,
 } from '../../../src/replication/core/pbft/statements.js';
 import { engineBytes, type ReplicaBehavior } from '../../../src/replication/sim/log/adversary.js';
+import { Random } from '../../../src/virtual/random.js';
 import type { CampaignAdversary, CampaignContext, CampaignEngine, ReplicationScenario } from './scenario.js';
 import { amplifier } from './service-adversaries.js';
 

@@ -1,10 +1,10 @@
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import type { EngineError, EngineFactory } from '../../../src/replication/core/engine/engine.js';
 import { type ReplicaBehavior, submittingBanks } from '../../../src/replication/sim/log/adversary.js';
 import { ByzantineReplica } from '../../../src/replication/sim/log/byzantine-replica.js';
 import { ReplicationChecker } from '../../../src/replication/sim/log/checker.js';
 import { ReplicaNode } from '../../../src/replication/sim/log/replica-node.js';
+import { Random } from '../../../src/virtual/random.js';
 import { World } from '../../../src/virtual/world.js';
 import { violationOf } from '../campaign.js';
 import { simulatedAuthenticators } from './authenticators.js';

@@ -1,4 +1,3 @@
-import { Random } from '../../../src/protocol/local/random.js';
 import type { Authenticator } from '../../../src/replication/core/engine/authenticator.js';
 import type { Checkpoint, EngineFactory } from '../../../src/replication/core/engine/engine.js';
 import type {
@@ -10,6 +9,7 @@ import type { CheckedEngine } from '../../../src/replication/sim/log/engine-chec
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import type { Instability, NetworkModel, Partition } from '../../../src/virtual/network.js';
 import type { CrashPoint } from '../../../src/virtual/process.js';
+import { Random } from '../../../src/virtual/random.js';
 import { drawInstability } from '../instability.js';
 
 /** The loss of an honest replica's store, with its state and its write-ahead log. */

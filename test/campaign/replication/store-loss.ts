@@ -2,9 +2,9 @@
 
 import { quorum } from '../../../src/consortium/manifest/quorum.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { tally } from '../../../src/replication/sim/log/payments.js';
 import type { ReplicaNode, StoreBackup } from '../../../src/replication/sim/log/replica-node.js';
+import { Random } from '../../../src/virtual/random.js';
 import type { World } from '../../../src/virtual/world.js';
 import type { ReconfiguringScenario } from './reconfiguration/scenario.js';
 import type { CampaignEngine, ReplicationScenario, StoreLoss } from './scenario.js';

@@ -9,7 +9,6 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { getOrInsert } from '../../../src/data/maps.js';
 import { inputOf, resultOf } from '../../../src/data/outcome/function-call.js';
 import type { Outcome } from '../../../src/data/outcome/outcome.js';
-import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { checkReceipt } from '../../../src/protocol/seal/receipts/check-receipt.js';
 import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../../src/protocol/seal/receipts/issuer.js';
@@ -19,6 +18,7 @@ import type { CallRequest, Output, SealedOutput } from '../../../src/protocol/wi
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import type { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
+import type { EpochRecord } from '../../../src/virtual/epoch-record.js';
 import { isTimely } from '../../../src/virtual/network.js';
 import type { DelayedAnswer } from '../../../src/virtual/shared-call.js';
 import { networkOf } from '../epochs/draw-scenario.js';

@@ -1,7 +1,7 @@
 /** Adds a reconcile function to the scenarios of the campaign of whole epochs. */
 
-import { Random } from '../../../src/protocol/local/random.js';
 import type { CrashPoint } from '../../../src/virtual/process.js';
+import { Random } from '../../../src/virtual/random.js';
 import { drawScenario, networkOf, ON_RESOLUTIONS } from '../epochs/draw-scenario.js';
 import { type FunctionBehaviour, honestOf, type Scenario } from '../epochs/scenario.js';
 import { smallerScenarios } from '../shrink.js';

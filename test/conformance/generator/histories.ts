@@ -7,9 +7,9 @@ import {
   type Seal,
   sealDocument,
 } from '../../../src/protocol/index.js';
-import type { Consortium } from '../../../src/protocol/local/consortium.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { reconfigurationDocument } from '../../../src/protocol/seal/reconfiguration-document.js';
+import type { Consortium } from '../../../src/virtual/consortium.js';
+import { Random } from '../../../src/virtual/random.js';
 import {
   basic,
   bytesOf,

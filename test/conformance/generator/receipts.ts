@@ -10,9 +10,9 @@ import { encodeRecord } from '../../../src/data/schema/record.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { keyIdUnder } from '../../../src/data/sketch/sketch-key.js';
 import { manifestDocument, type Seal } from '../../../src/protocol/index.js';
-import type { Consortium } from '../../../src/protocol/local/consortium.js';
 import { type CoseReceipt, encodeCose, signRoot } from '../../../src/protocol/seal/receipts/cose.js';
 import { digestOfKey, parseCanonicalValue } from '../../../src/protocol/seal/receipts/receipt.js';
+import type { Consortium } from '../../../src/virtual/consortium.js';
 import {
   ACCOUNTS,
   basic,

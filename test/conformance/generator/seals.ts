@@ -2,8 +2,8 @@ import { type ChainState, genesisChain, leaderOf } from '../../../src/consortium
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { seedVrfInput } from '../../../src/protocol/draft/new-view.js';
 import { manifestDocument, sealDocument } from '../../../src/protocol/index.js';
-import type { Consortium } from '../../../src/protocol/local/consortium.js';
 import { executorsOf, type Seal } from '../../../src/protocol/seal/seal.js';
+import type { Consortium } from '../../../src/virtual/consortium.js';
 import {
   basic,
   bytesOf,

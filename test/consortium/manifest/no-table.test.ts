@@ -16,7 +16,7 @@ import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
 import { NO_TABLE, optionalSchemaCodec } from '../../../src/data/schema/schema.js';
 import { proposedTerms } from '../../../src/node/setup/terms.js';
-import { Random } from '../../../src/protocol/local/random.js';
+import { Random } from '../../../src/virtual/random.js';
 
 const suite = defaultSuite(await loadBls());
 const random = new Random('no table');

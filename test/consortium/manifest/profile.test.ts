@@ -17,10 +17,10 @@ import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { partition } from '../../../src/data/schema/partition.js';
-import { createConsortium } from '../../../src/protocol/local/consortium.js';
-import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { oprfCost } from '../../../src/protocol/oprf/messages.js';
+import { createConsortium } from '../../../src/virtual/consortium.js';
+import { Random } from '../../../src/virtual/random.js';
+import { dryRunSecrets } from '../../../src/virtual/secrets.js';
 
 const suite = defaultSuite(await loadBls());
 const fields = { account: { type: 'integer' }, balance: { type: 'integer' } } as const;

@@ -5,11 +5,11 @@ import { DEFAULT_PARAMETERS, type Profile } from '../../../src/consortium/manife
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { proposedTerms } from '../../../src/node/setup/terms.js';
-import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
 import { ManifestSetup } from '../../../src/protocol/tasks/manifest-setup.js';
 import { reconcile } from '../../../src/reconcile.js';
 import { simulate } from '../../../src/sim/simulate/simulate.js';
 import { createTestConsortium } from '../../../src/testing/test-consortium.js';
+import { dryRunSecrets } from '../../../src/virtual/secrets.js';
 import { consortium } from '../../protocol/fixtures/network.js';
 
 const trusting = (...authority: string[]): Schema =>

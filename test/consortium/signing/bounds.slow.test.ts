@@ -3,12 +3,12 @@ import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
+import type { EpochRecord } from '../../../src/virtual/epoch-record.js';
+import { Random } from '../../../src/virtual/random.js';
 
 let suite: Suite;
 beforeAll(async () => {

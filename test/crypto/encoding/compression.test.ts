@@ -6,7 +6,7 @@ import { compress } from '../../../src/crypto/encoding/compression.js';
 import { decompress } from '../../../src/crypto/encoding/decompression.js';
 import { bytes, encode, varint } from '../../../src/crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../src/crypto/encoding/error.js';
-import { Random } from '../../../src/protocol/local/random.js';
+import { Random } from '../../../src/virtual/random.js';
 import { codeOf } from '../../code-of.js';
 
 /** Inflates one block that claims to stand for `length` bytes. */

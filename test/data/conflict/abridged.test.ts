@@ -5,7 +5,7 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { abridgeTable, isAbridged, restoreTable } from '../../../src/data/conflict/abridged.js';
 import { isBaseRowId, isReserved, RESERVED_DIGEST } from '../../../src/data/conflict/base-version.js';
 import { buildConflictTable, encodeConflictTable } from '../../../src/data/conflict/conflict.js';
-import { Random } from '../../../src/protocol/local/random.js';
+import { Random } from '../../../src/virtual/random.js';
 
 function tableOf(inputs: number, count: number, versions: number, rateLimit: number, seed = 1, common = 30) {
   const random = new Random(seed);

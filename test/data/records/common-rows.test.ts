@@ -3,8 +3,8 @@ import { expect, it, vi } from 'vitest';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { commonRowsLoader } from '../../../src/data/records/common-rows.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { setUpReconcile } from '../../../src/protocol/local/options.js';
 import { reconcile } from '../../../src/reconcile.js';
+import { setUpReconcile } from '../../../src/virtual/options.js';
 
 const schema = defineSchema({
   name: 'payments',

@@ -5,8 +5,8 @@ import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset, type Entry, entryOf } from '../../../src/data/records/dataset.js';
 import { encodeRecord, keyDigest, recordDigest } from '../../../src/data/schema/record.js';
 import type { Value } from '../../../src/data/schema/value.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
+import { Random } from '../../../src/virtual/random.js';
 
 const accounts = parseSchema({
   name: 'book',

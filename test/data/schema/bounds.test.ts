@@ -6,8 +6,8 @@ import { Dataset, entryOf } from '../../../src/data/records/dataset.js';
 import { encodeRecord } from '../../../src/data/schema/record.js';
 import { schemaCodec } from '../../../src/data/schema/schema.js';
 import { parseValue } from '../../../src/data/schema/value.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { falsifyRecord } from '../../../src/sim/datasets/falsify.js';
+import { Random } from '../../../src/virtual/random.js';
 
 const schemaOf = (x: object) =>
   defineSchema({

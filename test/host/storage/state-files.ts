@@ -20,8 +20,8 @@ import {
   readStateLabel,
   writeStateLabel,
 } from '../../../src/node/storage/state-version.js';
-import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
 import { SqliteStore } from '../../../src/replication/node/sqlite/sqlite-store.js';
+import { dryRunSecrets } from '../../../src/virtual/secrets.js';
 import { range, SHARED, show, Table } from '../../data/base/base-fixture.js';
 
 /** The result of a read that found a cache damaged, and began it again. */

@@ -16,8 +16,8 @@ import { FedTable } from '../../../src/node/feeds/fed-table.js';
 import type { Feed } from '../../../src/node/feeds/feed.js';
 import { Receiver } from '../../../src/node/feeds/postgres/postgres-feed.js';
 import { ProgramFeed } from '../../../src/node/feeds/program-feed.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { Cluster } from '../../../src/testing/cluster.js';
+import { Random } from '../../../src/virtual/random.js';
 import { loadCryptography } from '../../campaign/nodes/cryptography.js';
 import { datasetOf, definition, schema, type Table, tableOf } from '../../node/feeds/tables.js';
 

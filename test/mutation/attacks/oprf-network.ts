@@ -12,8 +12,6 @@ import { encodeScalar, ORDER, scalarFromUniform, unpack } from '../../../src/cry
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { oprfElementOf, oprfOutputOf } from '../../../src/crypto/oprf/voprf.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
-import { createConsortium } from '../../../src/protocol/local/consortium.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { OprfClient } from '../../../src/protocol/oprf/client.js';
 import type { OprfEffect } from '../../../src/protocol/oprf/effects.js';
 import { runOprfJob } from '../../../src/protocol/oprf/effects.js';
@@ -21,6 +19,8 @@ import type { OprfMessageBody, OprfRequest } from '../../../src/protocol/oprf/me
 import { isOprfRequest, oprfMessageCodec, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
 import type { OprfServerOptions } from '../../../src/protocol/oprf/server.js';
 import { OprfServer } from '../../../src/protocol/oprf/server.js';
+import { createConsortium } from '../../../src/virtual/consortium.js';
+import { Random } from '../../../src/virtual/random.js';
 
 const suite = defaultSuite(await loadBls(), await loadRistretto());
 export const group = suite.ristretto!;

@@ -14,9 +14,6 @@ import { OprfElementCache } from '../../../src/data/oprf/element-cache.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { Bank } from '../../../src/protocol/bank.js';
-import { createConsortium } from '../../../src/protocol/local/consortium.js';
-import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { OprfClient } from '../../../src/protocol/oprf/client.js';
 import type { OprfEffect } from '../../../src/protocol/oprf/effects.js';
 import { runOprfJob } from '../../../src/protocol/oprf/effects.js';
@@ -24,6 +21,9 @@ import { OprfServer } from '../../../src/protocol/oprf/server.js';
 import type { Input, SealedOutput } from '../../../src/protocol/wire/effects.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
+import { createConsortium } from '../../../src/virtual/consortium.js';
+import { memoisedSuite } from '../../../src/virtual/memoised-suite.js';
+import { Random } from '../../../src/virtual/random.js';
 
 /** The values of the four banks for each key, one character a bank; `-` means that the bank lacks the key. */
 type Rows = readonly (string | readonly string[])[];

@@ -9,9 +9,9 @@ import {
   type RecoveryChange,
   startingPosition,
 } from '../../../src/node/setup/recovery.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { makeDirectory } from '../../../src/system/output.js';
 import { Cluster, type SimulatedNode } from '../../../src/testing/cluster.js';
+import { Random } from '../../../src/virtual/random.js';
 import { loadCryptography } from '../../campaign/nodes/cryptography.js';
 import { createRecoverable, RecoveryAttempt } from '../../campaign/nodes/recovery-attempt.js';
 import { SCHEMA, tableOf } from '../../campaign/nodes/tables.js';

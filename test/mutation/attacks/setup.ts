@@ -1,8 +1,8 @@
 // Mistakes of an operator that the setup must refuse, on simulated computers.
 
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { Cluster } from '../../../src/testing/cluster.js';
+import { Random } from '../../../src/virtual/random.js';
 import { loadCryptography } from '../../campaign/nodes/cryptography.js';
 import { loseFiles } from '../../campaign/nodes/files.js';
 import { clearFolder, initFolder } from '../../campaign/nodes/new-folder.js';

@@ -2,12 +2,12 @@ import { fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset, entryOf } from '../../../src/data/records/dataset.js';
 import { Sketch } from '../../../src/data/sketch/sketch.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { fetchStatement } from '../../../src/protocol/wire/statements.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { otherBanks } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 import { decodeDraft, ownData, trackDrafts } from '../../../src/sim/adversaries/toolkit/drafts.js';
 import { misstateField } from '../../../src/sim/datasets/falsify.js';
+import { Random } from '../../../src/virtual/random.js';
 
 /**
  * Returns strategies for the time after the decision, when banks serve records, request them and collect

@@ -4,9 +4,9 @@ import { manifestDocument } from '../../../src/consortium/manifest/documents.js'
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { writeShare } from '../../../src/node/oprf/share-file.js';
 import { readListFile, StoredResults } from '../../../src/node/reconciliation/stored-result.js';
-import { createConsortium, keysFrom } from '../../../src/protocol/local/consortium.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { verifyReceipt } from '../../../src/verify.js';
+import { createConsortium, keysFrom } from '../../../src/virtual/consortium.js';
+import { Random } from '../../../src/virtual/random.js';
 import { BANKS, freeAddresses, KEYS, suite, until } from '../service/world.js';
 import { CHANGE_RECORD, damageBases } from '../storage/damage-bases.js';
 import { EmbeddedWorld } from './embedded-world.js';

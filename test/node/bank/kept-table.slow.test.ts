@@ -8,9 +8,9 @@ import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { Ledger } from '../../../src/node/ledger/ledger.js';
 import { ledgerOptionsOf } from '../../../src/node/reconciliation/result-writer.js';
 import { Session } from '../../../src/node/reconciliation/session.js';
-import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
 import { TableLoader } from '../../../src/sources/table/table-loader.js';
 import { verifyReceipt, verifySeal } from '../../../src/verify.js';
+import { memoisedSuite } from '../../../src/virtual/memoised-suite.js';
 import { BANKS, BASES, SIZE, TableCluster } from './table-cluster.js';
 
 /** The real signatures, which an auditor's verification needs. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { Random } from '../../../src/protocol/local/random.js';
+import { Random } from '../../../src/virtual/random.js';
 import { IS_LONG } from '../../sweep.js';
 import { BANKS, TableCluster } from './table-cluster.js';
 

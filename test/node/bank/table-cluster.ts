@@ -4,9 +4,9 @@ import { onTestFinished } from 'vitest';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { BankConfig } from '../../../src/node/bank/bank-config.js';
 import { epochFolder } from '../../../src/node/ledger/files.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { Cluster, type ClusterOptions, type SimulatedNode } from '../../../src/testing/cluster.js';
 import { findEntry } from '../../../src/testing/disk.js';
+import { Random } from '../../../src/virtual/random.js';
 import { loadCryptography } from '../../campaign/nodes/cryptography.js';
 
 export const BANKS = 'abcd';

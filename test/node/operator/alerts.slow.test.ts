@@ -3,11 +3,11 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { termsOfFunction } from '../../../src/consortium/manifest/find-function.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
-import { termsOfFunction } from '../../../src/protocol/local/find-function.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { SOFTWARE_VERSION } from '../../../src/system/software.js';
 import { Cluster, type ClusterOptions } from '../../../src/testing/cluster.js';
+import { Random } from '../../../src/virtual/random.js';
 import { loadCryptography } from '../../campaign/nodes/cryptography.js';
 import { HTTP, serveOnLoopback } from '../bank/served-cluster.js';
 

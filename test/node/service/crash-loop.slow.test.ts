@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { Random } from '../../../src/protocol/local/random.js';
 import { Cluster } from '../../../src/testing/cluster.js';
+import { Random } from '../../../src/virtual/random.js';
 import { loadCryptography } from '../../campaign/nodes/cryptography.js';
 import { SCHEMA } from '../../campaign/nodes/tables.js';
 

@@ -3,10 +3,10 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { decodeFrame } from '../../../src/host/transport/channels.js';
 import type { LogFields } from '../../../src/node/service/logger.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { Cluster, type ClusterOptions } from '../../../src/testing/cluster.js';
 import { setEntry } from '../../../src/testing/disk.js';
 import type { SentFrame } from '../../../src/testing/network.js';
+import { Random } from '../../../src/virtual/random.js';
 import { loadCryptography } from '../../campaign/nodes/cryptography.js';
 import { SCHEMA } from '../../campaign/nodes/tables.js';
 

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import type { LogFields } from '../../../src/node/service/logger.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { Cluster, type ClusterOptions } from '../../../src/testing/cluster.js';
+import { Random } from '../../../src/virtual/random.js';
 import { loadCryptography } from '../../campaign/nodes/cryptography.js';
 import { SCHEMA } from '../../campaign/nodes/tables.js';
 

@@ -12,10 +12,10 @@ import { OprfStatusTracker } from '../../../src/node/reconciliation/oprf-status.
 import { StartBarrier } from '../../../src/protocol/barrier/start-barrier.js';
 import type { BarrierStage } from '../../../src/protocol/barrier/status.js';
 import { StragglerTimeout } from '../../../src/protocol/barrier/time.js';
-import { type Consortium, createConsortium, keysFrom } from '../../../src/protocol/local/consortium.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { OprfParticipant } from '../../../src/protocol/oprf/participant.js';
 import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
+import { type Consortium, createConsortium, keysFrom } from '../../../src/virtual/consortium.js';
+import { Random } from '../../../src/virtual/random.js';
 import { concordat } from '../../cli/built.js';
 import { falseAnswerEvidence } from '../../formats/forgeries.js';
 import { wholeClaims } from '../oprf/harness.js';

@@ -3,8 +3,8 @@ import { expect, it } from 'vitest';
 import { loadSuite } from '../../../src/consortium/manifest/load-suite.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import { RecordReader } from '../../../src/node/reconciliation/record-reader.js';
-import { createConsortium } from '../../../src/protocol/local/consortium.js';
-import { Random } from '../../../src/protocol/local/random.js';
+import { createConsortium } from '../../../src/virtual/consortium.js';
+import { Random } from '../../../src/virtual/random.js';
 import { datasetOf } from '../../mutation/attacks/profiles.js';
 
 it('a node under private adds a notice of a long row to the records that it reads', async () => {

@@ -28,10 +28,10 @@ import { openResultFolder } from '../../../src/node/reconciliation/stored-result
 import { formatProblem } from '../../../src/node/service/config.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
 import { NodeService, type ServiceOptions } from '../../../src/node/service/service.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { readSeal } from '../../../src/protocol/seal/documents.js';
 import { reconciledCsv, tableStyleOf } from '../../../src/report/files/table-csv.js';
 import { outcomeFiles } from '../../../src/report/outcome-files.js';
+import { Random } from '../../../src/virtual/random.js';
 import { Folder } from '../../cli/folder.js';
 import { reservePort } from '../../ports.js';
 

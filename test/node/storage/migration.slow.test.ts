@@ -15,13 +15,13 @@ import {
   type StateLabel,
   writeStateLabel,
 } from '../../../src/node/storage/state-version.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from '../../../src/system/files.js';
 import { makeDirectory, replaceFile } from '../../../src/system/output.js';
 import { SimulatedComputer } from '../../../src/testing/computer.js';
 import { DiskDirectory, type DiskEntry, findEntry } from '../../../src/testing/disk.js';
 import { awaitProcess } from '../../../src/testing/handle.js';
 import { Scheduler } from '../../../src/testing/scheduler.js';
+import { Random } from '../../../src/virtual/random.js';
 import { BANKS, TableCluster } from '../bank/table-cluster.js';
 
 const STATE = '/bank/state';

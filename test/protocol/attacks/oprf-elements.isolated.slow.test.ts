@@ -8,8 +8,6 @@ import { OwnData, ownDataScope } from '../../../src/protocol/commitment/own-data
 import { dealSlices } from '../../../src/protocol/dispersal/avid-dealer.js';
 import { checkEvidence } from '../../../src/protocol/evidence/evidence.js';
 import { badSlices } from '../../../src/protocol/evidence/slice-evidence.js';
-import { createConsortium } from '../../../src/protocol/local/consortium.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
 import { type AcceptedSlices, acceptSlices } from '../../../src/protocol/slices/slice-check.js';
 import { slicesStatement } from '../../../src/protocol/slices/slice-header.js';
@@ -20,6 +18,8 @@ import { describeReceipt } from '../../../src/report/text/receipt.js';
 import { datasetsOutcome } from '../../../src/sim/simulate/datasets-plan.js';
 import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 import { replaceDirectory } from '../../../src/system/output.js';
+import { createConsortium } from '../../../src/virtual/consortium.js';
+import { Random } from '../../../src/virtual/random.js';
 import { Folder } from '../../cli/folder.js';
 import { oprfEpochAttacks } from '../../mutation/attacks/oprf-epoch.js';
 import { createPrivateConsortium } from '../../mutation/attacks/private-consortium.js';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { type BarrierStatus, DECISIONS, StatusBoard } from '../../../src/protocol/barrier/status.js';
 import { StopAgreement } from '../../../src/protocol/barrier/stop-agreement.js';
-import { Random } from '../../../src/protocol/local/random.js';
+import { Random } from '../../../src/virtual/random.js';
 import { DELTA, EPOCH, statusOf } from './driver.js';
 
 /** The number of message delays in which statuses may be old, and banks may restart. */

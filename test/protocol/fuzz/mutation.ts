@@ -1,5 +1,5 @@
 import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
-import type { Random } from '../../../src/protocol/local/random.js';
+import type { Random } from '../../../src/virtual/random.js';
 
 /** Draws the next number: any whole one from 0 on. */
 export type Pick = () => number;

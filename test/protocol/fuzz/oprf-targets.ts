@@ -16,9 +16,6 @@ import { equalBytes, joinBytes } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { createConsortium as createLocalConsortium } from '../../../src/protocol/local/consortium.js';
-import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { OprfClient } from '../../../src/protocol/oprf/client.js';
 import { type OprfEffect, runOprfJob } from '../../../src/protocol/oprf/effects.js';
 import { verifyOprfEvidence } from '../../../src/protocol/oprf/evidence.js';
@@ -29,6 +26,9 @@ import {
 } from '../../../src/protocol/oprf/messages.js';
 import { OprfServer } from '../../../src/protocol/oprf/server.js';
 import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
+import { createConsortium as createLocalConsortium } from '../../../src/virtual/consortium.js';
+import { Random } from '../../../src/virtual/random.js';
+import { dryRunSecrets } from '../../../src/virtual/secrets.js';
 import { falseAnswerEvidence } from '../../formats/forgeries.js';
 import { bytewise, CHEAP, coded, SIGNED, type Target } from './target.js';
 

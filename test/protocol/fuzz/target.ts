@@ -1,7 +1,7 @@
 import { equalBytes, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { type Codec, decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
-import type { Random } from '../../../src/protocol/local/random.js';
+import type { Random } from '../../../src/virtual/random.js';
 import { mutate, mutateBytes } from './mutation.js';
 
 /** A reader of bytes that anybody may have made. */

@@ -5,7 +5,6 @@ import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
 import { FIRST_SYMBOLS, maxEstimate, symbolsForBound } from '../../../src/data/sketch/sketch-estimate.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import {
   areInclusionRequestsBounded,
   commonSketch,
@@ -15,6 +14,7 @@ import {
   symbolsToList,
 } from '../../../src/protocol/proposal/inclusion.js';
 import { symbolCounts } from '../../../src/sim/invariants/sketches.js';
+import { Random } from '../../../src/virtual/random.js';
 import { draftOf, testBankOf } from '../fixtures/drafting.js';
 import { consortium, type Fixture, LEDGER, sampleDataset } from '../fixtures/network.js';
 

@@ -4,13 +4,13 @@ import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
 import { symbolsForBound } from '../../../src/data/sketch/sketch-estimate.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import {
   estimateDifferingKeys,
   furtherSymbols,
   MAX_PARTS,
   observedDifference,
 } from '../../../src/protocol/proposal/sketch-exchange.js';
+import { Random } from '../../../src/virtual/random.js';
 
 /** Sketches of two sets that hold so many keys in different versions. */
 function pair(keys: number, seed: number): [Sketch, Sketch] {

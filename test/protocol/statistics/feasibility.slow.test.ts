@@ -5,12 +5,12 @@ import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { statisticsToScalars } from '../../../src/data/records/statistics.js';
 import { OwnData } from '../../../src/protocol/commitment/own-data.js';
-import { createConsortium } from '../../../src/protocol/local/consortium.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { epochReport } from '../../../src/report/model/epoch-report.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
+import { createConsortium } from '../../../src/virtual/consortium.js';
+import { Random } from '../../../src/virtual/random.js';
 
 const schema = defineSchema({
   name: 'accounts',

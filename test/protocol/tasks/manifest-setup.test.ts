@@ -5,10 +5,10 @@ import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { expectCompatibleSuccessor } from '../../../src/consortium/reconfiguration/reconfiguration.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { partition } from '../../../src/data/schema/partition.js';
-import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
 import { loadManifest } from '../../../src/protocol/tasks/load-manifest.js';
 import { ManifestSetup, type ManifestSetupOptions } from '../../../src/protocol/tasks/manifest-setup.js';
 import { assemblePartitions, signPartitions } from '../../../src/protocol/tasks/partition-setup.js';
+import { dryRunSecrets } from '../../../src/virtual/secrets.js';
 
 const schema = defineSchema({
   name: 'ids',

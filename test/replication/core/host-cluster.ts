@@ -1,4 +1,3 @@
-import { Random } from '../../../src/protocol/local/random.js';
 import type { Submission } from '../../../src/replication/core/client/submission.js';
 import type { EngineFactory } from '../../../src/replication/core/engine/engine.js';
 import {
@@ -14,6 +13,7 @@ import type { EngineName } from '../../../src/replication/core/setup.js';
 import { type DurableEntries, MemoryStore } from '../../../src/replication/core/state/store.js';
 import { PAYMENT_MACHINE } from '../../../src/replication/sim/log/payments.js';
 import { WriteCache } from '../../../src/replication/sim/log/write-cache.js';
+import { Random } from '../../../src/virtual/random.js';
 import { simulatedKeys, simulatedVote } from '../../campaign/replication/linear/keys.js';
 import { AUTHENTICATORS, CONSORTIUM } from './operations-fixture.js';
 

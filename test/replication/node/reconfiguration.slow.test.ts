@@ -4,8 +4,6 @@ import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { utf8 } from '../../../src/crypto/encoding/bytes.js';
-import { createConsortium } from '../../../src/protocol/local/consortium.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { refusalOf } from '../../../src/replication/core/operations/admission.js';
 import type { AuditDocument } from '../../../src/replication/core/operations/audit-export.js';
 import { CONSENT_KIND } from '../../../src/replication/core/operations/configuration.js';
@@ -15,6 +13,8 @@ import { ENGINE_NAMES, replicaSetup, verifyAuditDocument } from '../../../src/re
 import { MemoryStore } from '../../../src/replication/core/state/store.js';
 import { localTransports } from '../../../src/replication/node/local-transports.js';
 import { ReplicaHost } from '../../../src/replication/node/replica-host.js';
+import { createConsortium } from '../../../src/virtual/consortium.js';
+import { Random } from '../../../src/virtual/random.js';
 import { concordat } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
 

@@ -5,8 +5,8 @@ import { join, resolve } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { Random } from '../../../src/protocol/local/random.js';
 import { ENGINE_NAMES } from '../../../src/replication/core/setup.js';
+import { Random } from '../../../src/virtual/random.js';
 import { sweep } from '../../sweep.js';
 import type { ReplicasSaid } from './replicas-process.js';
 

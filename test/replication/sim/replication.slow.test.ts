@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { encodeEntry } from '../../../src/replication/core/operations/entry.js';
 import { messageCodec } from '../../../src/replication/core/raft/messages.js';
 import { ReplicationChecker } from '../../../src/replication/sim/log/checker.js';
 import { payment, tally } from '../../../src/replication/sim/log/payments.js';
 import { Network } from '../../../src/virtual/network.js';
+import { Random } from '../../../src/virtual/random.js';
 import { RAFT } from '../../campaign/replication/engines.js';
 import { drawScenarioFor, runReplication } from '../../campaign/replication/run.js';
 import { drawReplicationScenario, replicationNetworkOf } from '../../campaign/replication/scenario.js';

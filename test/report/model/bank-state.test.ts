@@ -5,10 +5,10 @@ import {
   type Holdings,
 } from '../../../src/data/conflict/conflict.js';
 import { defineSchema } from '../../../src/index.js';
-import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { bankStates, divergentInputs } from '../../../src/report/model/bank-state.js';
 import { defineAdversary, simulate } from '../../../src/sim/index.js';
 import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
+import type { EpochRecord } from '../../../src/virtual/epoch-record.js';
 
 const RULE = { faults: 1, absence: 'vote' } as const;
 const digest = (n: number): Uint8Array => new Uint8Array(16).fill(n);

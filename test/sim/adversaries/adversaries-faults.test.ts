@@ -8,12 +8,12 @@ import type { Bank } from '../../../src/protocol/bank.js';
 import { draftDigest, proposalStatement } from '../../../src/protocol/draft/draft.js';
 import { newViewStatement, saltVrfInput, seedVrfInput } from '../../../src/protocol/draft/new-view.js';
 import { verifySignedStatement } from '../../../src/protocol/evidence/signed-statement.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import type { AdversarialSend, Adversary } from '../../../src/sim/adversaries/adversary.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
+import { Random } from '../../../src/virtual/random.js';
 import {
   BANKS,
   chain,

@@ -16,7 +16,6 @@ import {
   proposalStatement,
 } from '../../../src/protocol/draft/draft.js';
 import { verifySignedStatement } from '../../../src/protocol/evidence/signed-statement.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { resultStatement } from '../../../src/protocol/seal/seal.js';
 import type { Message, MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
 import { sketchStatement } from '../../../src/protocol/wire/statements.js';
@@ -26,6 +25,7 @@ import { MAX_REPLAYS, replay } from '../../../src/sim/adversaries/strategies/flo
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
+import { Random } from '../../../src/virtual/random.js';
 
 const suite = defaultSuite(await loadBls());
 const BANKS = 4;

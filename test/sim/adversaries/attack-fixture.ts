@@ -2,7 +2,6 @@ import { genesisChain, leaderOf } from '../../../src/consortium/manifest/chain.j
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import type { Bank } from '../../../src/protocol/bank.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import type { MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
@@ -17,6 +16,7 @@ import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
+import { Random } from '../../../src/virtual/random.js';
 
 export const suite = defaultSuite(await loadBls());
 export const BANKS = 4;

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import type { Adversary, AttackContext } from '../../../src/sim/adversaries/adversary.js';
+import { Random } from '../../../src/virtual/random.js';
 import { contextOf, DATASETS, leader, messagesIn, named, read, sentBy } from './attack-fixture.js';
 import { combineAdversaries, withTrigger } from './combine.js';
 

@@ -4,7 +4,6 @@ import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { entryOf } from '../../../src/data/records/dataset.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
 import { claimsOf, commitmentIn, type DecodedDraft } from '../../../src/protocol/draft/decoded-draft.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import {
   type AcceptedSlices,
   acceptSlices,
@@ -16,6 +15,7 @@ import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js'
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { decodeDraft, ownData } from '../../../src/sim/adversaries/toolkit/drafts.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
+import { Random } from '../../../src/virtual/random.js';
 import { expectGuarantees } from '../guarantees/guarantees.js';
 import { sealedBy } from '../guarantees/guarantees-facts.js';
 import {

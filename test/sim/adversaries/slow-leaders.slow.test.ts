@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
+import { Random } from '../../../src/virtual/random.js';
 
 const suite = defaultSuite(await loadBls());
 

@@ -1,11 +1,11 @@
 import { brotliCompressSync, constants } from 'node:zlib';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { Random } from '../../../src/protocol/local/random.js';
 import { type NaiveOptions, runNaive } from '../../../src/sim/baseline/naive.js';
 import { runCompressedNaive } from '../../../src/sim/baseline/naive-compressed.js';
 import { NaiveMessages } from '../../../src/sim/baseline/naive-messages.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
+import { Random } from '../../../src/virtual/random.js';
 
 const { datasets } = generate({
   banks: 4,

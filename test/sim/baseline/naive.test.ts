@@ -3,13 +3,13 @@ import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { Random } from '../../../src/protocol/local/random.js';
-import { maxBytesPerBank } from '../../../src/protocol/local/traffic.js';
 import { type NaiveOptions, type NaiveResult, runNaive } from '../../../src/sim/baseline/naive.js';
 import { NaiveMessages, naiveCodec } from '../../../src/sim/baseline/naive-messages.js';
 import { NaiveUnion } from '../../../src/sim/baseline/naive-union.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { NETWORK_PRESETS, networkPreset } from '../../../src/sim/network/presets.js';
+import { Random } from '../../../src/virtual/random.js';
+import { maxBytesPerBank } from '../../../src/virtual/traffic.js';
 
 const schemaOf = (absence: 'vote' | 'abstain') =>
   defineSchema({

@@ -19,10 +19,10 @@ import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import type { EpochContext } from '../../../src/protocol/context.js';
 import { decodeDraft } from '../../../src/protocol/draft/decoded-draft.js';
 import { type VerifiedNewView, verifyViewProofs } from '../../../src/protocol/draft/new-view.js';
-import type { Consortium } from '../../../src/protocol/local/consortium.js';
-import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { keyOfShares } from '../../../src/sim/invariants/oprf.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
+import type { Consortium } from '../../../src/virtual/consortium.js';
+import type { EpochRecord } from '../../../src/virtual/epoch-record.js';
 
 /** An epoch with all messages that were sent in it. */
 export interface Intercepted {

@@ -3,11 +3,11 @@ import type { Profile, ProtocolParameters } from '../../../src/consortium/manife
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
+import type { EpochRecord } from '../../../src/virtual/epoch-record.js';
 import { suite } from '../simulate/disputed-fixture.js';
 import { GuessSearch, type Intercepted } from './guess-search.js';
 

@@ -6,8 +6,8 @@ import { MAX_INTEGER } from '../../../src/data/schema/field.js';
 import { encodeRecord, keyDigest } from '../../../src/data/schema/record.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import type { Value } from '../../../src/data/schema/value.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { falsifyRecord, misstateField } from '../../../src/sim/datasets/falsify.js';
+import { Random } from '../../../src/virtual/random.js';
 import { FAILED_BANKS_SCHEMA } from '../../fixtures/failed-banks.js';
 
 const schemaOf = (fields: Record<string, object>): Schema =>

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { generate, generateEpochs } from '../../../src/sim/datasets/generate.js';
+import { Random } from '../../../src/virtual/random.js';
 
 const options = {
   banks: 4,

@@ -1,12 +1,12 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import {
   type GeneratedDatasets,
   type GenerateOptions,
   generate,
 } from '../../../src/sim/datasets/generate.js';
+import { Random } from '../../../src/virtual/random.js';
 
 const make = (changes: Partial<GenerateOptions> = {}): GeneratedDatasets =>
   generate({ banks: 4, records: 40, divergence: 0.1, random: new Random(1), honest: [0, 1, 2], ...changes });

@@ -7,15 +7,15 @@ import { loadBls } from '../../../src/crypto/bls/load.js';
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import type { Evidence } from '../../../src/protocol/evidence/format.js';
-import { createConsortium } from '../../../src/protocol/local/consortium.js';
-import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { AdversarialSend, Adversary, AttackContext } from '../../../src/sim/adversaries/adversary.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
+import { createConsortium } from '../../../src/virtual/consortium.js';
+import type { EpochRecord } from '../../../src/virtual/epoch-record.js';
+import { Random } from '../../../src/virtual/random.js';
 import { totalsBy } from '../simulate/disputed-fixture.js';
 
 /** A suite for verifying evidence, which shares no cache with the one that the simulated banks use. */

@@ -4,13 +4,13 @@ import { countingSuite } from '../../../src/consortium/signing/counting-suite.js
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import * as backends from '../../../src/crypto/bls/load.js';
 import { nobleBls } from '../../../src/crypto/bls/noble.js';
-import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
 import { reportPage } from '../../../src/report/html/report-page.js';
 import { cryptographyOf } from '../../../src/report/model/dry-run-report.js';
 import type { Report } from '../../../src/report/model/report.js';
 import { summarise } from '../../../src/report/terminal/summary.js';
 import { paintFor } from '../../../src/report/text/paint.js';
 import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
+import { memoisedSuite } from '../../../src/virtual/memoised-suite.js';
 import { sampleReport } from '../../report/html/sample-report.js';
 
 const fallback = 'blst does not load: no binary';

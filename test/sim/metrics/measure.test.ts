@@ -4,8 +4,8 @@ import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { OutcomeRow } from '../../../src/data/outcome/outcome.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { Value } from '../../../src/data/schema/value.js';
-import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { accuracyOf, type MeasureContext, measureEpoch } from '../../../src/sim/metrics/measure.js';
+import type { EpochRecord } from '../../../src/virtual/epoch-record.js';
 
 const schema = defineSchema({
   name: 'tiny',

@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { maxFaults, quorum } from '../../../src/consortium/manifest/quorum.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import { NETWORK_PRESETS, networkPreset } from '../../../src/sim/network/presets.js';
 import {
   describeNetwork,
@@ -11,6 +10,7 @@ import {
   type NetworkModel,
   propagationBoundMs,
 } from '../../../src/virtual/network.js';
+import { Random } from '../../../src/virtual/random.js';
 
 const QUIET: NetworkModel = {
   name: 'test',

@@ -3,13 +3,13 @@ import type { TotalsRoute } from '../../../src/consortium/manifest/parameters.js
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
+import { Random } from '../../../src/virtual/random.js';
 import { totalsBy } from './disputed-fixture.js';
 
 const suite = defaultSuite(await loadBls());

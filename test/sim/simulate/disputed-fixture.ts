@@ -6,13 +6,13 @@ import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import type { Value } from '../../../src/data/schema/value.js';
-import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import type { SimulatedOprfOptions } from '../../../src/sim/hosts/consortium-options.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
+import type { EpochRecord } from '../../../src/virtual/epoch-record.js';
 import type { NetworkModel } from '../../../src/virtual/network.js';
 
 export const suite = defaultSuite(await loadBls(), await loadRistretto());

@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import type { Report } from '../../../src/report/model/report.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
@@ -14,6 +13,7 @@ import { generateDatasets } from '../../../src/sim/simulate/generate-datasets.js
 import type { GeneratedPlanOptions } from '../../../src/sim/simulate/generated-plan.js';
 import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 import { Simulation } from '../../../src/sim/simulate/simulation.js';
+import { Random } from '../../../src/virtual/random.js';
 import { expectSound } from './sound-report.js';
 
 const suite = defaultSuite(await loadBls());

@@ -15,8 +15,8 @@ import * as documents from '../../../src/protocol/seal/documents.js';
 import { JOBS } from '../../../tools/bench/epochs/jobs.js';
 
 const sim = {
-  ...(await import('../../../src/protocol/local/consortium.js')),
-  ...(await import('../../../src/protocol/local/random.js')),
+  ...(await import('../../../src/virtual/consortium.js')),
+  ...(await import('../../../src/virtual/random.js')),
   ...(await import('../../../src/sim/adversaries/adversary.js')),
   ...(await import('../../../src/sim/datasets/generate.js')),
   ...(await import('../../../src/sim/hosts/simulated-consortium.js')),

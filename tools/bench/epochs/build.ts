@@ -19,8 +19,8 @@ const PROTOCOL_MODULES = [
 
 /** The modules of the simulator that the jobs use. Older builds export all this from `concordat/sim`. */
 const SIMULATOR_MODULES = [
-  ['protocol/local/consortium'],
-  ['protocol/local/random'],
+  ['virtual/consortium', 'protocol/local/consortium'],
+  ['virtual/random', 'protocol/local/random'],
   ['sim/adversaries/adversary'],
   ['sim/datasets/generate'],
   ['sim/hosts/simulated-consortium'],
@@ -40,8 +40,8 @@ export interface Build {
     typeof import('../../../src/protocol/seal/documents.js') &
     typeof import('../../../src/protocol/seal/check-seal.js') &
     typeof import('../../../src/consortium/signing/suite.js');
-  readonly sim: typeof import('../../../src/protocol/local/consortium.js') &
-    typeof import('../../../src/protocol/local/random.js') &
+  readonly sim: typeof import('../../../src/virtual/consortium.js') &
+    typeof import('../../../src/virtual/random.js') &
     typeof import('../../../src/sim/adversaries/adversary.js') &
     typeof import('../../../src/sim/datasets/generate.js') &
     typeof import('../../../src/sim/hosts/simulated-consortium.js') &

@@ -26,8 +26,6 @@ import {
 } from '../../../src/protocol/barrier/status.js';
 import { ESTIMATE, VOTE } from '../../../src/protocol/barrier/stop-agreement.js';
 import { type Evidence, evidenceName } from '../../../src/protocol/evidence/format.js';
-import { type DryRunProver, ProofHost } from '../../../src/protocol/local/proof-host.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import type { Seal } from '../../../src/protocol/seal/seal.js';
 import { extendChain, sealedEpochCodec } from '../../../src/protocol/seal/sealed-epoch.js';
 import { selectCheckpoint } from '../../../src/protocol/sync/checkpoints.js';
@@ -39,6 +37,8 @@ import { ByzantineProcess } from '../../../src/sim/hosts/byzantine-process.js';
 import { EquivocationChecker } from '../../../src/sim/invariants/equivocation.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import type { BankProcessOptions } from '../../../src/virtual/bank-process.js';
+import { type DryRunProver, ProofHost } from '../../../src/virtual/proof-host.js';
+import { Random } from '../../../src/virtual/random.js';
 import type { NodeEffects } from '../../../src/virtual/world.js';
 
 /** The settings of an attack. */

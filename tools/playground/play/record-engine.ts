@@ -2,7 +2,6 @@ import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
-import type { Consortium } from '../../../src/protocol/local/consortium.js';
 import { decodePeerFrame } from '../../../src/replication/core/log/messages.js';
 import { BATCH_SIZE } from '../../../src/replication/core/operations/operation.js';
 import { messageCodec as pbft } from '../../../src/replication/core/pbft/messages.js';
@@ -11,6 +10,7 @@ import { BEGIN_MS, EngineTrials, LATENCY_MS } from '../../../src/replication/sim
 import { FAULTS } from '../../../src/replication/sim/comparison/faults.js';
 import type { StepInfo } from '../../../src/report/html/phases.js';
 import { counted, grouped } from '../../../src/report/text/numbers.js';
+import type { Consortium } from '../../../src/virtual/consortium.js';
 import { bankName, type RecordedTrace, TraceRecorder } from './recorded-trace.js';
 import { SAMPLE_SIZE } from './sample.js';
 import type { Scenario } from './scenario.js';

@@ -2,9 +2,6 @@ import { genesisChain, leaderOf } from '../../../src/consortium/manifest/chain.j
 import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
-import type { Consortium } from '../../../src/protocol/local/consortium.js';
-import { type EpochRecord, wasSilent } from '../../../src/protocol/local/epoch-record.js';
-import { Random } from '../../../src/protocol/local/random.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import { stepOf } from '../../../src/report/html/phases.js';
 import { counted, grouped, groupedText, percent } from '../../../src/report/text/numbers.js';
@@ -13,7 +10,10 @@ import { runNaive } from '../../../src/sim/baseline/naive.js';
 import type { GeneratedDatasets } from '../../../src/sim/datasets/generate.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { accuracyOf, measureEpoch } from '../../../src/sim/metrics/measure.js';
+import type { Consortium } from '../../../src/virtual/consortium.js';
+import { type EpochRecord, wasSilent } from '../../../src/virtual/epoch-record.js';
 import { type NetworkModel, propagationBoundMs } from '../../../src/virtual/network.js';
+import { Random } from '../../../src/virtual/random.js';
 import { bankName, type RecordedTrace, TraceRecorder } from './recorded-trace.js';
 import { sampleOf } from './sample.js';
 

@@ -8,9 +8,9 @@ import { MAX_BANKS_VOTING_TO_ALL } from '../../../consortium/manifest/parameters
 import { maxFaults, quorum } from '../../../consortium/manifest/quorum.js';
 import { defaultSuite } from '../../../consortium/signing/suite.js';
 import { loadBls } from '../../../crypto/bls/load.js';
-import { memoisedSuite } from '../../../protocol/local/memoised-suite.js';
 import type { Report } from '../../../report/model/report.js';
 import { simulationReport } from '../../../sim/simulate/generated-plan.js';
+import { memoisedSuite } from '../../../virtual/memoised-suite.js';
 import { BATCH_SIZE } from '../../core/operations/operation.js';
 import { ENGINE_NAMES } from '../../core/setup.js';
 import type { Comparison, ComparisonRow, Expectation, OperationsRow } from '../../report/comparison/model.js';

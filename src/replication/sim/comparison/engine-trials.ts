@@ -1,10 +1,10 @@
 import type { Suite } from '../../../consortium/signing/suite.js';
-import type { Consortium } from '../../../protocol/local/consortium.js';
-import { Random } from '../../../protocol/local/random.js';
-import { trafficBetween, type Volume } from '../../../protocol/local/traffic.js';
 import { networkPreset } from '../../../sim/network/presets.js';
+import type { Consortium } from '../../../virtual/consortium.js';
 import type { Partition } from '../../../virtual/network.js';
+import { Random } from '../../../virtual/random.js';
 import type { TraceEvent } from '../../../virtual/trace.js';
+import { trafficBetween, type Volume } from '../../../virtual/traffic.js';
 import { type SimNode, World } from '../../../virtual/world.js';
 import { decodePeerFrame } from '../../core/log/messages.js';
 import { CHECKPOINT_ENTRIES } from '../../core/operations/executor.js';

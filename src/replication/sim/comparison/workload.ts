@@ -1,7 +1,7 @@
 import { maxFaults } from '../../../consortium/manifest/quorum.js';
 import type { Suite } from '../../../consortium/signing/suite.js';
-import { type Consortium, createConsortium } from '../../../protocol/local/consortium.js';
-import { Random, xoshiro128 } from '../../../protocol/local/random.js';
+import { type Consortium, createConsortium } from '../../../virtual/consortium.js';
+import { Random, xoshiro128 } from '../../../virtual/random.js';
 import type { World } from '../../../virtual/world.js';
 import type { Operation } from '../../core/operations/operation.js';
 import type { ReplicationChecker } from '../log/checker.js';

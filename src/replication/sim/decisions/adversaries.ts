@@ -1,5 +1,5 @@
 import { encode } from '../../../crypto/encoding/encoding.js';
-import type { Random } from '../../../protocol/local/random.js';
+import type { Random } from '../../../virtual/random.js';
 import { NO_EFFECTS, type NodeEffects, SILENT_NODE, type SimNode } from '../../../virtual/world.js';
 import { messageCodec } from '../../core/decisions/handover-exchange.js';
 import type { DecisionVoter } from '../../core/decisions/terms.js';

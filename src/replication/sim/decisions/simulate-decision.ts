@@ -8,10 +8,10 @@ import { expectTolerance, maxFaults } from '../../../consortium/manifest/quorum.
 import { defaultSuite } from '../../../consortium/signing/suite.js';
 import { loadBls } from '../../../crypto/bls/load.js';
 import { optionError } from '../../../data/option-error.js';
-import { createConsortium } from '../../../protocol/local/consortium.js';
-import { Random } from '../../../protocol/local/random.js';
-import type { Traffic } from '../../../protocol/local/traffic.js';
 import { type NetworkPreset, networkPreset } from '../../../sim/network/presets.js';
+import { createConsortium } from '../../../virtual/consortium.js';
+import { Random } from '../../../virtual/random.js';
+import type { Traffic } from '../../../virtual/traffic.js';
 import { DECISION_TIMEOUT_MS } from '../../core/decisions/decision.js';
 import { decisionVoter } from '../../core/decisions/terms.js';
 import type { DecisionOptions, DecisionOutcome, DecisionResult } from '../../core/decisions/types.js';

@@ -1,9 +1,9 @@
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
 import { decode } from '../../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../crypto/encoding/error.js';
-import type { Random } from '../../../protocol/local/random.js';
 import type { NetworkModel } from '../../../virtual/network.js';
 import { type Crash, HostedProcess, type InputBatch, type SimulatedStep } from '../../../virtual/process.js';
+import type { Random } from '../../../virtual/random.js';
 import { NO_EFFECTS, type NodeEffects, World } from '../../../virtual/world.js';
 import { type Decision, proposeDecision } from '../../core/decisions/decision.js';
 import { HandoverExchange, messageCodec } from '../../core/decisions/handover-exchange.js';

@@ -3,7 +3,7 @@
  * engine-independent adversaries that `compare` uses. Campaigns have more, in test/campaign/replication.
  */
 
-import type { Random } from '../../../protocol/local/random.js';
+import type { Random } from '../../../virtual/random.js';
 import type { Authenticator } from '../../core/engine/authenticator.js';
 import { decodeEntry, encodeEntry } from '../../core/operations/entry.js';
 import { signBatch } from '../../core/operations/operation.js';

@@ -10,9 +10,9 @@ import { SketchItems } from '../../../data/sketch/sketch-items.js';
 import { decodeSymbols, MAX_SKETCH_SYMBOLS } from '../../../data/sketch/sketch-symbols.js';
 import { commitmentStatement } from '../../../protocol/commitment/commitment.js';
 import type { DraftProposal } from '../../../protocol/draft/draft.js';
-import { Random } from '../../../protocol/local/random.js';
 import type { InclusionRequest } from '../../../protocol/wire/messages.js';
 import { inclusionRequestStatement } from '../../../protocol/wire/statements.js';
+import { Random } from '../../../virtual/random.js';
 import { falsifyRecord } from '../../datasets/falsify.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
 import {

@@ -39,9 +39,9 @@ import {
   tableRule,
 } from '../../../protocol/draft/draft.js';
 import { verifyDraftProofs } from '../../../protocol/draft/new-view.js';
-import type { Random } from '../../../protocol/local/random.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
+import type { Random } from '../../../virtual/random.js';
 import type { AdversarialSend, AttackContext } from '../adversary.js';
 import { remember } from './attack-steps.js';
 

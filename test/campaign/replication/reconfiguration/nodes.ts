@@ -3,7 +3,6 @@
 import { concatBytes, equalBytes } from '../../../../src/crypto/encoding/bytes.js';
 import { encode, list } from '../../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../../src/crypto/encoding/error.js';
-import type { Random } from '../../../../src/protocol/local/random.js';
 import type { HostEffects } from '../../../../src/replication/core/host/hosted-replica.js';
 import type { Successor } from '../../../../src/replication/core/host/reconfiguration.js';
 import type { LogConfiguration } from '../../../../src/replication/core/operations/configuration.js';
@@ -13,6 +12,7 @@ import type { ReplicaBehavior } from '../../../../src/replication/sim/log/advers
 import type { EngineChecker } from '../../../../src/replication/sim/log/engine-checker.js';
 import { ReplicaNode, type ReplicaNodeOptions } from '../../../../src/replication/sim/log/replica-node.js';
 import type { CrashPoint } from '../../../../src/virtual/process.js';
+import type { Random } from '../../../../src/virtual/random.js';
 import { NO_EFFECTS, type NodeEffects, type SimNode } from '../../../../src/virtual/world.js';
 import type { ManifestChecker } from './checker.js';
 

@@ -1,11 +1,11 @@
 import { quorum } from '../../../../src/consortium/manifest/quorum.js';
-import { Random } from '../../../../src/protocol/local/random.js';
 import type { EngineFactory } from '../../../../src/replication/core/engine/engine.js';
 import type { LogConfiguration } from '../../../../src/replication/core/operations/configuration.js';
 import { type AuditAnchor, anchorOf } from '../../../../src/replication/core/state/layout.js';
 import { ByzantineReplica } from '../../../../src/replication/sim/log/byzantine-replica.js';
 import { ReplicationChecker } from '../../../../src/replication/sim/log/checker.js';
 import { EngineChecker } from '../../../../src/replication/sim/log/engine-checker.js';
+import { Random } from '../../../../src/virtual/random.js';
 import { type SimNode, World } from '../../../../src/virtual/world.js';
 import { violationOf } from '../../campaign.js';
 import { simulatedAuthenticators } from '../authenticators.js';

@@ -1,6 +1,6 @@
-import { Random } from '../../../../src/protocol/local/random.js';
 import { membershipFault } from '../../../../src/replication/core/host/reconfiguration.js';
 import type { CrashPoint } from '../../../../src/virtual/process.js';
+import { Random } from '../../../../src/virtual/random.js';
 import type { CampaignEngine, ReplicationScenario } from '../scenario.js';
 
 /** A manifest that follows the first one. */

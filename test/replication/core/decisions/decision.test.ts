@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { Random } from '../../../../src/protocol/local/random.js';
 import { type Decision, proposeDecision } from '../../../../src/replication/core/decisions/decision.js';
 import { quorumRule, raftRule } from '../../../../src/replication/core/decisions/terms.js';
 import type { DecisionOptions, DecisionResult } from '../../../../src/replication/core/decisions/types.js';
@@ -11,6 +10,7 @@ import {
 import type { DecisionAdversary } from '../../../../src/replication/sim/decisions/adversaries.js';
 import { DecisionSimulation } from '../../../../src/replication/sim/decisions/simulation.js';
 import { networkPreset } from '../../../../src/sim/network/presets.js';
+import { Random } from '../../../../src/virtual/random.js';
 import { simulatedVoters } from '../../../campaign/decisions/voters.js';
 import { codeOf } from '../../../code-of.js';
 

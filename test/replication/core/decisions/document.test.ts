@@ -2,12 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { defaultSuite } from '../../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../../src/crypto/bls/load.js';
 import { defineSchema } from '../../../../src/index.js';
-import { createConsortium } from '../../../../src/protocol/local/consortium.js';
-import { Random } from '../../../../src/protocol/local/random.js';
 import { decisionDocument, verifyDecision } from '../../../../src/replication/core/decisions/document.js';
 import { decisionVoter } from '../../../../src/replication/core/decisions/terms.js';
 import type { DecisionRecord } from '../../../../src/replication/core/decisions/types.js';
 import { DecisionContext, type DecisionVote } from '../../../../src/replication/core/decisions/votes.js';
+import { createConsortium } from '../../../../src/virtual/consortium.js';
+import { Random } from '../../../../src/virtual/random.js';
 import { codeOf } from '../../../code-of.js';
 
 const schema = defineSchema({

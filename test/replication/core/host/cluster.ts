@@ -1,4 +1,3 @@
-import { Random } from '../../../../src/protocol/local/random.js';
 import type { Submission, SubmissionError } from '../../../../src/replication/core/client/submission.js';
 import {
   HostedReplica,
@@ -11,6 +10,7 @@ import type { SignedBatch } from '../../../../src/replication/core/operations/op
 import type { OperationOutcome } from '../../../../src/replication/core/operations/outcome.js';
 import { type DurableEntries, MemoryStore } from '../../../../src/replication/core/state/store.js';
 import { PAYMENT_MACHINE } from '../../../../src/replication/sim/log/payments.js';
+import { Random } from '../../../../src/virtual/random.js';
 import { ENGINES } from '../../../campaign/replication/engines.js';
 import { drawReplicationScenario } from '../../../campaign/replication/scenario.js';
 import { AUTHENTICATORS, CONSORTIUM } from '../operations-fixture.js';

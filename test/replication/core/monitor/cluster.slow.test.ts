@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { Random } from '../../../../src/protocol/local/random.js';
 import { frameLogMessage } from '../../../../src/replication/core/log/messages.js';
 import { healthOf } from '../../../../src/replication/core/monitor/metrics.js';
 import type { StateMachine } from '../../../../src/replication/core/operations/state-machine.js';
@@ -7,6 +6,7 @@ import { ReplicationChecker } from '../../../../src/replication/sim/log/checker.
 import { tally } from '../../../../src/replication/sim/log/payments.js';
 import { ReplicaNode } from '../../../../src/replication/sim/log/replica-node.js';
 import type { Partition } from '../../../../src/virtual/network.js';
+import { Random } from '../../../../src/virtual/random.js';
 import { World } from '../../../../src/virtual/world.js';
 import { simulatedAuthenticators } from '../../../campaign/replication/authenticators.js';
 import { calmWith } from '../../../campaign/replication/calm.mjs';

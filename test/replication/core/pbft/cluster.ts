@@ -1,5 +1,4 @@
 import { decode, encode } from '../../../../src/crypto/encoding/encoding.js';
-import { Random } from '../../../../src/protocol/local/random.js';
 import type { Engine, EngineInput, EngineOutput } from '../../../../src/replication/core/engine/engine.js';
 import type { PbftSettings } from '../../../../src/replication/core/pbft/context.js';
 import { messageCodec, type PbftMessage } from '../../../../src/replication/core/pbft/messages.js';
@@ -10,6 +9,7 @@ import {
   PbftCommittee,
   type PbftStatement,
 } from '../../../../src/replication/core/pbft/statements.js';
+import { Random } from '../../../../src/virtual/random.js';
 import { simulatedAuthenticators } from '../../../campaign/replication/authenticators.js';
 
 /** A message under way. */

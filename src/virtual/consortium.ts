@@ -1,27 +1,28 @@
-import { generateOprfKey } from '../../consortium/dkg/in-process.js';
+import { generateOprfKey } from '../consortium/dkg/in-process.js';
 import {
   type BankEntry,
   genesisCommitment,
   Manifest,
   type ManifestBody,
-} from '../../consortium/manifest/manifest.js';
-import type { OprfLimits } from '../../consortium/manifest/oprf-terms.js';
+} from '../consortium/manifest/manifest.js';
+import type { OprfLimits } from '../consortium/manifest/oprf-terms.js';
 import {
   DEFAULT_PARAMETERS,
   defaultStatistics,
   type ProtocolParameters,
-} from '../../consortium/manifest/parameters.js';
-import { profileOf, storedProfile } from '../../consortium/manifest/profile.js';
-import type { ProofTerms } from '../../consortium/manifest/proof-terms.js';
-import { NEWEST_PROTOCOL } from '../../consortium/manifest/protocol-version.js';
-import { expectTerms } from '../../consortium/manifest/terms.js';
-import type { Suite } from '../../consortium/signing/suite.js';
-import type { Bls } from '../../crypto/bls/bls.js';
-import { hash } from '../../crypto/hashes/hash.js';
-import { type BankSecrets, publicKeys, unprovenPublicKeys } from '../../crypto/keys/keys.js';
-import { NO_TABLE, type Schema } from '../../data/schema/schema.js';
-import { dryRunSecrets } from './dry-run-secrets.js';
+} from '../consortium/manifest/parameters.js';
+import { profileOf, storedProfile } from '../consortium/manifest/profile.js';
+import type { ProofTerms } from '../consortium/manifest/proof-terms.js';
+import { NEWEST_PROTOCOL } from '../consortium/manifest/protocol-version.js';
+import { expectTerms } from '../consortium/manifest/terms.js';
+import type { Suite } from '../consortium/signing/suite.js';
+import type { Bls } from '../crypto/bls/bls.js';
+import { hash } from '../crypto/hashes/hash.js';
+import { freshBytes } from '../crypto/keys/entropy.js';
+import { type BankSecrets, publicKeys, unprovenPublicKeys } from '../crypto/keys/keys.js';
+import { NO_TABLE, type Schema } from '../data/schema/schema.js';
 import type { Random } from './random.js';
+import { dryRunSecrets } from './secrets.js';
 
 /** A consortium together with the secrets of all its banks. Only a dry run has one. */
 export interface Consortium {
@@ -65,14 +66,6 @@ export function drawKeys(bls: Bls, random: Random): BankKeys {
 /** Generates a bank's keys from the platform's cryptographic randomness. */
 export function freshKeys(bls: Bls): BankKeys {
   return keysFrom(bls, dryRunSecrets(freshBytes()));
-}
-
-/**
- * Returns 32 bytes of the platform's cryptographic randomness. Only the host of a dry run may call this, never
- * the core.
- */
-export function freshBytes(): Uint8Array {
-  return globalThis.crypto.getRandomValues(new Uint8Array(32));
 }
 
 /** Derives the public keys that belong to `secrets`. */

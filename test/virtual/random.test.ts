@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
-import { Random, xoshiro128 } from '../../../src/protocol/local/random.js';
+import { toHex, utf8 } from '../../src/crypto/encoding/bytes.js';
+import { Random, xoshiro128 } from '../../src/virtual/random.js';
 
 const draws = (random: Random, count = 20): number[] => Array.from({ length: count }, () => random.next());
 

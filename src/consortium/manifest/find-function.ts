@@ -1,13 +1,13 @@
 /** Checks the option `reconcileFunction`, for dry runs and for real banks. */
 
+import { optionError } from '../../data/option-error.js';
+import type { ReconcileFunction } from '../../data/outcome/reconcile-function.js';
 import {
   DEFAULT_TIME_LIMIT_MS,
   type FunctionTerms,
   functionLabel,
   functionTermsFault,
-} from '../../consortium/manifest/parameters.js';
-import { optionError } from '../../data/option-error.js';
-import type { ReconcileFunction } from '../../data/outcome/reconcile-function.js';
+} from './parameters.js';
 
 /**
  * Returns the terms under which a new manifest would name a function.

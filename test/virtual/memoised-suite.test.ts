@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { countingSuite } from '../../../src/consortium/signing/counting-suite.js';
-import type { Suite } from '../../../src/consortium/signing/suite.js';
-import type { ProvenKey } from '../../../src/crypto/bls/bls.js';
-import { ConcordatError } from '../../../src/crypto/encoding/error.js';
-import type { DispersalHeader } from '../../../src/crypto/slices/dispersal.js';
-import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
+import { countingSuite } from '../../src/consortium/signing/counting-suite.js';
+import type { Suite } from '../../src/consortium/signing/suite.js';
+import type { ProvenKey } from '../../src/crypto/bls/bls.js';
+import { ConcordatError } from '../../src/crypto/encoding/error.js';
+import type { DispersalHeader } from '../../src/crypto/slices/dispersal.js';
+import { memoisedSuite } from '../../src/virtual/memoised-suite.js';
 
 /** A suite that says yes to everything and counts how often it was really asked. */
 function askedSuite(): { suite: Suite; asked: () => number } {

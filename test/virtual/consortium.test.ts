@@ -1,12 +1,12 @@
 import { expect, it, vi } from 'vitest';
-import { manifestDocument, readManifest } from '../../../src/consortium/manifest/documents.js';
-import { Manifest, manifestDigest } from '../../../src/consortium/manifest/manifest.js';
-import { defaultSuite } from '../../../src/consortium/signing/suite.js';
-import { loadBls } from '../../../src/crypto/bls/load.js';
-import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { createConsortium, freshKeys } from '../../../src/protocol/local/consortium.js';
-import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
-import { Random } from '../../../src/protocol/local/random.js';
+import { manifestDocument, readManifest } from '../../src/consortium/manifest/documents.js';
+import { Manifest, manifestDigest } from '../../src/consortium/manifest/manifest.js';
+import { defaultSuite } from '../../src/consortium/signing/suite.js';
+import { loadBls } from '../../src/crypto/bls/load.js';
+import { toHex } from '../../src/crypto/encoding/bytes.js';
+import { createConsortium, freshKeys } from '../../src/virtual/consortium.js';
+import { Random } from '../../src/virtual/random.js';
+import { dryRunSecrets } from '../../src/virtual/secrets.js';
 
 const bls = await loadBls();
 const suite = defaultSuite(bls);

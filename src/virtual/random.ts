@@ -1,6 +1,6 @@
-import { isBytes, utf8 } from '../../crypto/encoding/bytes.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
-import { hash } from '../../crypto/hashes/hash.js';
+import { isBytes, utf8 } from '../crypto/encoding/bytes.js';
+import { ConcordatError } from '../crypto/encoding/error.js';
+import { hash } from '../crypto/hashes/hash.js';
 
 /** The errors of {@link Random}. */
 export type RandomError =

@@ -1,13 +1,13 @@
-import type { DispersalScheme, Suite } from '../../consortium/signing/suite.js';
-import type { ProvenKey } from '../../crypto/bls/bls.js';
-import { toHex, uint64 } from '../../crypto/encoding/bytes.js';
-import { encode } from '../../crypto/encoding/encoding.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
-import { hash } from '../../crypto/hashes/hash.js';
-import { SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
-import { headerCodec } from '../../crypto/slices/dispersal.js';
-import type { SharedWork } from '../../data/base/base-store.js';
-import { getOrInsert } from '../../data/maps.js';
+import type { DispersalScheme, Suite } from '../consortium/signing/suite.js';
+import type { ProvenKey } from '../crypto/bls/bls.js';
+import { toHex, uint64 } from '../crypto/encoding/bytes.js';
+import { encode } from '../crypto/encoding/encoding.js';
+import { isConcordatError } from '../crypto/encoding/error.js';
+import { hash } from '../crypto/hashes/hash.js';
+import { SharingCommitments } from '../crypto/sharing/verifiable-sharing.js';
+import { headerCodec } from '../crypto/slices/dispersal.js';
+import type { SharedWork } from '../data/base/base-store.js';
+import { getOrInsert } from '../data/maps.js';
 
 /**
  * Returns a suite that computes each verification once for all banks of a dry run. A verification depends

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { defaultSuite } from '../../../src/consortium/signing/suite.js';
-import { loadBls } from '../../../src/crypto/bls/load.js';
-import { defineSchema } from '../../../src/data/definition/schema-json.js';
-import { Dataset } from '../../../src/data/records/dataset.js';
-import { createConsortium, freshKeys } from '../../../src/protocol/local/consortium.js';
-import { Random } from '../../../src/protocol/local/random.js';
-import { verifySeal } from '../../../src/protocol/seal/verify-seal.js';
-import { reconcile } from '../../../src/reconcile.js';
-import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
+import { defaultSuite } from '../../src/consortium/signing/suite.js';
+import { loadBls } from '../../src/crypto/bls/load.js';
+import { defineSchema } from '../../src/data/definition/schema-json.js';
+import { Dataset } from '../../src/data/records/dataset.js';
+import { verifySeal } from '../../src/protocol/seal/verify-seal.js';
+import { reconcile } from '../../src/reconcile.js';
+import { simulationReport } from '../../src/sim/simulate/generated-plan.js';
+import { createConsortium, freshKeys } from '../../src/virtual/consortium.js';
+import { Random } from '../../src/virtual/random.js';
 
 const schema = defineSchema({
   name: 'accounts',

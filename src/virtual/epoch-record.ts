@@ -1,14 +1,14 @@
 // Collects what the banks of a dry run report and exchange during one epoch. Reports are computed from this record.
 
-import type { SignatureCounts } from '../../consortium/signing/counting-suite.js';
-import { slotKey } from '../../consortium/signing/slot.js';
-import { toHex } from '../../crypto/encoding/bytes.js';
-import type { ReconcileRequest } from '../../data/outcome/request.js';
-import type { Dataset } from '../../data/records/dataset.js';
-import type { Evidence } from '../evidence/format.js';
-import { resultRootOf } from '../seal/seal.js';
-import type { Output, SealedOutput } from '../wire/effects.js';
-import type { Message } from '../wire/messages.js';
+import type { SignatureCounts } from '../consortium/signing/counting-suite.js';
+import { slotKey } from '../consortium/signing/slot.js';
+import { toHex } from '../crypto/encoding/bytes.js';
+import type { ReconcileRequest } from '../data/outcome/request.js';
+import type { Dataset } from '../data/records/dataset.js';
+import type { Evidence } from '../protocol/evidence/format.js';
+import { resultRootOf } from '../protocol/seal/seal.js';
+import type { Output, SealedOutput } from '../protocol/wire/effects.js';
+import type { Message } from '../protocol/wire/messages.js';
 import { type Traffic, trafficBetween } from './traffic.js';
 
 /** The observations that are collected while an epoch runs. Arrays are indexed by bank unless stated otherwise. */

@@ -1,7 +1,7 @@
 import { hkdfModR } from 'micro-key-producer/bls.js';
-import { utf8 } from '../../crypto/encoding/bytes.js';
-import { hash } from '../../crypto/hashes/hash.js';
-import { BankSecrets } from '../../crypto/keys/keys.js';
+import { utf8 } from '../crypto/encoding/bytes.js';
+import { hash } from '../crypto/hashes/hash.js';
+import { BankSecrets } from '../crypto/keys/keys.js';
 
 /**
  * Derives the secrets of a simulated bank from 32 bytes, with one hash for each. A real bank derives them from a

@@ -1,18 +1,18 @@
-import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { Manifest } from '../consortium/manifest/manifest.js';
 import {
   developmentTerms,
   maxProvenRows,
   type ProofTerms,
   verificationKeyOf,
-} from '../../consortium/manifest/proof-terms.js';
-import { equalBytes } from '../../crypto/encoding/bytes.js';
-import type { Prover } from '../../crypto/proofs/chunk.js';
-import { simulateProofs, trapdoorProof } from '../../crypto/proofs/development-key.js';
-import type { Claim, Verifier } from '../../crypto/proofs/groth16.js';
-import { optionError } from '../../data/option-error.js';
-import type { Schema } from '../../data/schema/schema.js';
-import { findFalseClaim } from '../statistics/proof-check.js';
-import type { ProofAnswer, ProofRequest } from '../wire/proofs.js';
+} from '../consortium/manifest/proof-terms.js';
+import { equalBytes } from '../crypto/encoding/bytes.js';
+import type { Prover } from '../crypto/proofs/chunk.js';
+import { simulateProofs, trapdoorProof } from '../crypto/proofs/development-key.js';
+import type { Claim, Verifier } from '../crypto/proofs/groth16.js';
+import { optionError } from '../data/option-error.js';
+import type { Schema } from '../data/schema/schema.js';
+import { findFalseClaim } from '../protocol/statistics/proof-check.js';
+import type { ProofAnswer, ProofRequest } from '../protocol/wire/proofs.js';
 import type { ProofCost } from './epoch-record.js';
 import type { Random } from './random.js';
 

@@ -1,7 +1,8 @@
 // The options that `reconcile` and the simulator share, and their validation.
 
-import { loadSuite } from '../../consortium/manifest/load-suite.js';
-import { type OprfLimits, proposedAllowance } from '../../consortium/manifest/oprf-terms.js';
+import { termsOfFunction } from '../consortium/manifest/find-function.js';
+import { loadSuite } from '../consortium/manifest/load-suite.js';
+import { type OprfLimits, proposedAllowance } from '../consortium/manifest/oprf-terms.js';
 import {
   defaultStatistics,
   PROFILE_RULES,
@@ -10,20 +11,19 @@ import {
   type ProtocolParameters,
   STATISTICS_MODES,
   type StatisticsMode,
-} from '../../consortium/manifest/parameters.js';
-import { defaultDisclosureRateLimit, plannedRecordLength } from '../../consortium/manifest/payload-size.js';
-import { PROOFS_MODES, type ProofsMode, proofsConflict } from '../../consortium/manifest/proof-terms.js';
-import { expectTolerance, maxFaults } from '../../consortium/manifest/quorum.js';
-import type { Suite } from '../../consortium/signing/suite.js';
-import { toHex } from '../../crypto/encoding/bytes.js';
-import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import { bankIndexOf, choiceOption, integerOption, optionError } from '../../data/option-error.js';
-import type { ReconcileFunction } from '../../data/outcome/reconcile-function.js';
-import { commonRowsLoader } from '../../data/records/common-rows.js';
-import { Dataset } from '../../data/records/dataset.js';
-import { isRowObject, type RowInput } from '../../data/schema/row.js';
-import type { Schema } from '../../data/schema/schema.js';
-import { termsOfFunction } from './find-function.js';
+} from '../consortium/manifest/parameters.js';
+import { defaultDisclosureRateLimit, plannedRecordLength } from '../consortium/manifest/payload-size.js';
+import { PROOFS_MODES, type ProofsMode, proofsConflict } from '../consortium/manifest/proof-terms.js';
+import { expectTolerance, maxFaults } from '../consortium/manifest/quorum.js';
+import type { Suite } from '../consortium/signing/suite.js';
+import { toHex } from '../crypto/encoding/bytes.js';
+import { ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
+import { bankIndexOf, choiceOption, integerOption, optionError } from '../data/option-error.js';
+import type { ReconcileFunction } from '../data/outcome/reconcile-function.js';
+import { commonRowsLoader } from '../data/records/common-rows.js';
+import { Dataset } from '../data/records/dataset.js';
+import { isRowObject, type RowInput } from '../data/schema/row.js';
+import type { Schema } from '../data/schema/schema.js';
 import type { DryRunProver } from './proof-host.js';
 
 /** The privacy profile of a dry run. Under `private`, each bank has the allowance that setup would propose. */
