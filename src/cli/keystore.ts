@@ -13,8 +13,8 @@ import {
 import { DEFAULT_KEYSTORE_COST, MAX_OPENING_COST, MIN_KEYSTORE_COST } from '../crypto/keys/keystore.js';
 import { bankNameProblem } from '../data/resolve/bank-names.js';
 import { keystoreOpener, type UnlockOptions } from '../host/keys/keystore.js';
-import { jsonText } from '../report/text/formats.js';
 import { inputError, usageError } from '../system/errors.js';
+import { jsonText } from '../system/json-file.js';
 import { expectNew } from '../system/output.js';
 import { wholeNumber } from './options.js';
 import { warn } from './output.js';

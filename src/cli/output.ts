@@ -3,9 +3,9 @@
 import { isConcordatError } from '../crypto/encoding/error.js';
 import { exitCodeOf } from '../report/terminal/failure.js';
 import { type Fact, labelledLines } from '../report/text/facts.js';
-import { jsonText } from '../report/text/formats.js';
 import { type Paint, paintFor } from '../report/text/paint.js';
 import { printable } from '../report/text/printable.js';
+import { jsonText } from '../system/json-file.js';
 
 /** The `--json` option, which every command has. */
 export interface JsonFlag {

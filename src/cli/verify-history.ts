@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import type { Manifest } from '../consortium/manifest/manifest.js';
 import { toHex } from '../crypto/encoding/bytes.js';
 import { genesisConfiguration } from '../node/jobs/registry.js';
-import { folderWithSeal, sealedEpochs } from '../node/ledger/files.js';
 import type { ConsortiumConfiguration } from '../node/service/reconfiguration.js';
+import { folderWithSeal, sealedEpochs } from '../node/storage/result-folders.js';
 import {
   configurationsUpTo,
   isSkipped,

@@ -1,5 +1,6 @@
 // Reads input files, with a bound on their size and errors that name the file.
 
+import { join } from 'node:path';
 import { expectDocumentVersion } from '../crypto/encoding/versions.js';
 import { asInput, inputError, systemReason } from './errors.js';
 import {
@@ -8,6 +9,7 @@ import {
   constants,
   existsSync,
   openSync,
+  readdirSync,
   readFileSync,
   readFully,
   statSync,
@@ -138,5 +140,18 @@ export function reading<T>(file: string, read: () => T): T {
     return read();
   } catch (cause) {
     return inputError(file, systemReason(cause), {}, { cause });
+  }
+}
+
+/**
+ * Returns the paths of the matching entries of a folder, in numeric order. A missing folder has none.
+ * @throws `INPUT_UNREADABLE`
+ */
+export function pathsIn(folder: string, pattern: RegExp): string[] {
+  try {
+    const names = existsSync(folder) ? readdirSync(folder).filter((name) => pattern.test(name)) : [];
+    return names.sort((a, b) => a.length - b.length || (a < b ? -1 : 1)).map((name) => join(folder, name));
+  } catch (cause) {
+    return inputError(folder, systemReason(cause));
   }
 }

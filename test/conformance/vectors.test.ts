@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { epochFolder } from '../../src/node/ledger/files.js';
+import { epochFolder } from '../../src/node/storage/result-folders.js';
 import { claimedEpoch } from '../../src/protocol/seal/reconfiguration-document.js';
 import { isConcordatError } from '../../src/verify.js';
 import { concordat } from '../cli/built.js';

@@ -6,8 +6,9 @@ import { promisify } from 'node:util';
 import { unzipSync } from 'fflate';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { loadSqlite } from '../../src/host/storage/sqlite.js';
-import { epochFolder, withChecksum } from '../../src/node/ledger/files.js';
+import { epochFolder } from '../../src/node/storage/result-folders.js';
 import { OWN_LABEL, readStateLabel } from '../../src/node/storage/state-version.js';
+import { withChecksum } from '../../src/system/json-file.js';
 import { build, concordat, refusal } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
 import {

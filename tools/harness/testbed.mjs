@@ -13,8 +13,8 @@ import { deriveSecrets, generateMnemonic, publicKeys } from '../../dist/crypto/k
 import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
 import { formatValue } from '../../dist/data/schema/value.js';
 import { decodeFrame } from '../../dist/host/transport/channels.js';
-import { epochFolder } from '../../dist/node/ledger/files.js';
 import { writeShare } from '../../dist/node/oprf/share-file.js';
+import { epochFolder } from '../../dist/node/storage/result-folders.js';
 import { verifyStore } from '../../dist/node/storage/verify-store.js';
 import { checkSeal } from '../../dist/protocol/seal/check-seal.js';
 import { readSeal } from '../../dist/protocol/seal/documents.js';

@@ -15,8 +15,8 @@ import { bankFiles } from '../../node/setup/bank-files.js';
 import { ShareFolder } from '../../node/setup/share-folder.js';
 import { profileInWords } from '../../report/text/bank-words.js';
 import type { Fact } from '../../report/text/facts.js';
-import { jsonText } from '../../report/text/formats.js';
 import { usageError } from '../../system/errors.js';
+import { jsonText } from '../../system/json-file.js';
 import { expectNew, PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../../system/output.js';
 import {
   expectName,

@@ -26,11 +26,11 @@ import {
   signersPathOf,
   TREE_FILE,
 } from '../../report/files/tree-file.js';
-import { jsonText } from '../../report/text/formats.js';
 import { asVerification } from '../../report/text/not-verified.js';
 import { describeReceipt } from '../../report/text/receipt.js';
 import { usageError } from '../../system/errors.js';
 import { readJson, sizeOfInput } from '../../system/input.js';
+import { jsonText } from '../../system/json-file.js';
 import { expectFile, expectNoInput, writeFile } from '../../system/output.js';
 import { repeated } from '../options.js';
 import { type JsonFlag, printLines } from '../output.js';

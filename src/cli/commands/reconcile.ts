@@ -21,7 +21,6 @@ import { breakLines } from '../../report/terminal/break-lines.js';
 import { summarise } from '../../report/terminal/summary.js';
 import type { Findings } from '../../report/text/findings.js';
 import { isSound } from '../../report/text/findings.js';
-import { jsonText } from '../../report/text/formats.js';
 import { label } from '../../report/text/layout.js';
 import { counted } from '../../report/text/numbers.js';
 import type { Paint } from '../../report/text/paint.js';
@@ -37,6 +36,7 @@ import {
 } from '../../sources/bank-tables.js';
 import { readSchemaFile } from '../../sources/schema-file.js';
 import { outputError, usageError } from '../../system/errors.js';
+import { jsonText } from '../../system/json-file.js';
 import { expectDirectory, expectNoInput, type OutputFiles, writeDirectory } from '../../system/output.js';
 import type { DatasetsOptions } from '../../virtual/options.js';
 import { addDryRunOptions, type DryRunFlags, dryRunOptionsOf, failUnlessSound } from '../dry-run.js';

@@ -1,5 +1,4 @@
 import { Argument, type Command } from 'commander';
-import { jsonText } from '../../report/text/formats.js';
 import { counted } from '../../report/text/numbers.js';
 import { bankNames } from '../../sources/bank-tables.js';
 import { inferSchema } from '../../sources/inference/infer.js';
@@ -8,6 +7,7 @@ import {
   BANK_STATEMENT_SCHEMAS,
   bankStatementSchema,
 } from '../../sources/readers/bank-statements/schemas.js';
+import { jsonText } from '../../system/json-file.js';
 import { expectNew, PUBLIC_FILE, writeNewFiles } from '../../system/output.js';
 import { wholeNumber } from '../options.js';
 import { type JsonFlag, printLines } from '../output.js';

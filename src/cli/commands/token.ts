@@ -7,9 +7,9 @@ import { MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../../crypto/keys/keystore
 import { expectKeystore, findPin, PIN_VARIABLE, type UnlockOptions } from '../../host/keys/keystore.js';
 import { enrolInToken, openTokenKeystore, readTokenKeystore } from '../../host/pkcs11/token-keystore.js';
 import type { Fact } from '../../report/text/facts.js';
-import { jsonText } from '../../report/text/formats.js';
 import { asOutput, inputError, usageError } from '../../system/errors.js';
 import { expectPermissions, readJson } from '../../system/input.js';
+import { jsonText } from '../../system/json-file.js';
 import {
   expectNew,
   makeDirectory,

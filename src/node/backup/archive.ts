@@ -13,8 +13,8 @@ import { integerIn } from '../../consortium/manifest/document-shapes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { inputError, outputError, systemReason } from '../../system/errors.js';
 import { asyncFiles, createReadStream } from '../../system/files.js';
+import { parseJsonAs } from '../../system/json-file.js';
 import { SECRET_FILE } from '../../system/output.js';
-import { parseJsonAs } from '../ledger/files.js';
 
 /** The name of the entry that holds the {@link BackupSummary}. */
 export const SUMMARY_FILE = 'backup.json';

@@ -7,19 +7,19 @@
 import { basename, dirname, join, posix, relative, resolve, sep } from 'node:path';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { jsonText } from '../../report/text/formats.js';
 import { isUrl } from '../../sources/locate.js';
 import { asOutput, inputError, outputError, usageError } from '../../system/errors.js';
 import { existsSync, renameSync, rmSync } from '../../system/files.js';
-import { readJson } from '../../system/input.js';
+import { pathsIn, readJson } from '../../system/input.js';
+import { jsonText } from '../../system/json-file.js';
 import { expectFile, followLinks, syncDirectory, temporaryBeside } from '../../system/output.js';
 import { readNode } from '../jobs/read-node.js';
-import { epochFolder, pathsIn, sealedEpochs, sealsFolder } from '../ledger/files.js';
 import { sharesBeside } from '../oprf/share-file.js';
 import { keystoreFile, type NodeConfig } from '../service/config.js';
 import { latestConfiguration } from '../service/reconfiguration.js';
 import { bankFiles } from '../setup/bank-files.js';
 import { partitionConfig, partitionsFile, readPartitionedBank } from '../setup/partitions.js';
+import { epochFolder, sealedEpochs, sealsFolder } from '../storage/result-folders.js';
 import {
   type ArchiveEntry,
   type BackupSummary,

@@ -11,8 +11,8 @@ import {
   realpathSync,
   statSync,
 } from '../../system/files.js';
-import { reading } from '../../system/input.js';
-import { epochFolders, pathsIn } from '../ledger/files.js';
+import { pathsIn, reading } from '../../system/input.js';
+import { epochFolders } from '../storage/result-folders.js';
 import type { ArchiveEntry } from './archive.js';
 
 const CHUNK_BYTES = 1 << 20;

@@ -1,9 +1,9 @@
 import { dirname, join, posix } from 'node:path';
 import { asOutput, inputError, outputError } from '../../system/errors.js';
 import { existsSync, lstatSync } from '../../system/files.js';
+import { pathsIn } from '../../system/input.js';
 import { expectDirectory, makeDirectory, SECRET_FOLDER, syncDirectory } from '../../system/output.js';
 import { readNode } from '../jobs/read-node.js';
-import { pathsIn } from '../ledger/files.js';
 import { recordLoss } from '../storage/lost-logs.js';
 import { openStateFolder } from '../storage/state-version.js';
 import { type BackupSummary, createSecretFile, readArchive } from './archive.js';

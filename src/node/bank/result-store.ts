@@ -23,7 +23,6 @@ import { outcomeFiles } from '../../report/outcome-files.js';
 import { asInput, inputError, usageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
-import { epochFolder, epochsIn } from '../ledger/files.js';
 import { typedDifferences } from '../reconciliation/differences.js';
 import {
   type ListFile,
@@ -34,6 +33,7 @@ import {
 import { bankError } from '../service/bank-error.js';
 import type { NodeSetup } from '../service/job.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
+import { epochFolder, epochsIn } from '../storage/result-folders.js';
 import type { EpochResult, RowChange } from './types.js';
 
 const epochShape = v.object({ state: v.picklist(['complete', 'seal-only', 'differs']) });

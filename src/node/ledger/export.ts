@@ -1,8 +1,9 @@
 /** Exports the break ledger as CSV, XLSX or JSON. */
 
-import { csvLine, joinedNames, jsonText, neutralise } from '../../report/text/formats.js';
+import { csvLine, joinedNames, neutralise } from '../../report/text/formats.js';
 import { printable } from '../../report/text/printable.js';
 import { usageError } from '../../system/errors.js';
+import { jsonText } from '../../system/json-file.js';
 import type { BreakRow } from './ledger.js';
 
 export const EXPORT_FORMATS = ['csv', 'xlsx', 'json'] as const;

@@ -16,24 +16,21 @@ import { readSeal } from '../../protocol/seal/documents.js';
 import { resultRootOf, type Seal } from '../../protocol/seal/seal.js';
 import { compareKeyText, URGENCY } from '../../report/model/break-order.js';
 import { failureLine } from '../../report/terminal/failure.js';
-import { jsonText } from '../../report/text/formats.js';
 import { existsSync } from '../../system/files.js';
+import { pathsIn } from '../../system/input.js';
+import {
+  IMPLIED_VERSION,
+  jsonText,
+  parseJsonAs,
+  readChecksummed,
+  readJsonAs,
+  withChecksum,
+} from '../../system/json-file.js';
 import { createFiles, makeDirectory } from '../../system/output.js';
 import { randomBytes } from '../../system/random.js';
 import { nextTurn, wallTime } from '../../system/time.js';
+import { epochFolder, epochsIn, folderWithSeal, sealsFolder } from '../storage/result-folders.js';
 import type { LedgerAudit, LedgerBreak, LedgerOptions, SignFunction } from './contract.js';
-import {
-  epochFolder,
-  epochsIn,
-  folderWithSeal,
-  IMPLIED_VERSION,
-  parseJsonAs,
-  pathsIn,
-  readChecksummed,
-  readJsonAs,
-  sealsFolder,
-  withChecksum,
-} from './files.js';
 import { LedgerJournal } from './journal.js';
 import { LineHistory } from './line-history.js';
 import {

@@ -16,7 +16,7 @@ import { nameBreak } from '../../report/model/named-break.js';
 import { Redactor } from '../../report/model/redaction.js';
 import { inputError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
-import { parseJsonAs, readChecksummed, withChecksum } from './files.js';
+import { parseJsonAs, readChecksummed, withChecksum } from '../../system/json-file.js';
 import type { LineHistory, LineVersion } from './line-history.js';
 
 /** The file with an epoch's observations. Its name is part of the on-disk format. */

@@ -1,5 +1,5 @@
 import { sealDocument } from '../../protocol/seal/documents.js';
-import { jsonText } from '../../report/text/formats.js';
+import { jsonText } from '../../system/json-file.js';
 import type { BreakLedger, LedgerOptions } from './contract.js';
 import { Ledger } from './ledger.js';
 import { ledgerFiles } from './observations.js';

@@ -6,7 +6,7 @@ import { CHANGES_FILE, TABLE_FILE } from '../../report/files/table-csv.js';
 import { parseCsv } from '../../sources/dialects/csv-parser.js';
 import { systemReason } from '../../system/errors.js';
 import { asyncFiles, createReadStream, existsSync } from '../../system/files.js';
-import { epochFolder } from '../ledger/files.js';
+import { epochFolder } from '../storage/result-folders.js';
 
 /** The files that have rows, with their sensitive values. */
 export const ROW_FILES = [CHANGES_FILE, TABLE_FILE];

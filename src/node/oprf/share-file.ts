@@ -15,10 +15,10 @@ import { toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { keyedHash } from '../../crypto/hashes/hash.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import { jsonText } from '../../report/text/formats.js';
 import { asOutput, inputError } from '../../system/errors.js';
 import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from '../../system/files.js';
 import { expectPermissions, readInput, readJson } from '../../system/input.js';
+import { jsonText } from '../../system/json-file.js';
 import { createFiles, makeDirectory, SECRET_FILE, SECRET_FOLDER } from '../../system/output.js';
 import { randomBytes } from '../../system/random.js';
 

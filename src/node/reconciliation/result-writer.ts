@@ -16,10 +16,10 @@ import { configurationAt, isSkipped } from '../../protocol/seal/reconfiguration-
 import { resultRootOf } from '../../protocol/seal/seal.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import { CHANGES_FILE, changesCsv, tableStyleOf } from '../../report/files/table-csv.js';
-import { jsonText } from '../../report/text/formats.js';
 import { asOutput, inputError } from '../../system/errors.js';
 import { existsSync, readdirSync, renameSync, rmSync, statSync } from '../../system/files.js';
 import { readInput, readJson } from '../../system/input.js';
+import { jsonText, withChecksum } from '../../system/json-file.js';
 import {
   type FileContent,
   makeDirectory,
@@ -29,7 +29,6 @@ import {
 } from '../../system/output.js';
 import { wallTime } from '../../system/time.js';
 import type { LedgerOptions } from '../ledger/contract.js';
-import { epochFolder, epochFolders, folderWithSeal, sealsFolder, withChecksum } from '../ledger/files.js';
 import { LineHistory } from '../ledger/line-history.js';
 import {
   lastChangeOf,
@@ -40,6 +39,7 @@ import {
 } from '../ledger/observations.js';
 import { type NodeConfig, storeFolder } from '../service/config.js';
 import { type ConsortiumConfiguration, latestConfiguration } from '../service/reconfiguration.js';
+import { epochFolder, epochFolders, folderWithSeal, sealsFolder } from '../storage/result-folders.js';
 import { basesPath } from '../storage/store.js';
 import {
   breaksFolder,

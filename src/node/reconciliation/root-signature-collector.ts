@@ -14,7 +14,7 @@ import { inputError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { expectDirectory, makeDirectory, replaceFile } from '../../system/output.js';
 import { monotonicTime } from '../../system/time.js';
-import { epochFolder } from '../ledger/files.js';
+import { epochFolder } from '../storage/result-folders.js';
 
 /** The services that a collector needs from its node. */
 export interface CollectorHost {

@@ -32,13 +32,12 @@ import {
   reconfigurationDocument,
 } from '../../protocol/seal/reconfiguration-document.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
-import { jsonText } from '../../report/text/formats.js';
 import { asInput, inputError } from '../../system/errors.js';
 import { existsSync, readdirSync } from '../../system/files.js';
 import { readInput, readJson } from '../../system/input.js';
+import { jsonText, readJsonAs } from '../../system/json-file.js';
 import { makeDirectory, replaceFile } from '../../system/output.js';
 import type { Node } from '../epochs/node.js';
-import { readJsonAs } from '../ledger/files.js';
 
 /** One configuration of the consortium: a manifest and the chain state at its first epoch. */
 export interface ConsortiumConfiguration {

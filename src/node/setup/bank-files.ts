@@ -8,10 +8,10 @@ import {
   SETUP_FORMATS,
   type SetupDocument,
 } from '../../consortium/setup/setup-documents.js';
-import { jsonText } from '../../report/text/formats.js';
 import { asInput, inputError, outputError, usageError } from '../../system/errors.js';
 import { existsSync, readFileSync } from '../../system/files.js';
 import { readInput, readJson } from '../../system/input.js';
+import { jsonText } from '../../system/json-file.js';
 import { expectDirectory, makeDirectory, PUBLIC_FILE, writeNewFiles } from '../../system/output.js';
 
 /**

@@ -11,7 +11,7 @@ import { readSetupDocument, SETUP_FORMATS } from '../../consortium/setup/setup-d
 import type { Suite } from '../../consortium/signing/suite.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { jsonText } from '../../report/text/formats.js';
+import { jsonText } from '../../system/json-file.js';
 import { writeFile } from '../../system/output.js';
 import { fileOfBank } from '../oprf/share-file.js';
 

@@ -13,9 +13,9 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { schemaCodec } from '../../data/schema/schema.js';
 import { configurationsUpTo } from '../../protocol/seal/reconfiguration-document.js';
-import { jsonText } from '../../report/text/formats.js';
 import { asInput, asOutput } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
+import { jsonText } from '../../system/json-file.js';
 import { makeDirectory, replaceFile } from '../../system/output.js';
 import { genesisConfiguration } from '../jobs/registry.js';
 import {

@@ -15,8 +15,8 @@ import { partitionBodies } from '../../protocol/seal/partitions.js';
 import { assemblePartitions, signPartitions } from '../../protocol/tasks/partition-setup.js';
 import { asInput, inputError, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
-import { epochFolder } from '../ledger/files.js';
 import { parseHostPort } from '../service/config.js';
+import { epochFolder } from '../storage/result-folders.js';
 import { writeOnce } from './bank-files.js';
 import { awaitBanks, OTHER_SETUP } from './exchange.js';
 

@@ -46,14 +46,13 @@ import {
   readReconfiguration,
   reconfigurationDocument,
 } from '../../protocol/seal/reconfiguration-document.js';
-import { jsonText } from '../../report/text/formats.js';
 import { counted } from '../../report/text/numbers.js';
 import { asInput, asOutput, inputError, usageError } from '../../system/errors.js';
 import { existsSync, renameSync, rmSync } from '../../system/files.js';
+import { jsonText, readJsonAs } from '../../system/json-file.js';
 import { makeDirectory, replaceFile, SECRET_FOLDER } from '../../system/output.js';
 import { sleep } from '../../system/time.js';
 import { sideJobs } from '../jobs/registry.js';
-import { readJsonAs } from '../ledger/files.js';
 import { fileOfBank, sharesBeside } from '../oprf/share-file.js';
 import { address, hasLog, readConfig, shortId, storeFolder } from '../service/config.js';
 import type { Keyring } from '../service/keyring.js';

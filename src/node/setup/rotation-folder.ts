@@ -12,11 +12,11 @@ import { inHex, signatureDocument } from '../../consortium/setup/setup-documents
 import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
-import { jsonText } from '../../report/text/formats.js';
 import { clipped } from '../../report/text/printable.js';
 import { asOutput, inputError, outputError, usageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
+import { jsonText } from '../../system/json-file.js';
 import { makeDirectory, SECRET_FILE, writeNewFiles } from '../../system/output.js';
 import { fileOfBank, readShare } from '../oprf/share-file.js';
 import { successorKeystore } from '../service/config.js';

@@ -14,10 +14,10 @@ import { join } from 'node:path';
 import * as v from 'valibot';
 import { integerIn } from '../../consortium/manifest/document-shapes.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { jsonText } from '../../report/text/formats.js';
 import { existsSync, rmSync } from '../../system/files.js';
+import { pathsIn } from '../../system/input.js';
+import { jsonText, readChecksummed, withChecksum } from '../../system/json-file.js';
 import { replaceFile, SECRET_FILE } from '../../system/output.js';
-import { pathsIn, readChecksummed, withChecksum } from '../ledger/files.js';
 import { storeFolderNames, withStoresLocked } from './state-version.js';
 
 const LOST_FILE = 'lost.json';

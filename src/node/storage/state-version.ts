@@ -10,12 +10,11 @@ import { NEWEST_PROTOCOL } from '../../consortium/manifest/protocol-version.js';
 import { expectVersion, refuseMatching } from '../../crypto/encoding/versions.js';
 import { nodeFileSystem } from '../../host/storage/file-system.js';
 import { FileLock } from '../../host/storage/lock.js';
-import { jsonText } from '../../report/text/formats.js';
 import { asInput, asOutput, inputError, usageError } from '../../system/errors.js';
 import { existsSync, readdirSync } from '../../system/files.js';
+import { jsonText, readChecksummed, withChecksum } from '../../system/json-file.js';
 import { makeDirectory, replaceFile, SECRET_FILE, SECRET_FOLDER } from '../../system/output.js';
 import { SOFTWARE_VERSION } from '../../system/software.js';
-import { readChecksummed, withChecksum } from '../ledger/files.js';
 
 /**
  * Rewrites a state folder from one version to the next, in place. It may delete a cache that the node rebuilds. It need not

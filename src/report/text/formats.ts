@@ -44,8 +44,3 @@ function isFormula(cell: string): boolean {
 
 /** Joins bank names into one cell, separated by `;`. */
 export const joinedNames = (names: readonly string[]): string => names.map(quotedName).join(';');
-
-/** Serialises a document as indented JSON with a final newline. */
-export function jsonText(document: unknown): string {
-  return `${JSON.stringify(document, null, 2)}\n`;
-}

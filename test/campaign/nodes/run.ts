@@ -9,9 +9,9 @@ import { NEWEST_PROTOCOL } from '../../../src/consortium/manifest/protocol-versi
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { getOrInsert } from '../../../src/data/maps.js';
 import { decodeFrame } from '../../../src/host/transport/channels.js';
-import { sealedEpochs } from '../../../src/node/ledger/files.js';
 import type { LogFields } from '../../../src/node/service/logger.js';
 import type { ConsortiumConfiguration } from '../../../src/node/service/reconfiguration.js';
+import { sealedEpochs } from '../../../src/node/storage/result-folders.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { EquivocationChecker } from '../../../src/sim/invariants/equivocation.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';

@@ -8,7 +8,7 @@ import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from 
 import { beforeAll, describe, expect, it } from 'vitest';
 import { manifestDigest } from '../../../src/consortium/manifest/manifest.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { epochFolder, sealedEpochs } from '../../../src/node/ledger/files.js';
+import { epochFolder, sealedEpochs } from '../../../src/node/storage/result-folders.js';
 import { loadManifest } from '../../../src/protocol/index.js';
 import { partitionBodies } from '../../../src/protocol/seal/partitions.js';
 import { COUNTING_MACHINE } from '../../node/service/ledger-api.js';

@@ -8,7 +8,6 @@ import { openBaseStore } from '../../../src/host/storage/base-store.js';
 import { nodeFileSystem } from '../../../src/host/storage/file-system.js';
 import { LogFile } from '../../../src/host/storage/log-file.js';
 import { StateFile, withStateFile } from '../../../src/host/storage/state-file.js';
-import { withChecksum } from '../../../src/node/ledger/files.js';
 import { LineHistory } from '../../../src/node/ledger/line-history.js';
 import { lastChangeOf } from '../../../src/node/ledger/observations.js';
 import { openOptionalFile } from '../../../src/node/oprf/optional-file.js';
@@ -21,6 +20,7 @@ import {
   writeStateLabel,
 } from '../../../src/node/storage/state-version.js';
 import { SqliteStore } from '../../../src/replication/node/sqlite/sqlite-store.js';
+import { withChecksum } from '../../../src/system/json-file.js';
 import { dryRunSecrets } from '../../../src/virtual/secrets.js';
 import { range, SHARED, show, Table } from '../../data/base/base-fixture.js';
 

@@ -1,7 +1,6 @@
 // The simulated banks and the assertions of the attacks on a recovery.
 
 import { asOption } from '../../../src/cli/settings.js';
-import { epochFolder } from '../../../src/node/ledger/files.js';
 import { writeRetirement } from '../../../src/node/service/reconfiguration.js';
 import {
   prepareRecovery,
@@ -9,6 +8,7 @@ import {
   type RecoveryChange,
   startingPosition,
 } from '../../../src/node/setup/recovery.js';
+import { epochFolder } from '../../../src/node/storage/result-folders.js';
 import { makeDirectory } from '../../../src/system/output.js';
 import { Cluster, type SimulatedNode } from '../../../src/testing/cluster.js';
 import { Random } from '../../../src/virtual/random.js';

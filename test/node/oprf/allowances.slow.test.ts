@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { epochFolder } from '../../../src/node/ledger/files.js';
+import { epochFolder } from '../../../src/node/storage/result-folders.js';
 import { BANKS, TableCluster } from '../bank/table-cluster.js';
 
 const ROWS = 20;

@@ -2,11 +2,11 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { decode, encode, u53 } from '../../../src/crypto/encoding/encoding.js';
 import { decodeFrame } from '../../../src/host/transport/channels.js';
-import { epochFolder } from '../../../src/node/ledger/files.js';
 import {
   RootSignatureCollector,
   rootSignatureCodec,
 } from '../../../src/node/reconciliation/root-signature-collector.js';
+import { epochFolder } from '../../../src/node/storage/result-folders.js';
 import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../../src/protocol/seal/receipts/issuer.js';
 import { executorsOf } from '../../../src/protocol/seal/seal.js';

@@ -20,7 +20,6 @@ import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.j
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { resultRows } from '../../../src/data/outcome/result.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
-import { epochFolder } from '../../../src/node/ledger/files.js';
 import { metricsRenderer } from '../../../src/node/operator/metrics.js';
 import { ResultReader } from '../../../src/node/operator/result-reader.js';
 import { operatorView } from '../../../src/node/operator/view.js';
@@ -28,6 +27,7 @@ import { openResultFolder } from '../../../src/node/reconciliation/stored-result
 import { formatProblem } from '../../../src/node/service/config.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
 import { NodeService, type ServiceOptions } from '../../../src/node/service/service.js';
+import { epochFolder } from '../../../src/node/storage/result-folders.js';
 import { readSeal } from '../../../src/protocol/seal/documents.js';
 import { reconciledCsv, tableStyleOf } from '../../../src/report/files/table-csv.js';
 import { outcomeFiles } from '../../../src/report/outcome-files.js';

@@ -6,7 +6,7 @@ import { sealDocument } from '../../../src/protocol/seal/documents.js';
 import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
 import { changesCsv, tableStyleOf } from '../../../src/report/files/table-csv.js';
 import { outcomeFiles } from '../../../src/report/outcome-files.js';
-import { jsonText } from '../../../src/report/text/formats.js';
+import { jsonText } from '../../../src/system/json-file.js';
 import type { FileContent } from '../../../src/system/output.js';
 
 export interface BankResult {

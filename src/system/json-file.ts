@@ -1,48 +1,10 @@
-import { basename, join } from 'node:path';
+// Formats JSON files, and reads them back with a check of their shape and, if they have one, their checksum.
+
 import { crc32 } from 'node:zlib';
 import * as v from 'valibot';
-import { expectVersion } from '../../crypto/encoding/versions.js';
-import { asInput, inputError, systemReason } from '../../system/errors.js';
-import { existsSync, readdirSync } from '../../system/files.js';
-import { readInput } from '../../system/input.js';
-
-/**
- * Returns the paths of the matching entries of a folder, in numeric order. A missing folder has none.
- * @throws `INPUT_UNREADABLE`
- */
-export function pathsIn(folder: string, pattern: RegExp): string[] {
-  try {
-    const names = existsSync(folder) ? readdirSync(folder).filter((name) => pattern.test(name)) : [];
-    return names.sort((a, b) => a.length - b.length || (a < b ? -1 : 1)).map((name) => join(folder, name));
-  } catch (cause) {
-    return inputError(folder, systemReason(cause));
-  }
-}
-
-/** Returns the folder for an epoch's results. */
-export const epochFolder = (results: string, epoch: number): string =>
-  join(results, String(epoch).padStart(6, '0'));
-
-/** Returns the folder that keeps the seals of pruned epochs, and what the ledger needs of them. */
-export const sealsFolder = (results: string): string => join(results, 'seals');
-
-/** Returns the folder that has an epoch's seal now, whether or not the epoch is pruned. */
-export function folderWithSeal(results: string, epoch: number): string {
-  const folder = epochFolder(results, epoch);
-  return existsSync(folder) ? folder : epochFolder(sealsFolder(results), epoch);
-}
-
-/** Returns the result folders of all epochs, oldest first. */
-export const epochFolders = (results: string): string[] => pathsIn(results, /^\d{6,15}$/);
-
-/** Returns the epochs of {@link epochFolders}. */
-export const epochsIn = (results: string): number[] =>
-  epochFolders(results).map((folder) => Number(basename(folder)));
-
-/** Returns the epochs that have a folder, pruned or not, in ascending order. */
-export function sealedEpochs(results: string): number[] {
-  return [...new Set([sealsFolder(results), results].flatMap(epochsIn))].sort((a, b) => a - b);
-}
+import { expectVersion } from '../crypto/encoding/versions.js';
+import { asInput, inputError } from './errors.js';
+import { readInput } from './input.js';
 
 /** The first member of the shape of a file that is written without a version. A later version will name itself. */
 export const IMPLIED_VERSION = { version: v.optional(v.literal(1)) };
@@ -93,4 +55,9 @@ export function readChecksummed<S extends v.GenericSchema>(shape: S, file: strin
   const text = textOf(file);
   if (text === withChecksum(text.slice(text.indexOf(',')))) return parseJsonAs(shape, text, file);
   return inputError(file, 'it is damaged, or not of this version of concordat');
+}
+
+/** Serialises a document as indented JSON with a final newline. */
+export function jsonText(document: unknown): string {
+  return `${JSON.stringify(document, null, 2)}\n`;
 }
