@@ -51,7 +51,7 @@ const BROWSER_SAFE = new Set([...CORE, 'root', 'sim']);
 /** The only browser-safe file that may look for the hash functions of Node.js. It must work without them. */
 const HOST_PROBE = 'crypto/hashes/node-crypto.ts';
 /** The code that also runs on simulated computers, and the adapters within it that do not. */
-const SIMULATED = /^(host|node|\w+\/node)\//;
+const SIMULATED = /^(host|node|\w+\/node|sources\/(changes|datasets))\//;
 const ADAPTERS = [
   'host/transport/',
   'host/pkcs11/',

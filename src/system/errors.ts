@@ -106,3 +106,9 @@ export function systemReason(error: unknown): string {
   if (error instanceof ConcordatError || !isError(error) || !('code' in error)) throw error;
   return SYSTEM_REASONS[String(error.code)] ?? String(error.code);
 }
+
+/** Returns the system code of a Node.js error, such as `ENOSPC`. */
+export function systemCode(error: unknown): string {
+  const code = (error as { code?: unknown } | null)?.code;
+  return typeof code === 'string' ? code : 'unknown';
+}

@@ -214,8 +214,8 @@ export const CONSTRUCTIONS: readonly Construction[] = [
   },
   {
     name: 'GMAC over the pages of a dataset on disk',
-    files: ['src/node/datasets/page-file.ts'],
+    files: ['src/sources/datasets/page-file.ts'],
     testedAgainst: 'damaged and swapped pages',
-    tests: ['test/node/datasets/read-dataset.test.ts'],
+    tests: ['test/sources/datasets/read-dataset.test.ts'],
   },
 ];

@@ -4,15 +4,13 @@ import type { Command } from 'commander';
 import { whyBilateral } from '../../data/diagnostics/looks-bilateral.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { collectTables, readTableFiles, tablesVisibleTo } from '../../node/datasets/tables.js';
-import { readerWithState } from '../../node/feeds/export-state.js';
-import { readerOfSimilarFiles } from '../../node/feeds/similar-exports.js';
-import { expectNoRealManifest } from '../../node/setup/bank-files.js';
 import { paddingNotices } from '../../protocol/slices/padding.js';
 import { breaksCsv } from '../../report/files/breaks-csv.js';
+import { expectNoRealManifest } from '../../report/files/manifest-file.js';
 import { explainJsonl, rejectsCsv } from '../../report/files/result-texts.js';
 import { SIGNERS_FILE, signaturesJson, TREE_FILE, wholeTableFiles } from '../../report/files/tree-file.js';
 import { pageDetails, reportPage } from '../../report/html/report-page.js';
+import { collectTables, tablesVisibleTo } from '../../report/input-tables.js';
 import { detailsJson, differencesOf } from '../../report/model/differences.js';
 import { dryRun } from '../../report/model/dry-run.js';
 import type { ReconcileOutcome } from '../../report/model/dry-run-report.js';
@@ -34,6 +32,9 @@ import {
   tableFiles,
   tryLocate,
 } from '../../sources/bank-tables.js';
+import { readerWithState } from '../../sources/changes/export-state.js';
+import { readerOfSimilarFiles } from '../../sources/changes/similar-exports.js';
+import { readTableFiles } from '../../sources/datasets/tables.js';
 import { readSchemaFile } from '../../sources/schema-file.js';
 import { outputError, usageError } from '../../system/errors.js';
 import { jsonText } from '../../system/json-file.js';

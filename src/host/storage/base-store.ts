@@ -14,8 +14,9 @@ import type { BaseStore } from '../../data/base/base.js';
 import { PagedBaseStore } from '../../data/base/base-store.js';
 import type { PageStore } from '../../data/base/page-store.js';
 import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
+import { systemCode } from '../../system/errors.js';
 import { existsSync, renameSync, rmSync, statSync, writeFileSync } from '../../system/files.js';
-import { systemCode, throwLogError } from './log-error.js';
+import { throwLogError } from './log-error.js';
 import { loadSqlite } from './sqlite.js';
 import { keyInSpace, SqliteFile, TEMPORARY, wholeSpace } from './sqlite-file.js';
 

@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
 import { isConcordatError } from '../../crypto/encoding/error.js';
+import { systemCode } from '../../system/errors.js';
 import { randomBytes } from '../../system/random.js';
 import type { FileSystem } from './file-system.js';
-import { fileOperation, systemCode, throwFailed, throwLogError } from './log-error.js';
+import { fileOperation, throwFailed, throwLogError } from './log-error.js';
 import { nodeProcesses, type Processes, type ProcessIdentity } from './processes.js';
 
 /** The maximum number of bytes read from a lock file. */

@@ -1,4 +1,5 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import { systemCode } from '../../system/errors.js';
 
 /** The errors of a bank's store. */
 export type LogError =
@@ -40,12 +41,6 @@ export const RECOVERY_ADVICE =
 /** Throws a {@link LogError}. */
 export function throwLogError(detail: LogError, message: string, cause?: unknown): never {
   throw new ConcordatError<LogError>(detail, `${detail.path}: ${message}`, { cause });
-}
-
-/** Returns the system code of a Node.js error, such as `ENOSPC`. */
-export function systemCode(error: unknown): string {
-  const code = (error as { code?: unknown } | null)?.code;
-  return typeof code === 'string' ? code : 'unknown';
 }
 
 /** Runs a file operation, and converts its failure into `LOG_FAILED`. */

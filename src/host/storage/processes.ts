@@ -1,7 +1,7 @@
 import { readFileSync, readlinkSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { systemCode } from '../../system/errors.js';
 import { facility } from '../../system/platform.js';
-import { systemCode } from './log-error.js';
 
 /** Identifies a process uniquely, across machines and over time. */
 export interface ProcessIdentity {

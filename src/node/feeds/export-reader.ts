@@ -6,13 +6,13 @@ import type { Base, BaseStore } from '../../data/base/base.js';
 import { type Claims, changeClaims, claimsInSteps, heldRecord, rebase } from '../../data/base/claims.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { expectProvable } from '../../protocol/statistics/rows.js';
+import { changesBetween, rulesOf, versionOf } from '../../sources/changes/export-changes.js';
+import { ExportCopy, nullIfRefused } from '../../sources/changes/export-copy.js';
+import type { ScratchOptions } from '../../sources/datasets/page-file.js';
 import type { Dialect } from '../../sources/dialects/dialect.js';
 import { csvPathOf } from '../../sources/open.js';
 import { nextTurn } from '../../system/time.js';
-import type { ScratchOptions } from '../datasets/page-file.js';
 import { type ExportSettings, locateExport, readLocated, type WholeRecords } from '../service/data-source.js';
-import { changesBetween, rulesOf, versionOf } from './export-changes.js';
-import { ExportCopy, nullIfRefused } from './export-copy.js';
 
 /** A bank's records for an epoch, with the diagnostics from reading them. */
 export interface EpochRecords extends Omit<WholeRecords, 'dataset' | 'hasIndependentRows' | 'keepsEscapes'> {

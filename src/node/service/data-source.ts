@@ -5,15 +5,16 @@ import type { Dataset } from '../../data/records/dataset.js';
 import { daysFromCivil, formatDay } from '../../data/schema/date.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { expectProvable } from '../../protocol/statistics/rows.js';
+import { collectTables } from '../../report/input-tables.js';
 import { applySelection, tableFiles } from '../../sources/bank-tables.js';
+import type { ScratchOptions } from '../../sources/datasets/page-file.js';
+import { readTableFiles } from '../../sources/datasets/tables.js';
 import { isUrl, locate } from '../../sources/locate.js';
 import { CHANGED_WHILE_READ } from '../../sources/source-error.js';
 import type { BadRow } from '../../sources/table-error.js';
 import { inputError } from '../../system/errors.js';
 import { existsSync, lstatSync, statSync } from '../../system/files.js';
 import { wallTime } from '../../system/time.js';
-import type { ScratchOptions } from '../datasets/page-file.js';
-import { collectTables, readTableFiles } from '../datasets/tables.js';
 import { bankError } from './bank-error.js';
 import type { NodeConfig } from './config.js';
 

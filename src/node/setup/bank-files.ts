@@ -1,15 +1,14 @@
 // The folder `setup` handles the files through which banks create a consortium and rotate its keys; the
-// protocol layer has the cryptography. This file names, reads and writes the documents that banks exchange,
-// and protects real manifests from being overwritten.
+// protocol layer has the cryptography. This file names, reads and writes the documents that banks exchange.
 
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import {
   readSetupDocument,
   SETUP_FORMATS,
   type SetupDocument,
 } from '../../consortium/setup/setup-documents.js';
 import { asInput, inputError, outputError, usageError } from '../../system/errors.js';
-import { existsSync, readFileSync } from '../../system/files.js';
+import { existsSync } from '../../system/files.js';
 import { readInput, readJson } from '../../system/input.js';
 import { jsonText } from '../../system/json-file.js';
 import { expectDirectory, makeDirectory, PUBLIC_FILE, writeNewFiles } from '../../system/output.js';
@@ -101,41 +100,4 @@ function bankOf(document: SetupDocument): string | null {
 /** Checks that a file exists, and otherwise names the command that writes it. */
 export function expectWrittenBy(path: string, command: string): void {
   if (!existsSync(path)) usageError(`${path} does not exist; \`concordat ${command}\` writes it`);
-}
-
-/**
- * Refuses an output directory whose `manifest.json` is anything but the manifest of a dry run. A real
- * manifest cannot be recreated, because banks reveal their shares of the seed only once. Call it before a
- * run, and again before writing.
- * @throws `OUTPUT_FAILED`
- */
-export function expectNoRealManifest(directory: string): void {
-  const path = join(directory, 'manifest.json');
-  if (existsSync(path) && !isDryRunManifest(path))
-    outputError(
-      path,
-      'it is not the manifest of a dry run of this version, and is not overwritten; choose another --out',
-    );
-}
-
-/**
- * Refuses to write the manifest `text` over any file other than itself or the manifest of a dry run.
- * @throws `OUTPUT_FAILED`
- */
-export function expectNoOtherManifest(path: string, text: string): void {
-  if (existsSync(path) && readFileSync(path, 'utf8') !== text && !isDryRunManifest(path))
-    outputError(path, 'it differs from this manifest, and is not overwritten; choose another --out');
-}
-
-/**
- * Returns whether a file claims to be the manifest of a dry run. Nothing is verified: this guards against a
- * mistake, not against tampering.
- */
-function isDryRunManifest(path: string): boolean {
-  try {
-    const { format, dryRun } = JSON.parse(readFileSync(path, 'utf8')) as Record<string, unknown>;
-    return format === 'concordat-manifest' && dryRun === true;
-  } catch {
-    return false;
-  }
 }

@@ -9,13 +9,13 @@ import { memoryBases } from '../../../src/data/base/base-store.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { ExportReader } from '../../../src/node/feeds/export-reader.js';
-import { RowSet } from '../../../src/node/feeds/row-set.js';
 import {
   describeReadFailure,
   locateExport,
   readLocated,
   readRecords,
 } from '../../../src/node/service/data-source.js';
+import { RowSet } from '../../../src/sources/changes/row-set.js';
 import { TableLoader } from '../../../src/sources/table/table-loader.js';
 import { definition, recordsOf, schema, sealed } from './tables.js';
 

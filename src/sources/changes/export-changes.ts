@@ -6,12 +6,12 @@ import type { Dataset } from '../../data/records/dataset.js';
 import { searchKey } from '../../data/records/key-order.js';
 import { keyDigestAt } from '../../data/records/merge.js';
 import type { Schema } from '../../data/schema/schema.js';
-import type { TableFile } from '../../sources/bank-tables.js';
-import type { Dialect } from '../../sources/dialects/dialect.js';
-import { readCsv } from '../../sources/readers/csv/read-csv.js';
-import { exclusionNotices } from '../../sources/table/row-filter.js';
-import type { NoticeFacts, ReadTable } from '../../sources/table/table-loader.js';
 import { statSync } from '../../system/files.js';
+import type { TableFile } from '../bank-tables.js';
+import type { Dialect } from '../dialects/dialect.js';
+import { readCsv } from '../readers/csv/read-csv.js';
+import { exclusionNotices } from '../table/row-filter.js';
+import type { NoticeFacts, ReadTable } from '../table/table-loader.js';
 import { excerptBytes, type RowChanges } from './export-copy.js';
 
 /** The earlier export's rules and keys. Its rows must be independent of each other. */

@@ -6,13 +6,13 @@
 
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { changedCopies } from '../../data/records/merge.js';
-import type { TableFile } from '../../sources/bank-tables.js';
-import type { Dialect } from '../../sources/dialects/dialect.js';
-import { csvPathOf } from '../../sources/open.js';
-import { SourceFile } from '../../sources/source-file.js';
-import type { ReadTable } from '../../sources/table/table-loader.js';
 import { builtProgram, Thread } from '../../system/thread.js';
+import type { TableFile } from '../bank-tables.js';
 import type { TableShortcut } from '../datasets/tables.js';
+import type { Dialect } from '../dialects/dialect.js';
+import { csvPathOf } from '../open.js';
+import { SourceFile } from '../source-file.js';
+import type { ReadTable } from '../table/table-loader.js';
 import { changedTable, rulesOf, versionOf } from './export-changes.js';
 import type { RowChanges } from './export-copy.js';
 
@@ -52,7 +52,7 @@ export function readerOfSimilarFiles(files: readonly TableFile[], minBytes = MIN
       dialect: file.dialect,
       maxBytes: MAX_DIFFERING_SHARE * first.size,
     };
-    const thread = new Thread(builtProgram('node/feeds/worker.js'), { workerData });
+    const thread = new Thread(builtProgram('sources/changes/worker.js'), { workerData });
     try {
       const table = await readWhole(similar.length + 1 < files.length);
       if (!table.hasIndependentRows || !table.noticeFacts) return table;

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
-import { readTableFiles, type TableReadResult } from '../../../src/node/datasets/tables.js';
-import { readerWithState } from '../../../src/node/feeds/export-state.js';
+import { readerWithState } from '../../../src/sources/changes/export-state.js';
+import { readTableFiles, type TableReadResult } from '../../../src/sources/datasets/tables.js';
 import { defineDialect } from '../../../src/sources/dialects/dialect.js';
 import { RowLoader } from '../../../src/sources/table/row-loader.js';
 

@@ -2,7 +2,7 @@ import { createCipheriv } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Pages } from '../../data/paged/paged-records.js';
-import { systemCode } from '../../host/storage/log-error.js';
+import { systemCode } from '../../system/errors.js';
 import { closerOf, closeSync, openSync, readFully, rmSync, writeFileSync } from '../../system/files.js';
 import { randomBytes } from '../../system/random.js';
 

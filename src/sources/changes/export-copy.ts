@@ -6,13 +6,13 @@
 import { isUtf8 } from 'node:buffer';
 import { equalOrAbsent } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { isEscapedText } from '../../sources/dialects/csv-parser.js';
-import type { Dialect } from '../../sources/dialects/dialect.js';
-import { decodeTable } from '../../sources/encodings/decode-text.js';
-import { isSingleByte } from '../../sources/encodings/encodings.js';
-import { SourceFile } from '../../sources/source-file.js';
 import { nextTurn } from '../../system/time.js';
 import { type ScratchOptions, StorageFault, scratchPages } from '../datasets/page-file.js';
+import { isEscapedText } from '../dialects/csv-parser.js';
+import type { Dialect } from '../dialects/dialect.js';
+import { decodeTable } from '../encodings/decode-text.js';
+import { isSingleByte } from '../encodings/encodings.js';
+import { SourceFile } from '../source-file.js';
 import { RowSet } from './row-set.js';
 
 /** The number of bytes that are read at a time. An export with a longer row is not compared. */

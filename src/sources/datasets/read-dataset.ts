@@ -9,9 +9,9 @@ import { loadAsync, rowLoader } from '../../data/records/row-loader.js';
 import { decodeRecord, formatKey, writeKey, writeRecord } from '../../data/schema/record.js';
 import { redactKey } from '../../data/schema/redaction.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { PLAIN_DIALECT } from '../../sources/dialects/dialect.js';
-import type { Source } from '../../sources/source.js';
-import { type ReadTable, TableLoader } from '../../sources/table/table-loader.js';
+import { PLAIN_DIALECT } from '../dialects/dialect.js';
+import type { Source } from '../source.js';
+import { type ReadTable, TableLoader } from '../table/table-loader.js';
 import { type ScratchOptions, StorageFault, scratchPages } from './page-file.js';
 
 /** A failure to store a dataset on disk. `reason` is `damaged` or a system code such as `ENOSPC`. */

@@ -1,93 +1,12 @@
-import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import { DigestCache } from '../../data/paged/digest-cache.js';
-import type { Schema } from '../../data/schema/schema.js';
-import { failureLine } from '../../report/terminal/failure.js';
-import { counted } from '../../report/text/numbers.js';
-import { type BankTables, type TableFile, tryLocate } from '../../sources/bank-tables.js';
-import { isUrl, splitName } from '../../sources/locate.js';
-import { openSource } from '../../sources/open.js';
-import type { ReadTable } from '../../sources/table/table-loader.js';
-import { formatPosition, type InputOutputError, usageError } from '../../system/errors.js';
-import { existsSync, statSync } from '../../system/files.js';
-import { sizeOfInput } from '../../system/input.js';
-import type { ScratchOptions } from './page-file.js';
-import { readDataset } from './read-dataset.js';
+// Combines the banks' tables into the input of a run, and reports the files and rows that could not be read.
 
-/** The result of reading one bank's file: its table, or the error. */
-export type TableReadResult = TableFile &
-  (
-    | { readonly table: ReadTable; readonly failure: null }
-    | { readonly table: null; readonly failure: unknown }
-  );
-
-/**
- * Returns a file's table, and calls `readWhole` if it knows no cheaper way. That function keeps the digests of the
- * records for the next files, unless its argument is false.
- */
-export type TableShortcut = (
-  file: TableFile,
-  readWhole: (cachesDigests?: boolean) => Promise<ReadTable>,
-) => Promise<ReadTable>;
-
-/**
- * Reads all files, even if some fail, so that all errors can be fixed in one go.
- * @param onProgress called with a line of progress for each file
- * @throws `USAGE_INVALID` if two arguments are the same file
- */
-export async function readTableFiles(
-  schema: Schema,
-  files: readonly TableFile[],
-  onProgress: (text: string) => void,
-  scratch: ScratchOptions = {},
-  shortcut: TableShortcut = (_file, readWhole) => readWhole(),
-): Promise<TableReadResult[]> {
-  const cache = files.length > 1 ? new DigestCache() : undefined;
-  const read = (each: TableFile): Promise<ReadTable> =>
-    shortcut(each, async (cachesDigests = true) => {
-      const source = await openSource(each.file, { dialect: each.dialect, schema });
-      return readDataset(schema, source, {
-        ...scratch,
-        skipBadRows: true,
-        cache: cachesDigests ? cache : undefined,
-      });
-    });
-  expectDistinct(files.map(({ file }) => file));
-  const results: TableReadResult[] = [];
-  for (const each of files) {
-    const { file } = each;
-    onProgress(`reading ${file}`);
-    try {
-      if (!isUrl(file)) sizeOfInput(splitName(file).from);
-      results.push({ ...each, table: await read(each), failure: null });
-    } catch (failure) {
-      // A storage failure is not this file's fault, so it is thrown at once. The next file would fail too.
-      if (!isConcordatError(failure) || isConcordatError(failure, 'STORAGE_FAILED')) throw failure;
-      results.push({ ...each, table: null, failure });
-    }
-  }
-  return results;
-}
-
-function expectDistinct(files: readonly string[]): void {
-  const seen = new Map<string, string>();
-  for (const file of files) {
-    const identity = identityOf(file);
-    if (identity === null) continue;
-    const other = seen.get(identity);
-    if (other !== undefined) usageError(`${file} and ${other} are one file: each bank needs its own`);
-    seen.set(identity, file);
-  }
-}
-
-function identityOf(name: string): string | null {
-  const target = tryLocate(name);
-  if (target === null) return null;
-  const { from, options } = target;
-  const part = JSON.stringify([options.sheet, options.table, options.query]);
-  if (!existsSync(from)) return isUrl(from) ? from + part : null;
-  const { dev, ino } = statSync(from);
-  return `${dev}:${ino}${part}`;
-}
+import { ConcordatError } from '../crypto/encoding/error.js';
+import type { Schema } from '../data/schema/schema.js';
+import type { BankTables } from '../sources/bank-tables.js';
+import type { TableReadResult } from '../sources/datasets/tables.js';
+import { formatPosition, type InputOutputError, usageError } from '../system/errors.js';
+import { failureLine } from './terminal/failure.js';
+import { counted } from './text/numbers.js';
 
 /** The policy for rows that cannot be read. */
 export interface BadRowPolicy {
