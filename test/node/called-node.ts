@@ -3,9 +3,14 @@ import type { Manifest } from '../../src/consortium/manifest/manifest.js';
 import type { ReconfigurationSignature } from '../../src/consortium/reconfiguration/reconfiguration.js';
 import type { Claims } from '../../src/data/base/claims.js';
 import { Dataset } from '../../src/data/records/dataset.js';
+import { channelTransport } from '../../src/host/transport/channels.js';
+import type { Transport } from '../../src/host/transport/transport.js';
 import { Node, type NodeOptions } from '../../src/node/epochs/node.js';
 import type { StartOutput } from '../../src/protocol/machine/effects.js';
 import type { Output, SealedOutput } from '../../src/protocol/wire/effects.js';
+
+/** The options of a node, with links that deliver plain bytes. */
+export type CalledNodeOptions = Omit<NodeOptions, 'transport'> & { readonly transport: Transport };
 
 /** Ends a call if this output answers it. */
 type Listener = (
@@ -20,13 +25,14 @@ export class CalledNode {
   ) {}
 
   /** Opens and starts a node. */
-  static async open(options: NodeOptions): Promise<CalledNode> {
+  static async open(options: CalledNodeOptions): Promise<CalledNode> {
     const listeners = new Set<Listener>();
     const tell: Listener = (output) => {
       for (const listener of listeners) listener(output);
     };
     const node = await Node.open({
       ...options,
+      transport: channelTransport(options.transport),
       onOutput(output) {
         options.onOutput?.(output);
         tell(output);

@@ -4,12 +4,11 @@ import type { Clock } from '../../src/host/clock.js';
 import type { ProcessIdentity } from '../../src/host/storage/processes.js';
 import { decodeFrame, encodeFrame } from '../../src/host/transport/channels.js';
 import type { Transport } from '../../src/host/transport/transport.js';
-import type { NodeOptions } from '../../src/node/epochs/node.js';
 import type { Output, SealedOutput } from '../../src/protocol/wire/effects.js';
 import { messageCodec } from '../../src/protocol/wire/message-codec.js';
 import type { Message } from '../../src/protocol/wire/messages.js';
 import type { Fixture, Packet } from '../protocol/fixtures/network.js';
-import { CalledNode } from './called-node.js';
+import { CalledNode, type CalledNodeOptions } from './called-node.js';
 
 /** What a message takes. */
 const LATENCY = 50;
@@ -34,14 +33,14 @@ export class Cluster {
 
   constructor(
     readonly fixture: Fixture,
-    private readonly disk: (bank: number) => Pick<NodeOptions, 'fileSystem' | 'directory' | 'runs'>,
+    private readonly disk: (bank: number) => Pick<CalledNodeOptions, 'fileSystem' | 'directory' | 'runs'>,
   ) {
     this.nodes = fixture.secrets.map(() => null);
     this.outputs = fixture.secrets.map(() => []);
   }
 
   /** Starts a bank's process. */
-  async open(bank: number, options: Partial<NodeOptions> = {}): Promise<CalledNode> {
+  async open(bank: number, options: Partial<CalledNodeOptions> = {}): Promise<CalledNode> {
     const { manifest, secrets, suite } = this.fixture;
     const pid = ++this.#processes;
     this.#running.add(pid);

@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util';
 import { defaultSuite } from '../../dist/consortium/signing/suite.js';
 import { loadBls } from '../../dist/crypto/bls/load.js';
 import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
-import { decodeFrame } from '../../dist/host/transport/channels.js';
+import { channelTransport, decodeFrame } from '../../dist/host/transport/channels.js';
 import { Node } from '../../dist/node/epochs/node.js';
 import { SimulatedConsortium } from '../../dist/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../dist/sim/network/presets.js';
@@ -71,7 +71,7 @@ async function openHost(send, onEvent) {
     suite,
     directory,
     oprf,
-    transport,
+    transport: channelTransport(transport),
     bank: ids[index],
     secrets: secrets[index],
     log: 'init',

@@ -40,6 +40,18 @@ export const decodeFrame = (bytes: Uint8Array): ChannelFrame => ({
   message: bytes.subarray(1),
 });
 
+/** A transport that sends whole frames, and delivers each frame already split. */
+export interface ChannelTransport extends Omit<Transport, 'start'> {
+  start(receive: (from: number, frame: ChannelFrame) => void): void | Promise<void>;
+}
+
+/** Splits the frames that arrive on links which belong to no session of a node. */
+export const channelTransport = (links: Transport): ChannelTransport => ({
+  start: (receive) => links.start((from, bytes) => receive(from, decodeFrame(bytes))),
+  send: (to, frame) => links.send(to, frame),
+  stop: () => links.stop(),
+});
+
 /** The output that reports a frame which a host drops: its channel does not exist, or this host does not serve it. */
 export const channelRefusal = (from: number, channel: Channel | null) =>
   ({ type: 'refused', from, code: channel ? 'CHANNEL_NOT_SERVED' : 'CHANNEL_UNKNOWN' }) as const;
@@ -52,12 +64,11 @@ export type SharedTransport = Readonly<Record<'log' | 'decisions', Transport>>;
  * uses. The links start with the first of the two that is started, and stop when all that were started have
  * stopped. A message for a part that is not running is dropped, as if that part were restarting.
  */
-export function shareTransport(links: Transport): SharedTransport {
+export function shareTransport(links: ChannelTransport): SharedTransport {
   type Part = keyof SharedTransport;
   const receivers = new Map<Part, Parameters<Transport['start']>[0]>();
   let started: Promise<void> | null = null;
-  const dispatch = (from: number, bytes: Uint8Array): void => {
-    const { channel, message } = decodeFrame(bytes);
+  const dispatch = (from: number, { channel, message }: ChannelFrame): void => {
     if (channel === 'log' || channel === 'decisions') receivers.get(channel)?.(from, message);
   };
   const transportOf = (part: Part): Transport => ({

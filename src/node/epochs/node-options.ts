@@ -2,8 +2,7 @@ import type { Suite } from '../../consortium/signing/suite.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Prover } from '../../crypto/proofs/chunk.js';
 import type { Clock } from '../../host/clock.js';
-import type { Channel } from '../../host/transport/channels.js';
-import type { Transport } from '../../host/transport/transport.js';
+import type { Channel, ChannelTransport } from '../../host/transport/channels.js';
 import type { Instant } from '../../protocol/barrier/time.js';
 import type { MachineParts, StartOutput } from '../../protocol/machine/effects.js';
 import type { Output } from '../../protocol/wire/effects.js';
@@ -17,7 +16,7 @@ export interface NodeOptions extends StoreOptions {
   /** The bank's secret keys, which must match its public keys in the manifest. The node never erases them. */
   readonly secrets: BankSecrets;
   /** Authenticated links to the other banks. */
-  readonly transport: Transport;
+  readonly transport: ChannelTransport;
   /** The caller's receivers for channels of the transport, beside the node's own. */
   readonly listeners?: Partial<Record<Channel, (from: number, message: Uint8Array) => void>>;
   /** The start barrier. Without it, the caller begins each run by providing its records. */

@@ -16,7 +16,13 @@ import { Host, type Waiter } from '../../host/host.js';
 import type { Receiver } from '../../host/inbox.js';
 import { realEnvironment } from '../../host/real-environment.js';
 import type { StoredBases } from '../../host/storage/base-store.js';
-import { type Channel, channelRefusal, decodeFrame, encodeFrame } from '../../host/transport/channels.js';
+import {
+  type Channel,
+  type ChannelFrame,
+  channelRefusal,
+  decodeFrame,
+  encodeFrame,
+} from '../../host/transport/channels.js';
 import { Bank, type BankCoreOptions } from '../../protocol/bank.js';
 import type { Instant } from '../../protocol/barrier/time.js';
 import type { MachineInput, MachineStep } from '../../protocol/machine/effects.js';
@@ -146,7 +152,7 @@ export class Node {
 
   /** Starts listening, and asks the other banks for the seals that this one has missed. Close the node if that fails. */
   async start(): Promise<void> {
-    await this.options.transport.start((from, bytes) => this.#receive(from, bytes));
+    await this.options.transport.start((from, frame) => this.#receive(from, frame));
     await this.call({ type: 'catch-up' });
   }
 
@@ -232,14 +238,13 @@ export class Node {
   /** Sends a frame. The OPRF client also asks the bank's own server, but not while the work runs out before closing. */
   #send(to: number, frame: Uint8Array): void {
     if (to !== this.machine.parts.bank.index) this.options.transport.send(to, frame);
-    else if (!this.#closing) this.#receive(to, frame);
+    else if (!this.#closing) this.#receive(to, decodeFrame(frame));
   }
 
-  #receive(from: number, bytes: Uint8Array): void {
+  #receive(from: number, { channel, message }: ChannelFrame): void {
     if (this.#failure || !this.options.manifest.banks[from]) return;
     const refuse = (code: string): void => emitOutput(this.options, { type: 'refused', from, code });
     try {
-      const { channel, message } = decodeFrame(bytes);
       const listener = channel && this.options.listeners?.[channel];
       const receiver = channel && this.#receivers[channel];
       listener?.(from, message);

@@ -11,8 +11,7 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { ReconcileFunction } from '../../data/outcome/reconcile-function.js';
-import type { Channel } from '../../host/transport/channels.js';
-import type { Transport } from '../../host/transport/transport.js';
+import type { Channel, ChannelTransport } from '../../host/transport/channels.js';
 import type { TransportFactory } from '../../host/transport/types.js';
 import type { Schedule } from '../../protocol/barrier/time.js';
 import type { NodeOptions } from '../epochs/node-options.js';
@@ -83,8 +82,8 @@ export interface OpenJobOptions {
   readonly service: ServiceCalls;
   readonly secrets: BankSecrets;
   readonly links: SessionLinks;
-  /** The job's part of the links. It carries whole frames of the job's channels. */
-  readonly transport: Transport;
+  /** The job's part of the links. It carries the frames of the job's channels. */
+  readonly transport: ChannelTransport;
   /** Whether the operator gave `--log new`. A loss is in `../storage/lost-logs.ts`, and takes precedence. */
   readonly isStatedNew: boolean;
   /** The state in which the bank's write-ahead log of this manifest is opened. */

@@ -2,9 +2,13 @@
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import { type Channel, channelRefusal, decodeFrame } from '../../host/transport/channels.js';
+import {
+  type Channel,
+  type ChannelTransport,
+  channelRefusal,
+  decodeFrame,
+} from '../../host/transport/channels.js';
 import { tlsTransport } from '../../host/transport/tls.js';
-import type { Transport } from '../../host/transport/transport.js';
 import {
   LINK_REFUSALS,
   type LinkEvent,
@@ -48,7 +52,7 @@ export class SessionLinks {
   readonly linksFor: LinksFor;
   readonly delays: LinkDelays;
   readonly #links: PeerTransport;
-  readonly #receivers = new Map<Channel, Parameters<Transport['start']>[0]>();
+  readonly #receivers = new Map<Channel, Parameters<ChannelTransport['start']>[0]>();
   #started: Promise<void> | null = null;
 
   constructor(private readonly options: LinksOptions) {
@@ -62,7 +66,7 @@ export class SessionLinks {
    * Returns the transport of one job. The links start with the first job that starts its transport, and stop with
    * the last. A frame for a job that is not running is dropped, as if its bank were restarting.
    */
-  transportOf(channels: readonly Channel[]): Transport {
+  transportOf(channels: readonly Channel[]): ChannelTransport {
     const { manifest, monitor } = this.options;
     return {
       start: (receive) => {
@@ -154,9 +158,10 @@ export class SessionLinks {
     const peer = manifest.banks[from]!.id;
     monitor.message('received', peer, bytes.length);
     this.delays.count('received', from);
-    const { channel } = decodeFrame(bytes);
+    const frame = decodeFrame(bytes);
+    const { channel } = frame;
     if (channel && channels.includes(channel)) {
-      this.#receivers.get(channel)?.(from, bytes);
+      this.#receivers.get(channel)?.(from, frame);
       return;
     }
     const refusal = channelRefusal(from, channel);

@@ -8,7 +8,7 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import { shareTransport } from '../../host/transport/channels.js';
+import { channelTransport, shareTransport } from '../../host/transport/channels.js';
 import type { NodeConfig } from '../../node/service/config.js';
 import type { NodeSetup, OpenJobOptions } from '../../node/service/job.js';
 import { describePendingChange } from '../../node/service/pending-change.js';
@@ -154,7 +154,8 @@ export class LogReconfiguration {
       const identity = stays ? await this.node.setup.keyring.secretsOf(next) : null;
       const options = identity && {
         ...nodeReplicaSetup(this.node.setup, next, identity),
-        transport: shareTransport(this.node.links.linksFor({ manifest, identity }, peers)).log,
+        transport: shareTransport(channelTransport(this.node.links.linksFor({ manifest, identity }, peers)))
+          .log,
       };
       this.#move = new Attempt(this.replica.reconfigure(manifest, options ?? undefined), this.wake);
     }

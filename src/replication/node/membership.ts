@@ -7,7 +7,7 @@ import { isBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { getOrInsert } from '../../data/maps.js';
 import { optionError } from '../../data/option-error.js';
-import { type SharedTransport, shareTransport } from '../../host/transport/channels.js';
+import { channelTransport, type SharedTransport, shareTransport } from '../../host/transport/channels.js';
 import type { Transport } from '../../host/transport/transport.js';
 import type { TransportFactory } from '../../host/transport/types.js';
 import { ownIndex } from '../../node/epochs/own-keys.js';
@@ -77,7 +77,7 @@ export function linksOf({ manifest, bank, secrets, transport }: MemberOptions, p
   return {
     async start(receive) {
       const set = sets.get(key) ?? {
-        shared: shareTransport(transport.links({ manifest, bank, identity: secrets })),
+        shared: shareTransport(channelTransport(transport.links({ manifest, bank, identity: secrets }))),
         parts: new Set<Part>(),
       };
       if (set.parts.has(part)) optionError('transport', `already carries the ${part} of ${bank}`);

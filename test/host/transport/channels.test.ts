@@ -1,5 +1,11 @@
 import { beforeAll, expect, it, vi } from 'vitest';
-import { CHANNELS, decodeFrame, encodeFrame, shareTransport } from '../../../src/host/transport/channels.js';
+import {
+  CHANNELS,
+  channelTransport,
+  decodeFrame,
+  encodeFrame,
+  shareTransport,
+} from '../../../src/host/transport/channels.js';
 import type { Transport } from '../../../src/host/transport/transport.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import { CalledNode } from '../../node/called-node.js';
@@ -91,7 +97,7 @@ it('a shared transport keeps its parts apart, and stops the links with the last 
   const { transport, sent, deliver } = wire();
   const start = vi.spyOn(transport, 'start');
   const stop = vi.spyOn(transport, 'stop');
-  const shared = shareTransport(transport);
+  const shared = shareTransport(channelTransport(transport));
   const received: unknown[] = [];
   for (const part of ['log', 'decisions'] as const) {
     await shared[part].start((from, bytes) => received.push([part, from, ...bytes]));

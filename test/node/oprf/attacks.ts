@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { encodeFrame } from '../../../src/host/transport/channels.js';
-import { MAX_QUEUED_OPRF_MESSAGES, Node } from '../../../src/node/epochs/node.js';
+import { MAX_QUEUED_OPRF_MESSAGES } from '../../../src/node/epochs/node.js';
 import { OprfElementFile } from '../../../src/node/oprf/element-file.js';
 import { StragglerTimeout } from '../../../src/protocol/barrier/time.js';
 import { signOprfMessage } from '../../../src/protocol/oprf/messages.js';
@@ -12,6 +12,7 @@ import { split32 } from '../../../src/protocol/oprf/participant.js';
 import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
 import { systemError } from '../../host/storage/disk.js';
 import { attackTitled } from '../../mutation/attacks/attack.js';
+import { CalledNode } from '../called-node.js';
 import { datasetOf, FOUNDED, found, OprfHarness, suite, wholeClaims } from './harness.js';
 
 function same(actual: unknown, expected: unknown, alarm: string): void {
@@ -80,7 +81,7 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     await harness.evaluate(datasetOf(7));
     [harness.consortium, harness.store] = [found(FOUNDED), 'second'];
     same(
-      await endOf(Node.open(harness.machine(1))),
+      await endOf(CalledNode.open(harness.machine(1))),
       'LOG_LOCKED',
       'budget: two servers grant it side by side',
     );
@@ -210,7 +211,7 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
 
   async 'one short bank serves the others, follows their seal, and joins later'(harness) {
     const bare = { ...harness.machine(0), oprf: undefined };
-    same(await endOf(Node.open(bare)), 'OPRF_MISCONFIGURED', 'service: it starts without OPRF options');
+    same(await endOf(CalledNode.open(bare)), 'OPRF_MISCONFIGURED', 'service: it starts without OPRF options');
     await harness.openAll();
     const { nodes } = harness;
     // Bank 3 serves nobody, so every output of the others takes the short bank's answer.
