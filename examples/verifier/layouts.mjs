@@ -11,7 +11,7 @@ export const ascends = (items) => items.every((item, i) => i === 0 || items[i - 
 // Binary types (2.1). A type is a function that reads one value from an input `{ hex, at }`.
 
 export function decode(type, hex) {
-  check(isHex(hex) && hex.length % 2 === 0 && hex.length <= 2 ** 25, '2.2: not hex, or too long');
+  check(isHex(hex) && hex.length % 2 === 0, '2.2: not hex');
   const input = { hex, at: 0 };
   const value = type(input);
   check(input.at === hex.length, '2.1: trailing bytes');
@@ -31,7 +31,7 @@ const map = (type, convert) => (input) => convert(type(input), input);
 const atMost = (type, max) => where(type, (value) => value <= max);
 const uint = (length) => map(fixed(length), (hex) => Number.parseInt(hex, 16));
 const [u8, u16, u32] = [1, 2, 4].map(uint);
-const u64 = where(uint(8), Number.isSafeInteger);
+const u64 = where(uint(8), (value) => value < 2 ** 53);
 function varint(input, shift = 0) {
   const byte = u8(input);
   check((byte > 0 || shift === 0) && byte * 2 ** shift < 2 ** 53, '2.1: padded or oversized varint');
@@ -207,3 +207,49 @@ export const Recovery = struct({
 export const ListEntry = struct({ kind: u8, index: u32, size: u32, label: bytes32, commitment: bytes32 });
 export const BaseEntry = kind('base', { number: u32, rowCommitment: bytes32, gapCommitment: bytes32 });
 export const HeadLabel = struct({ idKey: fixed(16), rows: u32, ids: u32, inherits: u8, padding: rest });
+
+// The frames of tree.bin (10.5). A cell is read as its text (4.3), or as null if it is empty.
+
+export function timeText(kind, time) {
+  return kind === 'date' ? time.toJSON()?.slice(0, 10) : time.toJSON()?.replace('.000', '');
+}
+function numberText(value, scale) {
+  if (value < 0n) return `-${numberText(-value, scale)}`;
+  const digits = String(value).padStart(scale + 1, '0');
+  return scale === 0 ? digits : `${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
+}
+function Value({ kind, scale, maxLength, values }) {
+  if (kind === 'enum') return oneOf(...values);
+  if (kind === 'string') return text(maxLength);
+  if (kind === 'number') return map(int, (value) => numberText(value, scale ?? 0));
+  return map(int, (value) => timeText(kind, new Date(Number(value) * (kind === 'date' ? 86_400_000 : 1))));
+}
+const Cell = ({ isOptional, type }) => (isOptional ? option(Value(type)) : Value(type));
+const tuple = (types) => (input) => types.map((type) => type(input));
+const nothing = () => undefined;
+const bool = oneOf(false, true);
+const Undecided = (length) => list(struct({ label: fixed(length), isUnvouched: bool }), 2 ** 28);
+const ListedRow = (fields) =>
+  struct({ cells: tuple(fields.map((field) => union(nothing, Cell(field)))), element: option(bytes32) });
+export const TreeHeader = ({ schema }) =>
+  struct({
+    isNeutral: bool,
+    rows: list(ListedRow(schema.fields), 2 ** 28),
+    undecidedIds: Undecided(8),
+    undecidedRows: Undecided(32),
+    inherits: bool,
+    secret: bytes32,
+    idKey: fixed(16),
+    statistics: bytes32,
+  });
+export const Leaves = list(bytes(65697), 4096);
+export const Leaf = struct({
+  rowSalt: bytes32,
+  gapSalt: bytes32,
+  next: bytes32,
+  state: u8,
+  name: bytes32,
+  body: rest,
+});
+export const RowBody = ({ schema, oprf }) =>
+  struct({ cells: tuple(schema.fields.map(Cell)), element: oprf ? bytes32 : nothing });

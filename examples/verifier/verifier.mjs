@@ -1,4 +1,4 @@
-// Verifies Concordat's manifests, seals, histories and receipts by docs/reference/signed-bytes.md.
+// Verifies Concordat's manifests, seals, histories, receipts and tables by docs/reference/signed-bytes.md.
 // Numbers cite that page: 7.4.6 is step 6 of section 7.4. README.md lists the checks that are left out.
 // Bytes are lower-case hex strings, as in layouts.mjs.
 import { bls12_381 } from '@noble/curves/bls12-381.js';
@@ -186,7 +186,7 @@ function readSeal(manifest, document) {
   };
   checkSummary(withoutEvidence, summary);
   const next = hash('parent', u64(epoch), value, root);
-  return { ...summary, parent, next, uncheckedEvidence: seal.evidenceCount };
+  return { ...summary, parent, next, base: seal.base, uncheckedEvidence: seal.evidenceCount };
 }
 
 // Histories (9). A configuration is a manifest with its first `epoch` and first `parent`. A successor's
@@ -319,8 +319,7 @@ function encodeValue({ kind, scale, min, max, maxLength, values }, text) {
   }
   // A date or timestamp must read back unchanged, because Date also parses other spellings.
   const time = new Date(text);
-  const spelling = kind === 'date' ? time.toJSON()?.slice(0, 10) : time.toJSON()?.replace('.000', '');
-  check(text === spelling && /^(?!0000)\d{4}-/.test(text), `4.3: misspelled ${kind}`);
+  check(text === layouts.timeText(kind, time) && /^(?!0000)\d{4}-/.test(text), `4.3: misspelled ${kind}`);
   return encodeInt(BigInt(time.getTime() / (kind === 'date' ? 86_400_000 : 1)));
 }
 
@@ -331,15 +330,22 @@ function encodeCell({ isOptional, type }, text) {
 
 // Names and ids of keys (10.1, 10.3)
 
-function keyName({ schema, schemaDigest, oprf }, { key, claim, witness, transcript }) {
-  check(Array.isArray(key) && key.length === schema.key.length, '11.3.6: the key has the wrong length');
+function nameOf({ schema, schemaDigest }, key, element) {
   const fields = schema.key.map((name) => schema.fields.find((field) => field.name === name));
   const keyDigest = hash('key', schemaDigest, concat(fields.map((field, i) => encodeCell(field, key[i]))));
+  return element
+    ? digest(`0020${keyDigest}0020${element}${utf8('Finalize')}`, sha512).slice(0, 64)
+    : keyDigest;
+}
+
+function keyName(manifest, { key, claim, witness, transcript }) {
+  const { schema, oprf } = manifest;
+  check(Array.isArray(key) && key.length === schema.key.length, '11.3.6: the key has the wrong length');
   const mayHaveTranscript = oprf && claim.state !== 'present';
   check(transcript === undefined, '10.2: transcript refused', mayHaveTranscript ? 'UNSUPPORTED' : 'INVALID');
   // Only a row's leaf authenticates a witness. With an invented one, any key would seem absent.
   check(oprf ? claim.state === 'present' && isHex32(witness) : witness === undefined, '11.3.7: bad witness');
-  return oprf ? digest(`0020${keyDigest}0020${witness}${utf8('Finalize')}`, sha512).slice(0, 64) : keyDigest;
+  return nameOf(manifest, key, oprf && witness);
 }
 
 /** Computes 63 bits of SipHash-2-4 with 128-bit output (Aumasson and Bernstein), which noble lacks. */
@@ -491,8 +497,159 @@ function readReceipt(manifest, receipt) {
   return { consortiumId, epoch, resultRoot, key, claim, undecidedFields, signers };
 }
 
-// Each export takes parsed JSON, and returns the facts of conformance/README.md. Every exception is a
-// refusal, including those that noble, cborg or JavaScript throw for malformed input.
+// Tables (10.5 to 10.7)
+
+/** Splits tree.bin into the bytes of its frames. */
+function readFrames(tree) {
+  const line = String.fromCharCode(...tree.subarray(0, 17));
+  const code = /^concordat-tree (?!1\b)\d/.test(line) ? 'UNSUPPORTED' : 'INVALID';
+  check(line === 'concordat-tree 1\n', '10.7.2: not a concordat-tree of version 1', code);
+  const frames = [];
+  for (let at = line.length; at < tree.length; ) {
+    const start = at + 4;
+    at = start + Number.parseInt(bytesToHex(tree.subarray(at, start)), 16);
+    check(at <= tree.length, '10.7.2: truncated frame');
+    frames.push(tree.subarray(start, at));
+  }
+  return frames;
+}
+
+/** Computes the root of RFC 9162 over `size` entries from `start` on. Missing entries are empty. */
+function rootOf(entries, size, start = 0) {
+  if (size === 1) return digest(`00${entries[start] ?? ''}`);
+  const left = leftSize(size);
+  return digest(`01${rootOf(entries, left, start)}${rootOf(entries, size - left, start + left)}`);
+}
+
+const keyColumns = ({ key, fields }) => key.map((name) => fields.findIndex((field) => field.name === name));
+
+/** Checks that each decided cell is in the range of its field (4.3). */
+function checkCells({ fields }, cells) {
+  for (const [i, cell] of cells.entries()) if (cell !== undefined) encodeCell(fields[i], cell);
+}
+
+function rowName(manifest, { cells, element }) {
+  checkCells(manifest.schema, cells);
+  const key = keyColumns(manifest.schema).map((i) => cells[i]);
+  return nameOf(manifest, key, element);
+}
+
+/** Computes the root of the list (10.4) from the header of tree.bin and the seal's `base`. */
+function listRoot(manifest, header, base) {
+  const { rows, undecidedIds, undecidedRows } = header;
+  const head = header.idKey + uint(rows.length, 4) + uint(undecidedIds.length, 4) + header.raw.inherits;
+  const classOf = (key) => (key.isUnvouched ? '00' : '01');
+  const leaves = [
+    [0, head, u64(base.leaves) + u64(base.rows)],
+    ...rows.map((row) => [
+      1,
+      rowName(manifest, row),
+      hash('result-row', manifest.schemaDigest, row.raw.cells),
+    ]),
+    ...undecidedIds.map((key) => [2, key.label, classOf(key)]),
+    ...undecidedRows.map((key) => [3, key.label, classOf(key)]),
+    [4, '', header.statistics],
+  ];
+  const width = 2 * leftSize(Math.max(leaves.length, base.leaves));
+  const entries = leaves.map(([kind, label, content], index) => {
+    const salt = hash('result-salt', header.secret, uint(index, 4));
+    const position = uint(index, 4) + uint(width + base.leaves, 4);
+    return uint(kind, 1) + position + label.padEnd(64, '0') + hash('result-leaf', salt + content);
+  });
+  return rootOf(entries, width);
+}
+
+/** Verifies the leaves of the base against the seal's `base`, and returns the cells of its live rows. */
+function readBase(manifest, frames, base) {
+  const RowBody = layouts.RowBody(manifest);
+  const entries = [];
+  const rows = [];
+  check(frames.length === Math.ceil(base.leaves / 4096), '10.7.2: wrong number of frames');
+  for (const frame of frames) {
+    const leaves = decode(layouts.Leaves, bytesToHex(frame));
+    check(leaves.length === Math.min(4096, base.leaves - entries.length), '10.7.2: wrong number of leaves');
+    for (const leaf of leaves) {
+      const { rowSalt, gapSalt, next, state, name, body } = decode(layouts.Leaf, leaf);
+      const row = state <= 1 ? decode(RowBody, body) : null;
+      check(!row || row.raw.cells.length <= 2 * 65536, '10.7.3: a row is too long');
+      check(!row || rowName(manifest, row) === name, '10.7.4: a row has the name of another key');
+      const rowCommitment = hash('base-row', rowSalt + uint(state, 1) + name + (row ? row.raw.cells : body));
+      entries.push(uint(entries.length, 4) + rowCommitment + hash('base-gap', gapSalt + name + next));
+      if (state === 0) rows.push(row.cells);
+    }
+  }
+  check(rootOf(entries, base.leaves) === base.root, '10.7.5: the base is not the sealed one');
+  return rows;
+}
+
+/** Sorts rows by their keys (10.6). The texts of dates and booleans sort as their values do. */
+function sortedRows(schema, rows) {
+  const columns = keyColumns(schema);
+  function rank({ kind }, text) {
+    if (kind === 'number') return BigInt(text.replace('.', ''));
+    return kind === 'timestamp' ? Date.parse(text) : text;
+  }
+  function compare(a, b) {
+    const i = columns.find((column) => a[column] !== b[column]);
+    if (i === undefined) return 0;
+    const { type } = schema.fields[i];
+    return rank(type, a[i]) < rank(type, b[i]) ? -1 : 1;
+  }
+  return rows.toSorted(compare);
+}
+
+const escaped = (character) => `<U+${uint(character.codePointAt(0), 2).toUpperCase()}>`;
+
+function neutralised(text) {
+  const shown = text.replace(/(?! )[\p{Cf}\p{Z}]/gu, escaped);
+  if (/^[+-]?\d+(\.\d+)?$/.test(shown)) return shown;
+  return /^'*[=+\-@\t\r\n\uff1d\uff0b\uff0d\uff20]/.test(shown) ? `'${shown}` : shown;
+}
+
+function csvCell(text) {
+  const shown = text.replace(/(?![\t\r\n])\p{Cc}/gu, escaped);
+  return /[",\r\n]|^\s|\s$/.test(shown) ? `"${shown.replaceAll('"', '""')}"` : shown;
+}
+
+/** Yields the texts of each line of reconciled.csv (10.6), before they are escaped. */
+function* tableLines(schema, rows) {
+  const names = schema.fields.map((field) => field.name);
+  const isMarked = rows.some((cells) => cells.includes(undefined));
+  yield isMarked ? [...names, '#unresolved'] : names;
+  for (const cells of sortedRows(schema, rows)) {
+    const texts = cells.map((cell) => cell ?? '');
+    yield isMarked ? [...texts, names.filter((_, i) => cells[i] === undefined).join(';')] : texts;
+  }
+}
+
+/** Verifies a seal and its table (10.7), and returns their facts. */
+function readTable(manifest, seal, tree, table) {
+  const { base, ...facts } = readSeal(manifest, seal);
+  const [first = new Uint8Array(), ...frames] = readFrames(tree);
+  const header = decode(layouts.TreeHeader(manifest), bytesToHex(first));
+  const rows = [...readBase(manifest, frames, base), ...header.rows.map((row) => row.cells)];
+  const root = digest(`01${listRoot(manifest, header, base)}${base.root}`);
+  check(root === facts.resultRoot, '10.7.6: the list is not the sealed one');
+  let at = 0;
+  for (const texts of tableLines(manifest.schema, rows)) {
+    const line = utf8(`${(header.isNeutral ? texts.map(neutralised) : texts).map(csvCell).join()}\n`);
+    const end = at + line.length / 2;
+    check(
+      bytesToHex(table.subarray(at, end)) === line,
+      `10.7.7: the line at byte ${at} is not the sealed one`,
+    );
+    at = end;
+  }
+  check(at === table.length, '10.7.7: the table continues after its last row');
+  return {
+    ...facts,
+    rows: rows.length,
+    undecidedKeys: header.undecidedIds.length + header.undecidedRows.length,
+  };
+}
+
+// Each export takes documents as parsed JSON, and returns the facts of conformance/README.md. Every exception
+// is a refusal, including those that noble, cborg or JavaScript throw for malformed input.
 
 export function verifyManifest(manifest) {
   const { banks } = readManifest(manifest);
@@ -504,6 +661,10 @@ export const verifySeal = (manifest, seal, links = []) => readShown(readSeal, ma
 
 export const verifyReceipt = (manifest, receipt, links = []) =>
   readShown(readReceipt, manifest, receipt, links);
+
+/** Verifies a seal with the bytes of its tree.bin and reconciled.csv, each a `Uint8Array`. */
+export const verifyTable = (manifest, seal, tree, table, links = []) =>
+  readShown((selected) => readTable(selected, seal, tree, table), manifest, seal, links);
 
 export function verifyHistory(manifest, links, seals) {
   check(seals.length > 0 && ascends(seals.map((seal) => seal.epoch)), '9.4: no seals, or out of order');
