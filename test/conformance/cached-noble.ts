@@ -24,7 +24,7 @@ function cached<T extends object>(object: T, ...names: (keyof T)[]): T {
 
 export const cachedBls = (bls: typeof bls12_381): typeof bls12_381 =>
   extended(cached(bls, 'pairing', 'pairingBatch'), {
-    G1: extended(bls.G1, { Point: cached(bls.G1.Point, 'fromBytes') }),
+    G1: extended(bls.G1, { Point: cached(bls.G1.Point, 'fromBytes', 'fromHex') }),
     G2: extended(cached(bls.G2, 'hashToCurve'), { Point: cached(bls.G2.Point, 'fromBytes') }),
     longSignatures: extended(cached(bls.longSignatures, 'hash', 'verify', 'aggregatePublicKeys'), {
       Signature: cached(bls.longSignatures.Signature, 'fromBytes'),

@@ -1,22 +1,22 @@
 import { describe, expect, it } from 'vitest';
-import { isConcordatError, verifyReceipt, verifySeal } from '../../src/verify.js';
+import { isConcordatError } from '../../src/verify.js';
+import { alteredVectors } from './alterations.js';
 import { compareVerifiers } from './differential.js';
-import { KINDS } from './vectors.js';
-import { ours, type Verifier } from './verifiers.js';
+import { DOCUMENT_KINDS, readVectors } from './vectors.js';
+import { ours, type Verifier, verdictOf } from './verifiers.js';
 
 /** A verifier that misreports seals, refuses all histories, and believes the claim of any signed receipt. */
 const faulty: Verifier = {
-  verifyManifest: ours.verifyManifest,
-  verifySeal: async (manifest, seal) => ({ ...(await verifySeal(manifest, seal)), next: '' }),
+  ...ours,
+  verifySeal: async (...input) => ({ ...(await ours.verifySeal(...input)), next: '' }),
   verifyHistory: () => Promise.reject(new Error('refused')),
-  verifyReceipt: (manifest, receipt) =>
-    verifyReceipt(manifest, receipt).then(
-      () => ours.verifyReceipt(manifest, receipt),
-      (error) => (isConcordatError(error, 'RECEIPT_NOT_PROVEN') ? {} : Promise.reject(error)),
+  verifyReceipt: (...input) =>
+    Promise.resolve(ours.verifyReceipt(...input)).catch((error) =>
+      isConcordatError(error, 'RECEIPT_NOT_PROVEN') ? {} : Promise.reject(error),
     ),
 };
 
-const { faults, counts } = await compareVerifiers(faulty, { count: 200, seed: 1 });
+const { faults } = await compareVerifiers(faulty, { count: 200, seed: 1 });
 
 describe('the comparison of two verifiers', () => {
   it('finds wrong facts, a wrong refusal and a wrong acceptance, and nothing else', () => {
@@ -24,7 +24,13 @@ describe('the comparison of two verifiers', () => {
     expect(found).toEqual(new Set(['seal true true', 'history true false', 'receipt false true']));
   });
 
-  it.each(KINDS)('signs an altered %s well enough that it can be valid', (kind) => {
-    expect(counts[`${kind} resigned valid`]).toBeGreaterThan(0);
+  it.each(DOCUMENT_KINDS)('signs an altered %s well enough that it can be valid', async (kind) => {
+    const originals = readVectors().filter((vector) => vector.valid && vector.kind === kind);
+    let refused = 0;
+    for (const question of alteredVectors(originals, 1)) {
+      if (question.alteration !== 'resigned') continue;
+      if ((await verdictOf(ours, question)).valid) break;
+      expect(++refused).toBeLessThan(100);
+    }
   });
 });

@@ -10,6 +10,7 @@ const ERRORS: Record<OptionalCheck, RegExp> = {
   evidence: /^SEAL_EVIDENCE_INVALID/,
   leaders: /^SEALED_EPOCH_INVALID (schedule|opening)/,
   oprf: /^OPRF_NOT_PROVEN/,
+  partitions: /^VALUE_INVALID belongs to partition/,
   spelling: /^RECEIPT_SPELLING_UNCHECKED/,
   terms: /^(TERMS_INVALID|SCHEMA_|MANIFEST_KEY_INVALID|RECONFIGURATION_OPRF_KEY)/,
 };
@@ -34,7 +35,7 @@ export async function compareVerifiers(
   { count, seed, omitted = [] }: { count: number; seed: number; omitted?: readonly OptionalCheck[] },
 ): Promise<Comparison> {
   const { faults, counts }: Comparison = { faults: [], counts: {} };
-  const originals = vectorsWithout(omitted).filter(({ valid }) => valid);
+  const originals = vectorsWithout(omitted).filter(({ valid, kind }) => valid && kind !== 'table');
   let compared = 0;
   for (const question of alteredVectors(originals, seed)) {
     if (compared === count) break;

@@ -1,7 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { compareVerifiers, vectorsWithout } from './differential.js';
-import { loadSecondVerifier, OMITTED } from './second-verifier.isolated.js';
-import { verdictOf } from './verifiers.js';
+import { tableOfLength } from './generator/tables.js';
+import { REDUNDANT_CHECKS, SIZE_LIMITS } from './redundant-checks.js';
+import { removeEachCheck } from './removed-checks.js';
+import { CACHED_MODULES, loadSecondVerifier, OMITTED } from './second-verifier.isolated.js';
+import { ours, verdictOf } from './verifiers.js';
 
 const second = await loadSecondVerifier();
 
@@ -11,6 +14,18 @@ describe('the second verifier', () => {
     expect(await verdictOf(second, vector), reason).toEqual(
       valid ? { valid, facts } : { valid, error: expect.any(Error) },
     );
+  });
+
+  it('fails a vector without any one of its checks, unless that check is listed with a reason', async () => {
+    const { checks, unneeded } = await removeEachCheck(vectorsWithout(OMITTED), CACHED_MODULES);
+    expect(checks.size).toBeGreaterThan(150);
+    expect(unneeded.sort()).toEqual(Object.keys({ ...REDUNDANT_CHECKS, ...SIZE_LIMITS }).sort());
+  });
+
+  it('accepts a table with two frames of leaves, as ours does', async () => {
+    const question = { name: 'two frames', kind: 'table', input: tableOfLength(4096) } as const;
+    for (const verifier of [ours, second])
+      expect(await verdictOf(verifier, question)).toMatchObject({ valid: true, facts: { rows: 4096 } });
   });
 
   it('agrees with ours on 300 altered documents', async () => {

@@ -9,13 +9,23 @@ import type { OptionalCheck } from './vectors.js';
 import type { Verifier } from './verifiers.js';
 
 /** The checks that the second verifier says it leaves out. */
-export const OMITTED: readonly OptionalCheck[] = ['evidence', 'leaders', 'oprf', 'spelling', 'terms'];
+export const OMITTED: readonly OptionalCheck[] = [
+  'evidence',
+  'leaders',
+  'oprf',
+  'partitions',
+  'spelling',
+  'terms',
+];
+
+export const CACHED_MODULES: Record<string, Record<string, unknown>> = {
+  '@noble/curves/bls12-381.js': { ...bls, bls12_381: cachedBls(bls.bls12_381) },
+  '@noble/curves/ed25519.js': { ...edwards, ed25519: cachedEd25519(edwards.ed25519) },
+};
 
 export async function loadSecondVerifier(): Promise<Verifier> {
-  vi.doMock('@noble/curves/bls12-381.js', () => ({ ...bls, bls12_381: cachedBls(bls.bls12_381) }));
-  vi.doMock('@noble/curves/ed25519.js', () => ({ ...edwards, ed25519: cachedEd25519(edwards.ed25519) }));
+  for (const [path, module] of Object.entries(CACHED_MODULES)) vi.doMock(path, () => module);
   const verifier = await import(join(import.meta.dirname, '../../examples/verifier/verifier.mjs'));
-  vi.doUnmock('@noble/curves/bls12-381.js');
-  vi.doUnmock('@noble/curves/ed25519.js');
+  for (const path of Object.keys(CACHED_MODULES)) vi.doUnmock(path);
   return verifier;
 }

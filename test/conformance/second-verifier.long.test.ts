@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { compareVerifiers } from './differential.js';
 import { loadSecondVerifier, OMITTED } from './second-verifier.isolated.js';
-import { KINDS } from './vectors.js';
+import { DOCUMENT_KINDS } from './vectors.js';
 
 const seed = Number(process.env.SEED ?? 3);
 
@@ -11,7 +11,7 @@ it('the second verifier agrees with ours on 10,000 altered documents', { timeout
   expect(faults.slice(0, 3), `${faults.length} differences with SEED=${seed}`).toEqual([]);
   // Agreement would show little if every document failed at its form or its signatures.
   for (const outcome of [
-    ...KINDS.map((kind) => `${kind} resigned valid`),
+    ...DOCUMENT_KINDS.map((kind) => `${kind} resigned valid`),
     'seal resigned SEAL_HEADER_INVALID',
     'seal summarised SEAL_COMMIT_INVALID',
     'history resigned SEALED_EPOCH_INVALID',

@@ -1,6 +1,8 @@
+import { createPublicKey, verify } from 'node:crypto';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { epochFolder } from '../../src/node/storage/result-folders.js';
+import type { ManifestDocument } from '../../src/protocol/index.js';
 import { claimedEpoch } from '../../src/protocol/seal/reconfiguration-document.js';
 import { isConcordatError } from '../../src/verify.js';
 import { concordat } from '../cli/built.js';
@@ -42,6 +44,17 @@ describe('the conformance vectors', () => {
     },
   );
 
+  it('include a valid Ed25519 signature that OpenSSL refuses', () => {
+    function isAccepted(name: string): boolean {
+      const manifest = vectors.find((vector) => vector.name === name)!.input.manifest as ManifestDocument;
+      const x = Buffer.from(manifest.banks[0]!.identity, 'hex').toString('base64url');
+      const key = createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'Ed25519', x } });
+      const signature = Buffer.from(manifest.canonical, 'hex').subarray(-64);
+      return verify(null, Buffer.from(manifest.consortiumId, 'hex'), key, signature);
+    }
+    expect(['manifest/solo', 'manifest/cofactored'].map(isAccepted)).toEqual([true, false]);
+  });
+
   it('include at least 100 that are well signed but invalid', () => {
     expect(invalid.filter(({ wellSigned }) => wellSigned).length).toBeGreaterThanOrEqual(100);
   });
@@ -60,8 +73,8 @@ describe('the library', () => {
 });
 
 describe('concordat verify --history', () => {
-  // A folder has one file for each epoch, so it cannot hold the two links of these histories.
-  const impossible = ['history/fork', 'history/link-before-its-manifest'];
+  // A folder has one file for each epoch, so it cannot hold two links of one epoch, or seals out of order.
+  const impossible = ['history/fork', 'history/link-before-its-manifest', 'history/seals-out-of-order'];
   const histories = vectors.filter(({ kind, name }) => kind === 'history' && !impossible.includes(name));
 
   it.each(histories)('gives the verdict of $name', async ({ input, valid, facts }) => {

@@ -1,11 +1,13 @@
 // Reads the vectors of conformance/, whose README describes their format.
 import { readFileSync } from 'node:fs';
 
-export const KINDS = ['manifest', 'seal', 'history', 'receipt'] as const;
+/** The kinds whose inputs are all JSON documents. */
+export const DOCUMENT_KINDS = ['manifest', 'seal', 'history', 'receipt'] as const;
+export const KINDS = [...DOCUMENT_KINDS, 'table'] as const;
 export type Kind = (typeof KINDS)[number];
 
 /** The checks that a verifier may leave out. */
-export type OptionalCheck = 'evidence' | 'leaders' | 'oprf' | 'spelling' | 'terms';
+export type OptionalCheck = 'evidence' | 'leaders' | 'oprf' | 'partitions' | 'spelling' | 'terms';
 
 /** An optional check, or a protocol version other than 9, that a vector needs. */
 export type Need = OptionalCheck | 'protocol-8' | 'protocol-10';
@@ -17,6 +19,10 @@ export interface Input {
   readonly receipt?: unknown;
   readonly links?: readonly unknown[];
   readonly seals?: readonly unknown[];
+  /** The bytes of tree.bin, in hexadecimal. */
+  readonly tree?: string;
+  /** The text of reconciled.csv. */
+  readonly table?: string;
 }
 
 export interface Question {

@@ -1,4 +1,7 @@
 // Asks any verifier for its verdict, and puts our own behind the interface that conformance/README.md describes.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { type ChainState, genesisChain } from '../../src/consortium/manifest/chain.js';
 import {
   loadManifest,
@@ -8,6 +11,7 @@ import {
   type ReceiptDocument,
   type Reconfiguration,
 } from '../../src/protocol/index.js';
+import { readSeal } from '../../src/protocol/seal/documents.js';
 import {
   claimedEpoch,
   configurationsUpTo,
@@ -16,15 +20,17 @@ import {
   isSkipped,
   SealChainVerifier,
 } from '../../src/protocol/seal/reconfiguration-document.js';
+import { verifySealedTable } from '../../src/report/files/tree-file.js';
 import { verifyReceipt, verifySeal } from '../../src/verify.js';
 import type { Kind, Question } from './vectors.js';
 
 /** A verifier. Each function returns the facts or a promise of them, and throws to refuse. */
 export interface Verifier {
   verifyManifest(manifest: unknown): object;
-  verifySeal(manifest: unknown, seal: unknown): object;
+  verifySeal(manifest: unknown, seal: unknown, links?: readonly unknown[]): object;
   verifyHistory(manifest: unknown, links: readonly unknown[], seals: readonly unknown[]): object;
-  verifyReceipt(manifest: unknown, receipt: unknown): object;
+  verifyReceipt(manifest: unknown, receipt: unknown, links?: readonly unknown[]): object;
+  verifyTable(manifest: unknown, seal: unknown, tree: Uint8Array, table: Uint8Array): object;
 }
 
 export type Verdict =
@@ -33,19 +39,32 @@ export type Verdict =
 
 const FACTS: Record<Kind, readonly string[]> = {
   manifest: ['consortiumId', 'protocol', 'name', 'faults', 'quorum', 'profile', 'dryRun', 'banks'],
-  seal: ['epoch', 'value', 'resultRoot', 'parent', 'next', 'totals', 'inputs', 'signers', 'executors'],
+  seal: [
+    'epoch',
+    'value',
+    'resultRoot',
+    'parent',
+    'next',
+    'totals',
+    'inputs',
+    'signers',
+    'executors',
+    'skipped',
+  ],
   history: ['seals', 'lastEpoch', 'reconfigurations', 'recoveries', 'skippedEpochs'],
-  receipt: ['epoch', 'resultRoot', 'key', 'claim', 'undecidedFields', 'signers'],
+  receipt: ['epoch', 'resultRoot', 'key', 'claim', 'undecidedFields', 'signers', 'skipped'],
+  table: ['epoch', 'resultRoot', 'rows', 'undecidedKeys'],
 };
 
 /** Returns a verifier's verdict, with only those facts that every verifier must report. */
 export async function verdictOf(verifier: Verifier, { kind, input }: Question): Promise<Verdict> {
-  const { manifest, seal, links, seals, receipt } = JSON.parse(JSON.stringify(input));
+  const { manifest, seal, links, seals, receipt, tree, table } = JSON.parse(JSON.stringify(input));
   const calls = {
     manifest: () => verifier.verifyManifest(manifest),
-    seal: () => verifier.verifySeal(manifest, seal),
+    seal: () => verifier.verifySeal(manifest, seal, links),
     history: () => verifier.verifyHistory(manifest, links, seals),
-    receipt: () => verifier.verifyReceipt(manifest, receipt),
+    receipt: () => verifier.verifyReceipt(manifest, receipt, links),
+    table: () => verifier.verifyTable(manifest, seal, Buffer.from(tree, 'hex'), Buffer.from(table)),
   };
   let reported: object;
   try {
@@ -93,15 +112,31 @@ async function verifyHistory(trusted: unknown, links: readonly unknown[], seals:
   };
 }
 
+/** Runs the checks of `concordat verify --result`, which reads files. */
+async function verifyTable(trusted: unknown, seal: unknown, tree: Uint8Array, table: Uint8Array) {
+  const verified = await verifySeal(trusted, seal);
+  const manifest = await loadManifest(trusted);
+  const folder = mkdtempSync(join(tmpdir(), 'concordat-table-'));
+  try {
+    const file = join(folder, 'reconciled.csv');
+    writeFileSync(file, table);
+    writeFileSync(join(folder, 'tree.bin'), tree);
+    return { ...verified, ...verifySealedTable(manifest, readSeal(seal, manifest), file) };
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
 export const ours: Verifier = {
   async verifyManifest(document) {
     const manifest = await loadManifest(document);
     return { ...manifestDocument(manifest), banks: manifest.banks.map(({ id }) => id) };
   },
-  verifySeal,
+  verifySeal: (manifest, seal, reconfigurations = []) => verifySeal(manifest, seal, { reconfigurations }),
+  verifyTable,
   verifyHistory,
-  async verifyReceipt(manifest, receipt) {
-    const verified = await verifyReceipt(manifest, receipt);
+  async verifyReceipt(manifest, receipt, reconfigurations = []) {
+    const verified = await verifyReceipt(manifest, receipt, { reconfigurations });
     // The library returns typed values, whereas the facts have the verified texts.
     const { key, claim } = receipt as ReceiptDocument;
     return { ...verified, key, claim };

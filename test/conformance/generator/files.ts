@@ -1,11 +1,14 @@
 // Turns the vectors into the files of conformance/.
+
 import { isDeepStrictEqual } from 'node:util';
 import { isObject, KINDS, type Vector } from '../vectors.js';
 import { ours, verdictOf } from '../verifiers.js';
-import { historyVectors } from './histories.js';
+import { historyVectors, linkedSealVectors } from './histories.js';
 import { manifestVectors } from './manifests.js';
 import { receiptVectors } from './receipts.js';
+import { schemaVectors } from './schemas.js';
 import { sealVectors } from './seals.js';
+import { tableVectors } from './tables.js';
 
 type Members = Record<string, unknown>;
 
@@ -54,7 +57,15 @@ async function withFacts(vector: Vector): Promise<Vector> {
 /** Returns the text of each file by its path, with one line for each vector or document. */
 export async function generateFiles(): Promise<Map<string, string>> {
   const vectors = await Promise.all(
-    [...manifestVectors, ...sealVectors, ...historyVectors, ...receiptVectors].map(withFacts),
+    [
+      ...manifestVectors,
+      ...schemaVectors,
+      ...sealVectors,
+      ...historyVectors,
+      ...linkedSealVectors,
+      ...receiptVectors,
+      ...tableVectors,
+    ].map(withFacts),
   );
   const store = new DocumentStore();
   const lineOf = (vector: Vector) =>

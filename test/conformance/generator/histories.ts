@@ -1,5 +1,8 @@
 import { genesisChain, parentOf } from '../../../src/consortium/manifest/chain.js';
 import { type VoidSuccessor, voidSuccessor } from '../../../src/consortium/reconfiguration/recovery.js';
+import { compareBytes, fromHex, toHex, uint64 } from '../../../src/crypto/encoding/bytes.js';
+import { hash } from '../../../src/crypto/hashes/hash.js';
+import { NO_TABLE } from '../../../src/data/schema/schema.js';
 import {
   ConfigurationHistory,
   manifestDocument,
@@ -49,7 +52,7 @@ function sealed(...[consortium, changes, chain]: Parameters<typeof sealOf>) {
 }
 
 /** Signs a link that follows the plain seal of epoch 0. */
-function linked(
+export function linked(
   from: Consortium,
   to: Pick<Consortium, 'manifest'>,
   changes: Partial<Reconfiguration> = {},
@@ -62,7 +65,7 @@ function linked(
 }
 
 /** Returns the terms of a recovery that follows the plain seal of epoch 0, and skips epoch 1. */
-function recovering(from: Consortium, voided: VoidSuccessor[] = []) {
+export function recovering(from: Consortium, voided: VoidSuccessor[] = []) {
   const { commit, root } = sealOf(from);
   return { epoch: 2, recovery: { lastSeal: { epoch: 0, next: parentOf(0, commit.value, root) }, voided } };
 }
@@ -93,7 +96,7 @@ const recovery = linked(basic, survivors, recovering(basic));
 const recovered = sealed(survivors, {}, chainAfter(basic, sealed(basic), recovery));
 const renamed = consortiumOf('renamed', 'a');
 const renaming = linked(solo, renamed);
-const fresh = consortiumOf('fresh', 'a', { emptyStart: true });
+export const fresh = consortiumOf('fresh', 'a', { emptyStart: true });
 const stranger = consortiumOf('stranger', 'b', { emptyStart: true });
 const voiding = ({ manifest }: Consortium) =>
   linked(solo, fresh, recovering(solo, [voidSuccessor(solo.manifest, 0, manifest)]));
@@ -463,4 +466,149 @@ wellSigned(
     }),
   ),
   'protocol-10',
+);
+
+wellSigned(
+  'seals-out-of-order',
+  'RECONFIGURATION_WRONG_EPOCH',
+  "The successor's seal precedes that of epoch 0.",
+  historyOf(basic, change, changed, sealed(basic)),
+);
+
+const afterFailures = sealed(four, { header: { slot: { view: 3, index: 0 } } });
+const demoted = chainAfter(four, afterFailures);
+const withSchedule = (schedule: readonly number[]) =>
+  historyOf(four, afterFailures, sealed(four, {}, { ...demoted, schedule }));
+const ticketOf = (bank: number) => hash('ticket', demoted.seed, uint64(bank));
+valid(
+  'failed-leaders',
+  'Three failed leaders move to the end, in their new order.',
+  withSchedule(demoted.schedule),
+);
+wellSigned(
+  'failed-leaders-stay',
+  CHAIN,
+  'The failed leaders are not moved to the end.',
+  withSchedule(range(4).sort((a, b) => compareBytes(ticketOf(a), ticketOf(b)))),
+  'leaders',
+);
+wellSigned(
+  'failed-leaders-old-order',
+  CHAIN,
+  'The failed leaders keep their old order.',
+  withSchedule([demoted.schedule[0]!, ...afterFailures.seal.header.schedule.slice(0, 3)]),
+  'leaders',
+);
+
+// A single seal with links (section 9.3). No chain of seals is there to expose a link that was wrongly accepted.
+const shown = vectorsOf('seal');
+export const linkedSealVectors = shown.vectors;
+
+const shownUnder = (consortium: Consortium, epoch: number, ...links: Step[]) => ({
+  manifest: manifestDocument(solo.manifest),
+  links: links.map(({ document }) => document),
+  seal: sealed(consortium, { header: { epoch } }).document,
+});
+const FORK = 'RECONFIGURATION_FORK';
+shown.valid('before-link', 'A later link leaves it valid.', shownUnder(solo, 0, renaming));
+shown.valid('after-link', 'A link leads to its manifest.', shownUnder(renamed, 1, renaming));
+shown.valid('skipped', 'A recovery has skipped its epoch.', shownUnder(solo, 1, soloRecovery));
+shown.valid(
+  'unordered-links',
+  'A recovery is given before the link that it voids.',
+  shownUnder(fresh, 2, voiding(renamed), renaming),
+);
+shown.wellSigned(
+  'retired-keys',
+  'SEAL_WRONG_CONSORTIUM',
+  'The old manifest seals an epoch of its successor.',
+  shownUnder(solo, 1, renaming),
+);
+shown.wellSigned(
+  'early-successor',
+  'SEAL_WRONG_CONSORTIUM',
+  'The successor seals an epoch before its first.',
+  shownUnder(renamed, 0, renaming),
+);
+shown.damaged(
+  'link-format',
+  MALFORMED,
+  'A later link has another format.',
+  shownUnder(solo, 0, withMembers(renaming, { format: 'other' })),
+);
+shown.wellSigned(
+  'link-with-old-seal',
+  'RECONFIGURATION_WRONG_EPOCH',
+  'The seal of the second link is older than its manifest.',
+  shownUnder(stranger, 1, renaming, linked(renamed, stranger)),
+);
+for (const [member, value] of Object.entries({ epoch: 1, next: other })) {
+  const lastSeal = { ...recovering(solo).recovery.lastSeal, [member]: value };
+  shown.wellSigned(
+    `last-seal-${member}`,
+    RECOVERY,
+    `The "${member}" of lastSeal is not that of the link's seal.`,
+    shownUnder(fresh, 3, linked(solo, fresh, { epoch: 3, recovery: { lastSeal, voided: [] } })),
+  );
+}
+
+const three = consortiumOf('three', 'abc');
+const understated = { ...voidSuccessor(solo.manifest, 0, three.manifest), needed: 1 };
+shown.wellSigned(
+  'voided-by-too-few',
+  FORK,
+  'One bank voids a successor whose other two banks can seal.',
+  shownUnder(fresh, 2, linked(solo, three), linked(solo, fresh, recovering(solo, [understated]))),
+);
+shown.wellSigned(
+  'voided-recovery',
+  FORK,
+  'A recovery voids another recovery.',
+  shownUnder(solo, 0, restart, voiding(fresh)),
+);
+shown.wellSigned(
+  'voided-manifest',
+  FORK,
+  'Its manifest is voided, by a recovery that installs it again.',
+  shownUnder(fresh, 2, linked(solo, fresh), voiding(fresh)),
+);
+shown.damaged(
+  'changed-predecessor',
+  'SEAL_WRONG_CONSORTIUM',
+  'The predecessor of a voiding recovery was changed after signing.',
+  shownUnder(fresh, 2, renaming, linked(solo, fresh, { ...voiding(renamed).link, predecessor: other })),
+);
+
+const noTable = { ...fresh, manifest: signManifest(fresh, { ...fresh.manifest.body, schema: NO_TABLE }) };
+shown.wellSigned(
+  'recovery-to-no-table',
+  RECOVERY,
+  'A recovery leads to a manifest without a table.',
+  shownUnder(solo, 0, linked(solo, noTable, recovering(solo))),
+);
+shown.wellSigned('recovery-from-no-table', RECOVERY, 'A recovery replaces a manifest without a table.', {
+  ...shownUnder(fresh, 1, linked(noTable, fresh, { recovery: restart.link.recovery! })),
+  manifest: manifestDocument(noTable.manifest),
+});
+
+/** Signs `restart` again for an epoch in hexadecimal, which need not be a valid u64. */
+function restartAt(epoch: string): Step {
+  const { succession, recovery } = restart.document as { succession: string; recovery: string };
+  const digest = hash(
+    'recovery',
+    solo.manifest.consortiumId,
+    fromHex(epoch),
+    fresh.manifest.consortiumId,
+    fromHex(recovery),
+  );
+  const signature = toHex(solo.secrets[0]!.sign(digest, suite.identity));
+  return withMembers(restart, {
+    succession: succession.slice(0, 64) + epoch + succession.slice(80, -128) + signature,
+  });
+}
+shown.wellSigned(
+  'link-epoch-too-large',
+  'ENCODING_OUT_OF_RANGE',
+  'A recovery has the epoch 2^53.',
+  shownUnder(solo, 0, restartAt('0020000000000000')),
 );

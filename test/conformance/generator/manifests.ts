@@ -18,6 +18,7 @@ import {
   typed,
 } from '../signing.js';
 import { infinity, spliced, vectorsOf } from './describe.js';
+import { cofactored, withBodyBytes } from './forgeries.js';
 import { privateRun, rc1 } from './samples.js';
 
 const { vectors, valid, wellSigned, damaged } = vectorsOf('manifest');
@@ -88,6 +89,9 @@ wellSigned(
   'The protocol is unknown, so nothing can be verified.',
   withBody({ protocol: 999 }),
 );
+damaged('protocol-omitted', 'VERSION_UNSUPPORTED', 'The protocol is unknown, and the summary omits it.', {
+  manifest: { ...withBody({ protocol: 999 }).manifest, protocol: undefined },
+});
 wellSigned(
   'rogue-key',
   'BLS_POSSESSION_NOT_PROVEN',
@@ -233,3 +237,40 @@ damaged(
   withBody({ profile: 'shared' }, guarded, [...guarded.manifest.signatures]),
   'protocol-10',
 );
+
+valid('cofactored', 'Its signature holds only under the cofactored equation.', withBody({}, cofactored));
+wellSigned(
+  'surplus-signature',
+  'MANIFEST_MALFORMED',
+  'One bank has two signatures.',
+  withBody({}, solo, [signature, signature]),
+);
+for (const key of ['vrf', 'x25519'] as const)
+  wellSigned(
+    `copied-${key}`,
+    'MANIFEST_DUPLICATE',
+    `Two banks have the same ${key} key.`,
+    withLastBank({ [key]: a[key] }, pair),
+  );
+damaged('upper-case', 'DOCUMENT_SUMMARY_MISMATCH', 'The digits of the signature are in upper case.', {
+  manifest: spliced(document, length - 64, 64, toHex(signature).toUpperCase()),
+});
+damaged(
+  'banks-as-object',
+  'DOCUMENT_SUMMARY_MISMATCH',
+  'The summary has an object in place of an array.',
+  withSummary({ banks: { ...document.banks } }),
+);
+
+// The flags precede the list of banks, and the roles follow it.
+const banksStart = `010161${toHex(a.bls)}`;
+const banksEnd = toHex(a.possession);
+wellSigned('unknown-flag', 'ENCODING_NOT_CANONICAL', 'An unknown flag is set.', {
+  manifest: withBodyBytes(document, `01${banksStart}`, `81${banksStart}`),
+});
+wellSigned('empty-label', 'ENCODING_OUT_OF_RANGE', 'A role has an empty name.', {
+  manifest: {
+    ...withBodyBytes(document, `${banksEnd}00`, `${banksEnd}010100010000000000`),
+    roles: { '': ['a'] },
+  },
+});

@@ -1,14 +1,17 @@
 // Most trees here are put together by hand, so that they can hold leaves that a first epoch or an honest bank never makes.
-import { compareBytes, concatBytes, fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
+
+import { compareBytes, concatBytes, fromHex, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { encode, u32 } from '../../../src/crypto/encoding/encoding.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
 import { leafHash, MerkleTree } from '../../../src/crypto/merkle/merkle.js';
 import { LEAF_STATE } from '../../../src/data/base/opening.js';
 import type { ResultList } from '../../../src/data/outcome/result.js';
 import { type ResultOutline, ResultTree } from '../../../src/data/outcome/result-tree.js';
+import { partition } from '../../../src/data/schema/partition.js';
 import { encodeRecord } from '../../../src/data/schema/record.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { keyIdUnder } from '../../../src/data/sketch/sketch-key.js';
+import { defineSchema } from '../../../src/index.js';
 import { manifestDocument, type Seal } from '../../../src/protocol/index.js';
 import { type CoseReceipt, encodeCose, signRoot } from '../../../src/protocol/seal/receipts/cose.js';
 import { digestOfKey, parseCanonicalValue } from '../../../src/protocol/seal/receipts/receipt.js';
@@ -17,6 +20,7 @@ import {
   ACCOUNTS,
   basic,
   bytesOf,
+  consortiumOf,
   four,
   guarded,
   newer,
@@ -27,6 +31,8 @@ import {
   typed,
 } from '../signing.js';
 import { vectorsOf } from './describe.js';
+import { cofactored, knownOprf, OPRF_KEY, oneShareTranscript } from './forgeries.js';
+import { fresh, linked, recovering } from './histories.js';
 import { privateRun, rc1 } from './samples.js';
 
 const { vectors, valid, wellSigned, damaged } = vectorsOf('receipt');
@@ -40,17 +46,24 @@ interface BaseLeaf {
   readonly state: number;
   readonly keyDigest: Uint8Array;
   readonly bytes: Uint8Array;
+  /** The number that the entry states, if that is not its position. */
+  readonly number?: number;
 }
 
 /** Builds and signs a result, and returns functions that open any of its leaves. The rows must ascend by digest. */
-function resultOf({ manifest, secrets }: Consortium, rows: BaseLeaf[], list: Partial<ResultList> = {}) {
+function resultOf(
+  { manifest, secrets }: Consortium,
+  rows: BaseLeaf[],
+  list: Partial<ResultList> = {},
+  epoch = EPOCH,
+) {
   const sentinel = { state: LEAF_STATE.sentinel, keyDigest: new Uint8Array(32), bytes: new Uint8Array(0) };
   const base = [sentinel, ...rows].map(({ state, keyDigest, bytes }, number) => {
     const rowSalt = bytesOf(`row ${number}`);
     const gapSalt = bytesOf(`gap ${number}`);
     const next = rows[number]?.keyDigest ?? new Uint8Array(32).fill(255);
     const entry = concatBytes(
-      encode(u32, number),
+      encode(u32, rows[number - 1]?.number ?? number),
       hash('base-row', concatBytes(rowSalt, Uint8Array.of(state), keyDigest, bytes)),
       hash('base-gap', concatBytes(gapSalt, keyDigest, next)),
     );
@@ -78,7 +91,7 @@ function resultOf({ manifest, secrets }: Consortium, rows: BaseLeaf[], list: Par
     },
   } as ResultOutline);
   const { root, size } = tree;
-  const seal = { root, header: { epoch: EPOCH } } as Seal;
+  const seal = { root, header: { epoch } } as Seal;
   function leafOf(
     entry: Uint8Array,
     place: Pick<CoseReceipt, 'index' | 'proof'>,
@@ -91,7 +104,7 @@ function resultOf({ manifest, secrets }: Consortium, rows: BaseLeaf[], list: Par
     }));
     return {
       entry: toHex(entry),
-      receipts: receipts.map((each) => toHex(encodeCose({ manifest, epoch: EPOCH, root }, each))),
+      receipts: receipts.map((each) => toHex(encodeCose({ manifest, epoch, root }, each))),
     };
   }
   function listLeaf(index: number, changes: Partial<CoseReceipt> = {}) {
@@ -125,7 +138,7 @@ function resultOf({ manifest, secrets }: Consortium, rows: BaseLeaf[], list: Par
           format: 'concordat-receipt',
           version: 1,
           consortiumId: toHex(manifest.consortiumId),
-          epoch: EPOCH,
+          epoch,
           resultRoot: toHex(root),
           salt: null,
         },
@@ -547,3 +560,268 @@ for (const [field, text, reason] of [
     reason,
     whole.receipt(typedClaim({ [field]: text }), whole.row(1)),
   );
+
+valid('cofactored', 'Its signatures hold only under the cofactored equation.', signedBy(cofactored, [0]));
+
+const change = { links: [linked(solo, fresh).document], manifest: manifestDocument(solo.manifest) };
+const skipping = { links: [linked(solo, fresh, { ...recovering(solo), epoch: EPOCH + 1 }).document] };
+valid('after-link', 'A link leads to its manifest.', { ...signedBy(fresh, [0]), ...change });
+valid('skipped', 'A recovery has skipped its epoch.', { ...signedBy(solo, [0]), ...skipping });
+wellSigned(
+  'retired-keys',
+  'RECEIPT_WRONG_CONSORTIUM',
+  'The old manifest signs for an epoch of its successor.',
+  { ...signedBy(solo, [0]), ...change },
+);
+
+const trueName = oneShareTranscript(digestOf(live)).name;
+const hidden = resultOf(knownOprf, [{ ...rowOf(live), keyDigest: trueName }]);
+/** Calls a key absent, with the gap around the name that one share of this polynomial gives it. */
+function absentUnder(id: string, coefficients: bigint[], proof: 'transcript' | 'witness' = 'transcript') {
+  const { name, transcript, element } = oneShareTranscript(digestOf(id), coefficients);
+  const around = hidden.gap([0], compareBytes(name, trueName) < 0 ? 0 : 1);
+  return hidden.receipt(
+    absent(id),
+    around,
+    proof === 'witness' ? { witness: toHex(element) } : { transcript },
+  );
+}
+valid(
+  'oprf-other-sharing',
+  "The transcript has another sharing of the manifest's key.",
+  absentUnder(missing, [OPRF_KEY]),
+  'oprf',
+);
+wellSigned(
+  'oprf-own-key',
+  'OPRF_NOT_PROVEN',
+  "A present key is called absent under the forger's own OPRF key.",
+  absentUnder(live, [9n]),
+  'oprf',
+);
+wellSigned(
+  'oprf-too-few-shares',
+  'OPRF_NOT_PROVEN',
+  'A present key is called absent, with two commitments and one share.',
+  absentUnder(live, [OPRF_KEY, 9n]),
+  'oprf',
+);
+wellSigned(
+  'oprf-invented-witness',
+  PROVEN,
+  'A present key is called absent, with an invented element.',
+  absentUnder(live, [9n], 'witness'),
+);
+
+// Each of these returns a valid receipt with some members replaced.
+const ofRow = (changes: object) => receipt(present(live), row(1), changes);
+const ofSuspended = (changes: object) => receipt(undecided(suspended, 'disputed'), listed(6), changes);
+const ofId = (changes: object) => first.receipt(undecided(lonely), first.listed(0, 1), changes);
+const ofIdWithGap = (changes: object) => receipt(undecided(lonely), listed(4), gap([0, 4], 1), changes);
+const lastGap = small.gap([0], 1);
+const ofAbsence = (changes: object) => small.receipt(absent(missing), lastGap, changes);
+
+const oneRow = resultOf(solo, [], {
+  rows: [{ keyDigest: digestOf(partial), values: [BigInt(partial), undefined] }],
+});
+const shortRow = resultOf(solo, [{ ...rowOf(live), bytes: rowOf(live).bytes.slice(0, -3) }]);
+for (const [name, reason, input] of [
+  [
+    'undecided-other-name',
+    'A present key is called undecided, with the leaf of another key.',
+    ofSuspended({ key: [live] }),
+  ],
+  [
+    'partial-other-key',
+    'The partial row is that of another key.',
+    receipt(present(partial, {}), listed(2), { key: [live] }),
+  ],
+  [
+    'key-as-only-neighbour',
+    'A listed key is called absent, with its own leaf as its only neighbour.',
+    oneRow.receipt(absent(partial), oneRow.gap([0, 1], 0)),
+  ],
+  [
+    'key-as-lower-neighbour',
+    'A listed key is called absent, with its own leaf as the lower neighbour.',
+    receipt(absent(lonely), gap([0, 2, 3, 4, 5], 1)),
+  ],
+  [
+    'key-as-upper-neighbour',
+    'A listed key is called absent, with its own leaf as the upper neighbour.',
+    receipt(absent(byId.at(-1)!), gap([0, 2, 3, 4, 5], 1)),
+  ],
+  [
+    'last-leaf-as-head',
+    'The last leaf stands in for the head, so that the list seems empty.',
+    receipt(absent(partial), gap([7], 1)),
+  ],
+  ['short-row', 'The row in the base lacks a field.', shortRow.receipt(present(live, {}), shortRow.row(1))],
+  ['shared-transcript', 'It has a transcript under the shared profile.', ofRow({ transcript: '00' })],
+  ['row-surplus-gap', 'A row has a gap.', ofRow({ gap: lastGap.gap })],
+  ['suspended-surplus-gap', 'An undecided row has a gap.', ofSuspended({ gap: lastGap.gap })],
+  [
+    'id-surplus-gap',
+    'An undecided id has a gap, although no rows are inherited.',
+    ofId({ gap: lastGap.gap }),
+  ],
+  [
+    'id-surplus-leaf',
+    'A leaf follows that of the undecided id.',
+    ofId({ leaves: first.listed(0, 1, 2).leaves }),
+  ],
+  ['id-other-gap', 'The gap does not contain the undecided key.', ofIdWithGap(gap([0, 4], 0))],
+  [
+    'id-leaf-after-gap',
+    'A leaf follows the gap of an undecided key.',
+    ofIdWithGap({ leaves: [...gap([0, 4], 1).leaves, listLeaf(0)] }),
+  ],
+  [
+    'absent-leaf-after-gap',
+    'A leaf follows the gap of an absent key.',
+    ofAbsence({ leaves: [...lastGap.leaves, small.listLeaf(0)] }),
+  ],
+  ['absent-salt', 'An absent key has a salt.', ofAbsence({ salt: toHex(other) })],
+] as const)
+  wellSigned(name, PROVEN, reason, input);
+
+const audited = (members: object) => ({ ...members, audited: true });
+const { salt: gapSalt, keyDigest: gapStart, nextKeyDigest: gapEnd } = lastGap.gap;
+const noRows = resultOf(solo, []);
+for (const [name, reason, input] of [
+  ['format', 'The format is that of a seal.', ofRow({ format: 'concordat-seal' })],
+  ['epoch-as-text', 'The epoch is a text.', ofRow({ epoch: String(EPOCH) })],
+  [
+    'key-as-text',
+    'The key is a text, and not an array.',
+    noRows.receipt(absent(), noRows.gap([0], 0), { key: '1' }),
+  ],
+  ['unknown-state', 'The state is "constructor".', ofRow({ claim: { state: 'constructor' } })],
+  ['leaf-member', 'A leaf has an unknown member.', ofRow({ leaves: row(1).leaves.map(audited) })],
+  ['gap-member', 'The gap has an unknown member.', ofAbsence({ gap: audited(lastGap.gap) })],
+  [
+    'present-member',
+    'The claim of a row has an unknown member.',
+    ofRow({ claim: audited(present(live).claim) }),
+  ],
+  [
+    'undecided-member',
+    'The claim of an undecided key has an unknown member.',
+    ofId({ claim: audited(undecided(lonely).claim) }),
+  ],
+  [
+    'absent-member',
+    'The claim of an absent key has an unknown member.',
+    ofAbsence({ claim: audited(absent().claim) }),
+  ],
+  [
+    'shifted-gap',
+    'The lower end of a gap is moved into its salt, so that a present key seems absent.',
+    ofAbsence({ key: [live], gap: { salt: gapSalt + gapStart, keyDigest: '', nextKeyDigest: gapEnd } }),
+  ],
+  [
+    'private-upper-case',
+    'The witness is in upper case.',
+    privately(1, { witness: privateRun.receipts[0]!.witness.toUpperCase() }),
+  ],
+] as const)
+  damaged(name, MALFORMED, reason, input);
+damaged(
+  'changed-consortium',
+  'RECEIPT_WRONG_CONSORTIUM',
+  'The consortium id was changed after signing.',
+  ofRow({ consortiumId: toHex(other) }),
+);
+
+const negative = resultOf(solo, [rowOf(live)], {}, -1);
+const misnumbered = resultOf(solo, [{ ...rowOf(live), number: 2 }]);
+wellSigned(
+  'negative-epoch',
+  MALFORMED,
+  'The signed epoch is -1.',
+  negative.receipt(present(live), negative.row(1)),
+);
+wellSigned(
+  'leaf-number',
+  MALFORMED,
+  'The entry states another position than its proof.',
+  misnumbered.receipt(present(live), misnumbered.row(1)),
+);
+wellSigned(
+  'index-beyond-size',
+  'MERKLE_INDEX_OUT_OF_RANGE',
+  'The index equals the size.',
+  misnumbered.receipt(present(live), misnumbered.row(1, { index: 4 })),
+);
+wellSigned(
+  'long-path',
+  'MERKLE_PROOF_WRONG_LENGTH',
+  'The path begins with a surplus hash.',
+  withCose(/584883040382/, `586a830403835820${toHex(other)}`),
+);
+
+/** Replaces the size 11 in the proof of a row by other CBOR. */
+function withSize(cbor: string) {
+  const { entry, receipts } = row(1).leaves[0]!;
+  const proof = `58${(0x69 + cbor.length / 2).toString(16)}83${cbor}`;
+  return ofRow({ leaves: [{ entry, receipts: receipts.map((hex) => hex.replace('586a830b', proof)) }] });
+}
+wellSigned('fractional-size', 'MERKLE_INDEX_OUT_OF_RANGE', 'The size is 11.5.', withSize('f949c0'));
+wellSigned(
+  'huge-size',
+  'MERKLE_PROOF_WRONG_LENGTH',
+  'The size is 2^32 + 11.',
+  withSize('1b000000010000000b'),
+);
+
+/** Returns a function that calls any key absent from an empty result, so that only the key itself can be at fault. */
+function absentFrom(schema: Consortium['manifest']['schema']) {
+  const result = resultOf(consortiumOf('keys', 'a', { schema }), []);
+  return (...key: string[]) => result.receipt(absent(...key), result.gap([0], 0));
+}
+const limited = absentFrom(
+  defineSchema({
+    name: 'limits',
+    version: 1,
+    absence: 'abstain',
+    key: ['code', 'count', 'day'],
+    fields: {
+      code: { type: 'string', maxLength: 3 },
+      count: { type: 'integer', min: '0', max: '9' },
+      day: { type: 'date' },
+    },
+  }),
+);
+const DAY = '0001-01-01';
+valid('key-at-limits', 'Each value of the key is at a limit of its field.', limited('€', '9', DAY));
+for (const [name, reason, input] of [
+  ['empty', 'A string is empty.', limited('', '9', DAY)],
+  ['surrogate', 'A string is a lone surrogate.', limited('\ud800', '9', DAY)],
+  ['too-long', 'A string has more bytes than its maxLength.', limited('€1', '9', DAY)],
+  ['minus-zero', 'Zero has a sign.', limited('€', '-0', DAY)],
+  ['below-min', 'An integer is below its min.', limited('€', '-1', DAY)],
+  ['above-max', 'An integer is above its max.', limited('€', '10', DAY)],
+  ['year-zero', 'A date is in the year 0.', limited('€', '9', '0000-12-31')],
+  ['too-large', 'An integer needs 65 bytes.', noRows.receipt(absent(String(2n ** 511n)), noRows.gap([0], 0))],
+] as const)
+  wellSigned(`key-${name}`, 'VALUE_INVALID', reason, input);
+
+const fromTen = absentFrom(partition(ACCOUNTS, 2, ['10'])[1]!);
+const upperHalf = absentFrom(partition(ACCOUNTS, 2)[1]!);
+const inHalf = (half: number) => byDigest.find((id) => hash('partition', utf8(id))[0]! >> 7 === half)!;
+valid('partition-bound', 'The key is the lower bound of its partition.', fromTen('10'), 'partitions');
+valid('partition-hash', 'The hash of the key is in the partition.', upperHalf(inHalf(1)), 'partitions');
+wellSigned(
+  'partition-below-bound',
+  'VALUE_INVALID',
+  'The absent key is below the bound of the partition.',
+  fromTen('9'),
+  'partitions',
+);
+wellSigned(
+  'partition-other-hash',
+  'VALUE_INVALID',
+  'The hash of the absent key is in another partition.',
+  upperHalf(inHalf(0)),
+  'partitions',
+);

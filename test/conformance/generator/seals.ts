@@ -1,10 +1,14 @@
 import { type ChainState, genesisChain, leaderOf } from '../../../src/consortium/manifest/chain.js';
-import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { type Statement, statementDigest } from '../../../src/consortium/signing/statement.js';
+import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
+import { hash } from '../../../src/crypto/hashes/hash.js';
+import { agreedValue } from '../../../src/protocol/draft/draft.js';
 import { seedVrfInput } from '../../../src/protocol/draft/new-view.js';
 import { manifestDocument, sealDocument } from '../../../src/protocol/index.js';
-import { executorsOf, type Seal } from '../../../src/protocol/seal/seal.js';
+import { executorsOf, resultStatement, type Seal } from '../../../src/protocol/seal/seal.js';
 import type { Consortium } from '../../../src/virtual/consortium.js';
 import {
+  aggregate,
   basic,
   bytesOf,
   four,
@@ -281,6 +285,16 @@ wellSigned(
   'It has a resolution, but no disputed key.',
   signed({ ...resolvedBy([0, 1, 2]), totals: { ...plain.totals, disputed: 0, unresolved: 0 } }),
 );
+const undisputed = signed({ ...resolvedBy([0, 1, 2]), totals: { ...plain.totals, disputed: 0 } });
+damaged(
+  'summarised-resolution',
+  'DOCUMENT_SUMMARY_MISMATCH',
+  'Both the bytes and the summary have a resolution, but no disputed key.',
+  {
+    manifest,
+    seal: { ...undisputed.seal, resolution: signed(resolvedBy([0, 1, 2])).seal.resolution },
+  },
+);
 damaged(
   'moved-resolution',
   RESOLUTION,
@@ -341,3 +355,114 @@ for (const [member, value] of Object.entries({
     manifest,
     seal: { ...document, [member]: value },
   });
+
+const single = sealOf(solo);
+const singleInput = inputOf(single, solo);
+const withMembers = (members: object) => ({ ...singleInput, seal: { ...singleInput.seal, ...members } });
+damaged(
+  'format',
+  'DOCUMENT_MALFORMED',
+  'The format is that of a receipt.',
+  withMembers({ format: 'concordat-receipt' }),
+);
+damaged(
+  'evidence-as-text',
+  'DOCUMENT_SUMMARY_MISMATCH',
+  'The evidence of the summary is an empty text.',
+  withMembers({ evidence: '' }),
+);
+damaged('odd-digits', 'BYTES_NOT_HEX', 'Half a byte follows the evidence.', {
+  ...accusing,
+  seal: { ...accusing.seal, canonical: `${accusing.seal.canonical}0` },
+});
+damaged(
+  'changed-consortium',
+  'SEAL_WRONG_CONSORTIUM',
+  'Only the consortium id in the bytes was changed.',
+  withMembers(spliced(singleInput.seal, 0, 32, toHex(other))),
+);
+wellSigned(
+  'schedule-too-long',
+  HEADER,
+  'The schedule has every bank, and one more item.',
+  signed({ header: { schedule: [0, 0] } }, solo),
+);
+wellSigned(
+  'schedule-omits',
+  HEADER,
+  'The schedule omits a bank that signed nothing.',
+  signed({ header: { schedule: [1, 2, 3, 3] } }),
+);
+for (const [member, value] of Object.entries({ phase: 'prepare', attested: true, epoch: 1, value: other })) {
+  const { canonical } = inputOf({ ...single, commit: { ...single.commit, [member]: value } }, solo).seal;
+  damaged(
+    `changed-commit-${member}`,
+    COMMIT,
+    `The certificate's "${member}" was changed after signing.`,
+    withMembers({ canonical }),
+  );
+}
+
+/** Replaces bytes of a header and signs them as they are, for verifiers that hash the bytes that they were given. */
+function withHeaderBytes(from: string | RegExp, to: string, summary: object = {}) {
+  const { canonical } = singleInput.seal;
+  const header = canonical.slice(64, canonical.indexOf(toHex(single.header.symbols)) + 64);
+  const edited = header.replace(from, to);
+  const value = agreedValue(hash('draft', fromHex(`00${edited}`)), single.agreed);
+  const digest = statementDigest(single.consortiumId, resultStatement(0, { ...single, value }));
+  const { seal } = inputOf(
+    { ...sealOf(solo, { commit: { value } }), signature: aggregate(solo, [0], digest) },
+    solo,
+  );
+  return withMembers({ canonical: seal.canonical.replace(header, edited), value: toHex(value), ...summary });
+}
+const commonRoot = toHex(single.header.commonRoot);
+wellSigned(
+  'signed-run-zero',
+  'ENCODING_OUT_OF_RANGE',
+  'The signed bytes have the run 0.',
+  withHeaderBytes(/^/, '810000', { run: 0 }),
+);
+wellSigned(
+  'signed-padding-bit',
+  'ENCODING_NOT_CANONICAL',
+  'A signed bitmap has a bit beyond the last bank.',
+  withHeaderBytes(`00${commonRoot}`, `02${commonRoot}`),
+);
+wellSigned(
+  'signed-large-varint',
+  'ENCODING_OUT_OF_RANGE',
+  'The number of common records is 2^53.',
+  withHeaderBytes(`${commonRoot}c801`, `${commonRoot}8080808080808010`),
+);
+
+/** Accuses the bank of a proposal and of a second one with these changes. */
+function withEquivocation(changes: Partial<Statement>) {
+  const sign = (statement: Statement) => ({
+    statement,
+    signature: solo.secrets[0]!.sign(statementDigest(single.consortiumId, statement), suite.identity),
+  });
+  const first = sign({ type: 'proposal', epoch: 0, slot: single.header.slot, body: bytesOf('proposal') });
+  const second = sign({ ...first.statement, ...changes });
+  return inputOf({ ...single, evidence: [{ kind: 'equivocation', accused: 0, first, second }] }, solo);
+}
+valid(
+  'two-proposals',
+  'Its evidence has two proposals of one slot.',
+  withEquivocation({ body: other }),
+  'evidence',
+);
+wellSigned(
+  'one-statement-twice',
+  'SEAL_EVIDENCE_INVALID',
+  'The two statements of an equivocation are the same.',
+  withEquivocation({}),
+  'evidence',
+);
+wellSigned(
+  'statements-of-two-epochs',
+  'SEAL_EVIDENCE_INVALID',
+  'The statements of an equivocation are of different epochs.',
+  withEquivocation({ body: other, epoch: 1 }),
+  'evidence',
+);

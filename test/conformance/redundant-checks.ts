@@ -1,0 +1,37 @@
+// The checks of the second verifier without which it still passes every vector. Each is named by its function and
+// its text, and has the reason.
+
+/** Checks whose work another check does too, mostly with a worse message. */
+export const REDUNDANT_CHECKS = {
+  "isHex: typeof value === 'string'":
+    'No other JSON value has both the digits and the length that callers need.',
+  'fixed: input.at <= input.hex.length':
+    'Truncated input fails the check of trailing bytes, a count or a root.',
+  'isObject: value !== null': 'Object.keys throws for null.',
+  'hasOnly: isObject(value)':
+    'Other values lack the required members, such as the key fields of a sealed row.',
+  'hasOnly: !Array.isArray(value)': 'An array lacks those members too.',
+  'checkFormat: Number.isInteger(version)': 'The next check refuses the version, but calls it unsupported.',
+  'isSignedByAll: !key.is0()': 'noble refuses the point at infinity too.',
+  'followLink: old.banks[bank]': 'Reading the key of an unknown bank throws.',
+  'readConfigurations: configurations.length > 0': 'Reading a missing configuration throws.',
+  'isSkipped: recovery': 'A change begins directly after its seal, so its range of skipped epochs is empty.',
+  "encodeValue: typeof text === 'string'": 'Only a string has the method isWellFormed.',
+  'encodeValue: values.includes(text)': 'The index -1 is not hexadecimal, so hashing it throws.',
+  'readCose: isHex(hex)': 'The text must equal its own encoding, which is lower-case hexadecimal.',
+  'readCose: hex.length <= 2 * 2048': 'A valid path has at most 32 hashes, so this only saves work.',
+  'readCose: bank': 'Reading the id of an unknown bank throws.',
+  'readLeaf: leaf.receipts.length <= 256': 'The signers are distinct banks, so this only saves work.',
+  'readReceipt: isHex32(resultRoot)': 'The root must equal a computed hash.',
+  'readReceipt: leaves.length >= 1': 'Every claim needs a leaf.',
+  'readReceipt: leaves.length <= 6': 'No claim allows more leaves, so this only saves work.',
+  'verifyHistory: seals.length > 0': 'Reading the epoch of a missing last seal throws.',
+};
+
+/** Limits that no other check implies, but on which no verified fact rests. Their vectors would be very large. */
+export const SIZE_LIMITS = {
+  'Seal: hex.length <= 2 * 65536': 'This verifier reports all evidence as unchecked, whatever its length.',
+  'checkChain: documents.length - linked <= 1000': 'Any further seals would be reported as skipped too.',
+  'provesPresent: concat(cells).length <= 2 * 65536': 'No honest bank signs a base with a longer row.',
+  'readBase: !row || row.raw.cells.length <= 2 * 65536': 'No honest bank signs a base with a longer row.',
+};
