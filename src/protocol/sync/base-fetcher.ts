@@ -31,8 +31,8 @@ export const BASE_FETCH_TIMER = 'base-fetch';
 const TIMEOUT_DELTAS = 4;
 /** The pause after a round in which no peer helped doubles at most this often: from 4Δ to 32Δ. */
 const MAX_DOUBLINGS = 3;
-/** The time for an answer doubles at most this often in one transfer: from 4Δ to 256Δ. */
-const MAX_EXTENSIONS = 6;
+/** The time for an answer doubles at most this often in one transfer: from 4Δ to 32Δ, which each lost part then costs. */
+const MAX_EXTENSIONS = 3;
 /** After this many parts, peers that failed get another chance. Otherwise a slow peer could be left as the only one. */
 const PARTS_PER_ROUND = 64;
 

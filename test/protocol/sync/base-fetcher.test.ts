@@ -175,7 +175,7 @@ describe('a bank that lacks a base', () => {
   it('doubles the time for a part up to a cap once more than f peers are late, and only for that transfer', () => {
     const client = new Client((part) => (part.height === 4 ? null : part)).fetch(first, 14);
     const isPause = (i: number) => i % 4 === 3;
-    expect(client.waits.filter((_, i) => !isPause(i))).toEqual([4, 4, 8, 16, 32, 64, 128, 256, 256]);
+    expect(client.waits.filter((_, i) => !isPause(i))).toEqual([4, 4, 8, 16, 32, 32, 32, 32, 32]);
     client.fetcher.want(null);
     expect(client.fetch(first, 3).waits.slice(12)).toEqual([4]);
   });
