@@ -30,6 +30,7 @@ import { LINK_VERSION } from '../../src/host/transport/tls-endpoint.js';
 import { elementRecordCodec } from '../../src/node/oprf/element-file.js';
 import { progressCodec } from '../../src/node/reconciliation/result-writer.js';
 import { rootSignatureCodec } from '../../src/node/reconciliation/root-signature-collector.js';
+import { collapseCodec } from '../../src/node/reconciliation/row-watch.js';
 import { headerCodec as claimsCodec } from '../../src/node/storage/claims-segments.js';
 import { runCodec } from '../../src/node/storage/run-store.js';
 import { STATE_VERSION } from '../../src/node/storage/state-version.js';
@@ -191,4 +192,6 @@ export const CODECS_BY_VERSION = new Map<string, Codecs>([
   [`protocol ${OLDEST_RUNNING_PROTOCOL}`, protocolCodecs(OLDEST_RUNNING_PROTOCOL)],
   [`protocol ${NEWEST_PROTOCOL}`, protocolCodecs(NEWEST_PROTOCOL)],
   [`state ${STATE_VERSION}`, STATE],
+  // This record is optional, and releases that do not know it ignore it, so the state's version does not cover it.
+  ['row-watch 1', { collapse: collapseCodec }],
 ]);

@@ -14,7 +14,8 @@ export interface Collapse {
   readonly at: number;
 }
 
-const collapseCodec = struct({ rows: u53, previous: u53, at: u53 });
+/** The stored form of a {@link Collapse}. */
+export const collapseCodec = struct({ rows: u53, previous: u53, at: u53 });
 
 /**
  * Checks the number of a bank's rows against the setting `minRows`.
