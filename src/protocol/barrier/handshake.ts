@@ -17,6 +17,8 @@ const RETRY_MS = 1000;
 export const MAX_RECONFIGURATION_BYTES = 1 << 22;
 /** The shortest interval at which one peer is sent the reconfiguration. */
 export const FORWARD_INTERVAL_MS = 4000;
+/** That interval doubles up to this length, because on a slow link the last copy may still be queued. */
+const MAX_FORWARD_INTERVAL_MS = 32_000;
 
 /** One bank's part in the handshake for one epoch and one successor. Times are on the monotonic clock. */
 export class ReconfigurationHandshake {
@@ -113,7 +115,8 @@ export class ReconfigurationForwarder {
   private readonly unverified = new Map<number, Uint8Array>();
   private checkingSince: number | null = null;
   private checkAt = 0;
-  private readonly quietUntil = new Map<number, number>();
+  /** The pause that follows the last copy to each peer. */
+  private readonly pauses = new Map<number, { readonly lengthMs: number; readonly endsAt: number }>();
   private isStopped = false;
 
   onForwarded(from: number, bytes: Uint8Array, outbox: Outbox<BarrierOutput>): void {
@@ -128,8 +131,10 @@ export class ReconfigurationForwarder {
   }
 
   onLeftBehind(from: number, outbox: Outbox<BarrierOutput>, now: number): void {
-    if (now < (this.quietUntil.get(from) ?? 0)) return;
-    this.quietUntil.set(from, now + FORWARD_INTERVAL_MS);
+    const last = this.pauses.get(from);
+    if (last && now < last.endsAt) return;
+    const lengthMs = last ? Math.min(2 * last.lengthMs, MAX_FORWARD_INTERVAL_MS) : FORWARD_INTERVAL_MS;
+    this.pauses.set(from, { lengthMs, endsAt: now + lengthMs });
     outbox.output({ type: 'forward', to: from });
   }
 

@@ -40,7 +40,7 @@ const TICK_TIMER = 'tick';
  * possible loss, so this is a last resort.
  */
 export const REPEAT_MS = 60_000;
-/** The delay before the first resend after a link comes up. A bank that forwards ignores a peer for less. */
+/** The delay before the first resend after a link comes up. The first pause of a bank that forwards is shorter. */
 const FIRST_REPEAT_MS = FORWARD_INTERVAL_MS + 1000;
 
 /**

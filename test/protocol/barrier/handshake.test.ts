@@ -120,6 +120,16 @@ describe('a forwarded reconfiguration', () => {
     expect(bank.emitted('forward')).toHaveLength(2);
   });
 
+  it('is sent to a bank that keeps writing after pauses that double up to a cap', () => {
+    const bank = new Driver();
+    const seconds: number[] = [];
+    for (let second = 0; second < 100; second++) {
+      bank.at(NOON + 1000 * second).step({ type: 'left-behind', from: 1 });
+      if (bank.emitted('forward').length > seconds.length) seconds.push(second);
+    }
+    expect(seconds).toEqual([0, 4, 12, 28, 60, 92]);
+  });
+
   it('is no longer needed once all banks have arrived, which is reported once', () => {
     const idle = statusOf();
     const bank = new Driver().hear([idle, idle, null]);
