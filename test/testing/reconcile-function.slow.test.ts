@@ -183,18 +183,17 @@ it('warns the operator of a bank whose function never ends while the others cert
   const ignore = (): void => {};
   const warn = ({ bank }: { bank?: unknown }, event: string) => void warnings.push(`${bank}: ${event}`);
   const logger = { debug: ignore, info: ignore, warn, error: warn };
-  // A call follows at once on the line that announces it.
-  const callers = new Set<string>();
+  // Calls begin in the order of the lines that announce them.
+  const callers: unknown[] = [];
   const { consortium } = await create(
     async (input) => {
-      if (callers.delete(`west/${input.epoch}`)) await consortium.clock.advance(50_000);
+      if (callers.shift() === 'west') await consortium.clock.advance(50_000);
       return median(input);
     },
     {
       logger: {
         ...logger,
-        info: ({ bank, epoch }, event) =>
-          event === 'reconcile function called' && callers.add(`${bank}/${epoch}`),
+        info: ({ bank }, event) => event === 'reconcile function called' && callers.push(bank),
       },
     },
   );
