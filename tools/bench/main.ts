@@ -2,8 +2,8 @@
 //
 //   npm run bench [-- SUBJECT…]         the cryptography, compared with other packages
 //   npm run bench -- --against COMMIT   simulated epochs, compared with another build; see --help
-//   npm run bench -- operations [PART…] the replication engines: traffic, etcd (set ETCD to its program), heap
-//   npm run bench -- nodes --against COMMIT  whole epochs of real nodes, and `reconcile`; see nodes --help
+//   npm run bench -- operations [PART…] the replication engines: etcd (set ETCD to its program), heap
+//   npm run bench -- nodes [PART…]      whole epochs of real nodes, and `reconcile`; see nodes --help
 //
 // `npm run bench -- truth` prints the figures of docs/explanation/accuracy.md.
 // `npm run bench -- sweep [COMMIT]` compares the processor time of a sweep with that of separate simulations.

@@ -1,12 +1,12 @@
-// Measures whole epochs of real nodes and `concordat reconcile`, beside an earlier build, and writes their sections of
-// docs/generated/benchmarks.md. It needs Linux.
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+// Measures whole epochs of real nodes and `concordat reconcile`, and writes their sections of docs/generated/benchmarks.md.
+// It needs Linux.
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Argument, Command, Option } from 'commander';
 import { PROFILES } from '../../../src/consortium/manifest/parameters.js';
 import { byteSize, grouped } from '../../../src/report/text/numbers.js';
-import { type Built, buildHere, buildOf } from '../epochs/build.js';
+import { buildHere, buildOf } from '../epochs/build.js';
 import type { Cost } from '../epochs/cost.js';
 import { describeHost } from '../machine.js';
 import { RESULTS, writeSection } from '../sections.js';
@@ -19,8 +19,7 @@ import { seedElements } from './stand-in-elements.js';
 import { median, resetPeak } from './usage.js';
 
 interface Flags {
-  readonly against: string;
-  readonly now?: string;
+  readonly build?: string;
   readonly records: number;
   readonly profiles: readonly string[];
   readonly profileRecords: number;
@@ -42,12 +41,7 @@ const command = new Command('npm run bench -- nodes')
       'soak',
     ]),
   )
-  .option(
-    '--against <commit|folder>',
-    'the earlier build: a commit, or a folder that is already built',
-    '1e73584',
-  )
-  .option('--now <commit|folder>', 'the other build (default: the working tree, built first)')
+  .option('--build <commit|folder>', 'the build to measure (default: the working tree, built first)')
   .option('--records <n>', 'the size of the table; the largest run has ten times as many', Number, 1_000_000)
   .addOption(
     new Option('--profiles <name...>', 'the profiles in the part `profiles`')
@@ -69,22 +63,10 @@ const scratch = mkdtempSync(join(tmpdir(), 'concordat-nodes-'));
 process.on('exit', () => flags.keep || rmSync(scratch, { recursive: true, force: true }));
 for (const signal of ['SIGINT', 'SIGTERM'] as const)
   process.on(signal, () => process.exit(128 + constants.signals[signal]));
-const now = flags.now === undefined ? buildHere() : buildOf(flags.now, join(scratch, 'now'));
-
-let earlierBuild: Built | undefined;
-
-/** Returns the earlier build, which is built only if a part needs it. */
-function before(): Built {
-  earlierBuild ??= buildOf(flags.against, join(scratch, 'before'));
-  return earlierBuild;
-}
+const build = flags.build === undefined ? buildHere() : buildOf(flags.build, join(scratch, 'build'));
 
 /** Epochs begin only on request, and no timer expires while four nodes share few cores. */
 const PATIENT = { delta: 600_000, epochs: { cron: '0 0 29 2 *', gatherMs: 3_600_000 } };
-
-/** Builds before the profiles have only what is now `shared`, and refuse the member. */
-const sharedProfile = ({ folder }: Built) =>
-  existsSync(join(folder, 'dist/verify.js')) ? { profile: 'shared' } : {};
 
 async function withConsortium<T>(name: string, setup: Setup, use: (consortium: Consortium) => Promise<T>) {
   const consortium = new Consortium(join(scratch, name), setup);
@@ -118,59 +100,26 @@ function runEpochs(name: string, epochs: number, { terms, ...setup }: Setup) {
 }
 
 const line = (...cells: string[]): string => `| ${cells.join(' | ')} |`;
-const HEAD = [line('what', 'now', 'compared with', 'ratio', 'goal'), line('---', '--:', '---', '--:', '---')];
-const verdict = (goal: string, isMet: boolean): string => `${goal}: ${isMet ? 'met' : '**not met**'}`;
+const EPOCHS_HEAD = [
+  line('run', 'first epoch', 'later epochs', 'the slowest of those', 'memory'),
+  line('---', '--:', '--:', '--:', '--:'),
+];
 
-function timeRow(
-  what: string,
-  ms: number,
-  [name, other]: readonly [string, number],
-  atMost?: number,
-): string {
-  const goal = atMost === undefined ? '' : verdict(`≤ ${times(atMost)}`, ms / other <= atMost);
-  return line(what, duration(ms), `${name}: ${duration(other)}`, times(ms / other), goal);
+function epochsRow(name: string, { first, next, slowest, peak }: Awaited<ReturnType<typeof runEpochs>>) {
+  return line(name, duration(first), duration(next), duration(slowest), byteSize(peak));
 }
 
-function memoryRow(what: string, bytes: number, was: number | null, atMost?: number): string {
-  const compared = was === null ? ['', ''] : [`before: ${byteSize(was)}`, times(bytes / was)];
-  const goal = atMost === undefined ? '' : verdict(`≤ ${byteSize(atMost)}`, bytes <= atMost);
-  return line(what, byteSize(bytes), ...compared, goal);
-}
-
-const current = { build: now, records, terms: sharedProfile(now) };
-let earlierRun: ReturnType<typeof runEpochs> | undefined;
-
-/** Measures the earlier build, once for all sections. */
-function earlier(): ReturnType<typeof runEpochs> {
-  earlierRun ??= runEpochs('earlier', 2, {
-    build: before(),
-    records,
-    input: 'export',
-    terms: sharedProfile(before()),
-  });
-  return earlierRun;
-}
+const current = { build, records, terms: { profile: 'shared' } };
 
 async function epochsSection(): Promise<string[]> {
   const byExport = await runEpochs('export', 10, { ...current, input: 'export' });
   const byFeed = await runEpochs('feed', 10, { ...current, input: 'feed' });
-  const was = await earlier();
-  const next = ['before', was.next] as const;
   return [
     `Four nodes with ${grouped(records)} records each are linked by TLS on one machine. Each is wrong in ${WRONG_ROWS} rows throughout.
 Between epochs ${grouped(CHANGES)} rows change all over the table: 60% are updated, 30% appended and 10% removed. Times are a node's processor
 time, from the change until its results are written and it is idle, as the median over nodes and epochs. The first epoch includes the node's start.
-Memory is the highest peak of resident memory at any node. The current build runs ten epochs, and the earlier one two.`,
-    [
-      ...HEAD,
-      timeRow('first epoch, from an export', byExport.first, ['before', was.first], 0.6),
-      timeRow('next epoch, from a whole export', byExport.next, next, 1 / 20),
-      timeRow('the slowest of those', byExport.slowest, next),
-      timeRow('next epoch, by feed', byFeed.next, next, 1 / 30),
-      timeRow('the slowest of those', byFeed.slowest, next),
-      memoryRow('memory, from exports', byExport.peak, was.peak, 600e6),
-      memoryRow('memory, by feed', byFeed.peak, was.peak, 600e6),
-    ].join('\n'),
+Memory is the highest peak of resident memory at any node. Each run has ten epochs under the \`shared\` profile.`,
+    [...EPOCHS_HEAD, epochsRow('from whole exports', byExport), epochsRow('by feed', byFeed)].join('\n'),
   ];
 }
 
@@ -180,15 +129,13 @@ async function largeSection(): Promise<string[]> {
   const setup = { ...current, banks: flags.largeBanks, input: 'feed', terms } as const;
   const small = await runEpochs('small', 10, setup);
   const large = await runEpochs('large', 10, { ...setup, records: 10 * records });
-  const name = `${grouped(records)} records`;
   return [
     `Ten epochs by feed with ${grouped(10 * records)} records, measured like [the smaller ones](#scale-epochs). The number of banks is
 ${flags.largeBanks} in both runs.${flags.largeBanks === 1 ? ' A bank that is alone exchanges no messages and has no breaks.' : ''}`,
     [
-      ...HEAD,
-      timeRow('first epoch', large.first, [name, small.first]),
-      timeRow('next epoch', large.next, [name, small.next], 2),
-      memoryRow('memory', large.peak, null, 1.5e9),
+      ...EPOCHS_HEAD,
+      epochsRow(`${grouped(records)} records`, small),
+      epochsRow(`${grouped(10 * records)} records`, large),
     ].join('\n'),
   ];
 }
@@ -203,12 +150,8 @@ async function privateSection(): Promise<string[]> {
   });
   return [
     `Four epochs by feed under the \`private\` profile, measured like [those under \`shared\`](#scale-epochs). The first epoch's OPRF elements are
-stand-ins, because evaluating them would take hours. Those of the changes are evaluated. The earlier build runs without an OPRF.`,
-    [
-      ...HEAD,
-      timeRow('next epoch', next, ['before', (await earlier()).next], 1 / 12),
-      memoryRow('memory', peak, null),
-    ].join('\n'),
+stand-ins, because evaluating them would take hours. Those of the changes are evaluated.`,
+    [line('later epochs', 'memory'), line('--:', '--:'), line(duration(next), byteSize(peak))].join('\n'),
   ];
 }
 
@@ -221,7 +164,7 @@ const GUIDE_COSTS = /(?<=nodes profiles`\. -->\n\n).*?(?=\n\n<!-- End)/s;
 /** Measures two epochs under a profile. Returns their rows of the table, and prints each as soon as it is known. */
 function profileRows(profile: string): Promise<string[]> {
   const terms = { ...PATIENT, delta: PROFILES_DELTA, profile };
-  const setup = { build: now, records: profileRecords, input: 'export', terms } as const;
+  const setup = { build, records: profileRecords, input: 'export', terms } as const;
   return withConsortium(`profile-${profile}`, setup, async (consortium) => {
     const rows: string[] = [];
     let sentBefore = 0;
@@ -268,20 +211,21 @@ without framing and TLS. Because the nodes compete for the cores, Δ is ${durati
 }
 
 async function reconcileSection(): Promise<string[]> {
-  const four = await fourFiles(before(), now, records / 4, join(scratch, 'four'));
-  const seven = await snapshots(before(), now, join(scratch, 'seven'));
+  const four = await fourFiles(build, records / 4, join(scratch, 'four'));
+  const seven = await snapshots(build, join(scratch, 'seven'));
   const files = `4 × ${grouped(records / 4)} rows`;
+  const row = (what: string, { ms, peakBytes }: Cost) => line(what, duration(ms), byteSize(peakBytes));
   return [
     `The processor time and peak memory of \`concordat reconcile\`, from the command to the written result. Each of the four files is wrong in
 0.1% of its rows. DuckDB, on one thread, takes a trusted vote on whole rows, and writes the sorted table and the breaks. Times are medians of three
-alternating runs, but the earlier build runs once on the four files. That build always measures naive broadcast, which is now \`--baseline\`.`,
+alternating runs. Concordat takes ${times(four.ours.ms / four.peer.ms)} the time of DuckDB.`,
     [
-      ...HEAD,
-      timeRow(files, four.is.ms, ['DuckDB', four.peer.ms], 12),
-      timeRow(files, four.is.ms, ['before', four.was.ms]),
-      memoryRow(`${files}: memory`, four.is.peakBytes, four.was.peakBytes, 800e6),
-      timeRow('the seven files of `npm start`', seven.is.ms, ['before', seven.was.ms], 0.4),
-      timeRow('the same with `--baseline`', seven.withBaseline.ms, ['before', seven.was.ms]),
+      line('what', 'time', 'memory'),
+      line('---', '--:', '--:'),
+      row(files, four.ours),
+      row('the same by DuckDB', four.peer),
+      row('the seven files of `npm start`', seven.plain),
+      row('the same with `--baseline`', seven.withBaseline),
     ].join('\n'),
   ];
 }
@@ -290,7 +234,7 @@ async function soakSection(): Promise<string[]> {
   const terms = { profile: 'shared', delta: 5000, epochs: { cron: '* * * * *', gatherMs: 10_000 } };
   const { delays, resident, kills, peakBytes } = await withConsortium(
     'soak',
-    { build: now, records, input: 'export', terms },
+    { build, records, input: 'export', terms },
     (consortium) => soak(consortium, flags.minutes),
   );
   const sealed = delays.filter((delay) => delay !== null);
@@ -325,10 +269,8 @@ const PARTS = {
 };
 for (const [name, measure] of Object.entries(PARTS)) {
   if (command.args.length > 0 && !command.args.includes(name)) continue;
-  const measured =
-    name === 'profiles' ? `The build is ${now.name}` : `*Before* is ${before().name}, *now* is ${now.name}`;
-  const builds = `\`npm run bench -- nodes ${name}\` measured this. ${measured}. The machine:`;
-  const section = [`# Scale: ${name}`, builds, describeHost(), ...(await measure())].join('\n\n');
+  const origin = `\`npm run bench -- nodes ${name}\` measured this. The build is ${build.name}. The machine:`;
+  const section = [`# Scale: ${name}`, origin, describeHost(), ...(await measure())].join('\n\n');
   console.log(`${section}\n`);
   writeSection(flags.out, section);
 }

@@ -26,34 +26,32 @@ const reconcile = ({ folder }: Built, schema: string, out: string, ...rest: stri
 ];
 
 /** Measures `concordat reconcile` and DuckDB on four files, each of which is wrong in 0.1% of its rows. */
-export async function fourFiles(before: Built, now: Built, records: number, folder: string) {
+export async function fourFiles(build: Built, records: number, folder: string) {
   mkdirSync(folder);
   const files = [0, 1, 2, 3].map((bank) => join(folder, `bank-${bank}.csv`));
   const schema = join(folder, 'schema.json');
   new Payments(records, records / 1000).write(files);
   writeFileSync(schema, JSON.stringify(SCHEMA));
   const duckdb = [fileURLToPath(new URL('./duckdb-vote.js', import.meta.url)), folder, ...files];
-  const [is, peer] = await alternate([reconcile(now, schema, join(folder, 'now'), ...files), duckdb]);
-  const was = await costOf(reconcile(before, schema, join(folder, 'before'), ...files));
-  for (const table of ['now/reconciled.csv', 'before/reconciled.csv', 'table.csv'])
+  const [ours, peer] = await alternate([reconcile(build, schema, join(folder, 'out'), ...files), duckdb]);
+  for (const table of ['out/reconciled.csv', 'table.csv'])
     if (readFileSync(join(folder, table), 'latin1').split('\n').length !== records + 2)
       throw new Error(`${table} does not have all rows`);
   rmSync(folder, { recursive: true });
-  return { was, is: is!, peer: peer! };
+  return { ours: ours!, peer: peer! };
 }
 
 /** Measures `concordat reconcile` on the seven files of `npm start`, with and without `--baseline`. */
-export async function snapshots(before: Built, now: Built, folder: string) {
+export async function snapshots(build: Built, folder: string) {
   const example = resolve('examples/bank-branches');
   const data = join(folder, 'data');
   const writing = `(await import('./snapshots.mjs')).writeSnapshots(${JSON.stringify(data)})`;
   execFileSync(process.execPath, ['--input-type=module', '--eval', writing], { cwd: example });
   const rest = ['--adversary', 'bank-4=falsify', ...readdirSync(data).map((name) => join(data, name))];
   const schema = join(example, 'schema.json');
-  const [was, is, withBaseline] = await alternate([
-    reconcile(before, schema, join(folder, 'before'), ...rest),
-    reconcile(now, schema, join(folder, 'now'), ...rest),
-    reconcile(now, schema, join(folder, 'now'), '--baseline', ...rest),
+  const [plain, withBaseline] = await alternate([
+    reconcile(build, schema, join(folder, 'out'), ...rest),
+    reconcile(build, schema, join(folder, 'out'), '--baseline', ...rest),
   ]);
-  return { was: was!, is: is!, withBaseline: withBaseline! };
+  return { plain: plain!, withBaseline: withBaseline! };
 }

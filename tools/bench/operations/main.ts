@@ -1,12 +1,11 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { ENGINE_NAMES } from '../../../src/replication/core/setup.js';
-import { compare } from '../../../src/replication/sim/comparison/compare.js';
 import { byteSize } from '../../../src/report/text/numbers.js';
 import { describeHost } from '../machine.js';
 import { RESULTS, writeSection } from '../sections.js';
 import { compareWithEtcd } from './etcd/comparison.js';
-import { goal, table, whole } from './format.js';
+import { table } from './format.js';
 
 function heapOf(engine: string): [NodeJS.MemoryUsage, NodeJS.MemoryUsage] {
   const file = fileURLToPath(new URL('./heap.js', import.meta.url));
@@ -17,37 +16,6 @@ function heapOf(engine: string): [NodeJS.MemoryUsage, NodeJS.MemoryUsage] {
   );
 }
 
-async function traffic(): Promise<string[]> {
-  const { operations } = await compare({ banks: [31], records: 0 });
-  const of = (name: string) => operations.find(({ protocol }) => protocol === name)!;
-  const linear = of('linear');
-  const pbft = of('pbft');
-  const raft = of('raft');
-  const ratio = (what: string, value: number, most: number): string[] => [
-    what,
-    value.toFixed(3),
-    `${most}: ${goal(value <= most)}`,
-  ];
-  return [
-    '1,000 operations in batches of 100 among 31 banks, as `concordat compare` measures them.',
-    table(
-      ['engine', 'messages', 'bytes', 'bytes of the operations, once'],
-      operations.map((row) => [row.protocol, ...[row.messages, row.bytes, row.payloadBytes].map(whole)]),
-    ),
-    table(
-      ['linear', 'ratio', 'at most'],
-      [
-        ratio('messages to those of PBFT', linear.messages / pbft.messages, 0.2),
-        ratio(
-          'bytes, less the operations once, to those of Raft',
-          (linear.bytes - linear.payloadBytes) / raft.bytes,
-          1.2,
-        ),
-      ],
-    ),
-  ];
-}
-
 function heap(): string[] {
   const rows = ENGINE_NAMES.map((name) => {
     const [early, late] = heapOf(name);
@@ -55,27 +23,20 @@ function heap(): string[] {
     return [
       name,
       ...[early.heapUsed, late.heapUsed].map(byteSize),
-      `${ratio.toFixed(3)}: ${goal(ratio <= 1.1)}`,
+      ratio.toFixed(3),
       ...[early.arrayBuffers, late.arrayBuffers].map(byteSize),
     ];
   });
   return [
     'Seven banks in one process on SQLite files, after garbage collection. Buffers are outside the heap.',
     table(
-      [
-        'engine',
-        'heap at 20,000 operations',
-        'at 100,000',
-        'ratio, at most 1.1',
-        'buffers at 20,000',
-        'at 100,000',
-      ],
+      ['engine', 'heap at 20,000 operations', 'at 100,000', 'ratio', 'buffers at 20,000', 'at 100,000'],
       rows,
     ),
   ];
 }
 
-const PARTS = new Map(Object.entries({ traffic, etcd: compareWithEtcd, heap }));
+const PARTS = new Map(Object.entries({ etcd: compareWithEtcd, heap }));
 const named = process.argv.slice(3);
 if (named.some((name) => !PARTS.has(name))) {
   console.error(`usage: npm run bench -- operations [${[...PARTS.keys()].join('] [')}]`);

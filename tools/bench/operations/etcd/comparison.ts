@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ENGINE_NAMES } from '../../../../src/replication/core/setup.js';
 import { grouped } from '../../../../src/report/text/numbers.js';
-import { goal, table, whole } from '../format.js';
+import { table, whole } from '../format.js';
 import { type Cluster, KEY_LENGTH, KEYS, type Load, stop, VALUE_LENGTH } from './cluster.js';
 import { startEtcd } from './etcd-cluster.js';
 import { startReplicas } from './replica-cluster.js';
@@ -78,9 +78,6 @@ async function measure(start: (folder: string) => Promise<Cluster>): Promise<Fig
 const describeCost = ({ syncs, timers }: SingleCost): string =>
   `${syncs.toFixed(3)} syncs${timers === null ? '' : `, ${timers.toFixed(2)} timers`}`;
 
-/** A timer that operations wait for expires once for each of them. Heartbeats are far rarer. */
-const meetsGoal = ({ syncs, timers }: SingleCost): boolean => syncs <= 3 && timers! < 0.1;
-
 /** Returns the paragraphs of the comparison, or null after explaining why it cannot run here. */
 export async function compareWithEtcd(): Promise<string[] | null> {
   const program = process.env.ETCD ?? 'etcd';
@@ -98,14 +95,8 @@ export async function compareWithEtcd(): Promise<string[] | null> {
   const etcd = await measure((folder) => startEtcd(program, folder));
   const all = [etcd];
   for (const engine of ENGINE_NAMES) all.push(await measure((folder) => startReplicas(engine, folder)));
-  const linear = all[1 + ENGINE_NAMES.indexOf('linear')]!;
   const ratio = ({ perProcessorSecond }: Figures): number => perProcessorSecond / etcd.perProcessorSecond;
-  const row = (
-    name: string,
-    cell: (figures: Figures) => string,
-    target: string,
-    isMet: boolean,
-  ): string[] => [name, ...all.map(cell), `${target}: ${goal(isMet)}`];
+  const row = (name: string, cell: (figures: Figures) => string): string[] => [name, ...all.map(cell)];
   return [
     [
       `Four processes with TLS and SQLite beside four members of etcd ${version}, in one run. Each operation writes ${VALUE_LENGTH} bytes under one of ${grouped(KEYS)} keys.`,
@@ -114,34 +105,20 @@ export async function compareWithEtcd(): Promise<string[] | null> {
       "Syncs and expired timers are counted at the server that has most. The syncs are etcd's log syncs and database commits, and Concordat's calls of `sync`. SQLite adds three whenever it has written 16 MB.",
     ].join('\n'),
     table(
-      ['', 'etcd', ...ENGINE_NAMES, 'target for linear'],
+      ['', 'etcd', ...ENGINE_NAMES],
       [
         row(
           'operations per processor second, batches of 100',
           (figures) =>
             whole(figures.perProcessorSecond) +
             (figures === etcd ? '' : ` (${ratio(figures).toFixed(2)} of etcd)`),
-          'at least 0.5 of etcd',
-          ratio(linear) >= 0.5,
         ),
         row(
           `bytes written per ${KEY_LENGTH + VALUE_LENGTH}-byte operation and server`,
           ({ bytesPerOperation }) => whole(bytesPerOperation),
-          'at most 1,500',
-          linear.bytesPerOperation <= 1500,
         ),
-        row(
-          'one operation at a time, sent to the leader',
-          ({ atLeader }) => describeCost(atLeader),
-          'at most 3 syncs, no timer',
-          meetsGoal(linear.atLeader),
-        ),
-        row(
-          'one operation at a time, sent to a follower',
-          ({ atFollower }) => describeCost(atFollower),
-          'at most 3 syncs, no timer',
-          meetsGoal(linear.atFollower),
-        ),
+        row('one operation at a time, sent to the leader', ({ atLeader }) => describeCost(atLeader)),
+        row('one operation at a time, sent to a follower', ({ atFollower }) => describeCost(atFollower)),
       ],
     ),
   ];
