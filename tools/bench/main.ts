@@ -1,10 +1,10 @@
 // The benchmarks, each with its own sections of docs/generated/benchmarks.md.
 //
 //   npm run bench [-- SUBJECT…]         the cryptography, compared with other packages
-//   npm run bench -- --against COMMIT   simulated epochs, compared with another build; see --help
 //   npm run bench -- operations [PART…] the replication engines: etcd (set ETCD to its program), heap
 //   npm run bench -- nodes [PART…]      whole epochs of real nodes, and `reconcile`; see nodes --help
 //
+// `npm run bench -- --against COMMIT` compares simulated epochs with those of another build; see --help.
 // `npm run bench -- truth` prints the figures of docs/explanation/accuracy.md.
 // `npm run bench -- sweep [COMMIT]` compares the processor time of a sweep with that of separate simulations.
 const hasOptions = process.argv.slice(2).some((word) => word.startsWith('-'));

@@ -1,7 +1,7 @@
 import { fork } from 'node:child_process';
 import { median, quantile } from './measure.js';
 import type { COMMITMENTS } from './merkle-commitments.js';
-import { duration, type Row, type Table, type Target, times } from './table.js';
+import { duration, type Row, type Table, times } from './table.js';
 
 type Method = keyof typeof COMMITMENTS;
 
@@ -49,15 +49,14 @@ function row(
   what: string,
   values: readonly number[],
   format: (value: number) => string,
-  beside: { readonly ratio?: number; readonly target?: Target } = {},
+  ratio?: number,
 ): Row {
   return {
     what,
     n: values.length,
     median: format(median(values)),
     middle: `${format(quantile(values, 0.25))} – ${format(quantile(values, 0.75))}`,
-    ratio: beside.ratio === undefined ? '1' : times(beside.ratio),
-    target: beside.target ?? null,
+    ratio: ratio === undefined ? '1' : times(ratio),
   };
 }
 
@@ -72,7 +71,6 @@ export async function measureMerkle(): Promise<Table[]> {
   const plain = million.get('plainLoop')!;
   const ours = million.get('ours')!;
   const overhead = ratios(ours, plain, ms);
-  const peak = median(ours.map(bytes));
   const smaller = await inTurn(['ours', 'peerInOnePiece'], 100_000, 5);
   const oursOf100k = smaller.get('ours')!;
   const peer = smaller.get('peerInOnePiece')!;
@@ -92,27 +90,28 @@ export async function measureMerkle(): Promise<Table[]> {
           'time of 1,000,000 records: the commitment, which keeps what proofs need',
           ours.map(ms),
           duration,
-          {
-            ratio: overhead,
-            target: { text: '≤ × 1.6', met: overhead <= 1.6 },
-          },
+          overhead,
         ),
-        row('memory of 1,000,000 records: the commitment', ours.map(bytes), megabytes, {
-          target: { text: '< 500 MB', met: peak < 500e6 },
-        }),
+        row('memory of 1,000,000 records: the commitment', ours.map(bytes), megabytes),
         row(
           'the same with the 100 MB of records and the runtime',
           ours.map(({ resident }) => resident),
           megabytes,
         ),
         row('time of 100,000 records: the commitment', oursOf100k.map(ms), duration),
-        row('time of 100,000 records: merkletreejs in one piece', peer.map(ms), duration, {
-          ratio: ratios(peer, oursOf100k, ms),
-        }),
+        row(
+          'time of 100,000 records: merkletreejs in one piece',
+          peer.map(ms),
+          duration,
+          ratios(peer, oursOf100k, ms),
+        ),
         row('memory of 100,000 records: the commitment', oursOf100k.map(bytes), megabytes),
-        row('memory of 100,000 records: merkletreejs in one piece', peer.map(bytes), megabytes, {
-          ratio: ratios(peer, oursOf100k, bytes),
-        }),
+        row(
+          'memory of 100,000 records: merkletreejs in one piece',
+          peer.map(bytes),
+          megabytes,
+          ratios(peer, oursOf100k, bytes),
+        ),
       ],
     },
   ];

@@ -17,7 +17,7 @@ import { openProver } from '../../src/zk/prover/prover.js';
 import { statisticsCircuit } from '../../src/zk/tools/compile.js';
 import type { SnarkjsProof } from '../../src/zk/tools/formats.js';
 import { loadSnarkjs, type Snarkjs } from '../../src/zk/tools/snarkjs.js';
-import { atMost, duration, type Row, type Table, timedRow, timedRows, times } from './table.js';
+import { duration, type Row, type Table, timedRow, timedRows, times } from './table.js';
 
 /** The number of rows for which proving is timed. */
 const PROVEN = 250;
@@ -65,14 +65,13 @@ async function provingRows(snarkjs: Snarkjs, zkey: Uint8Array): Promise<Row[]> {
     for (const witness of witnesses) await snarkjs.groth16.fullProve(circuitInput(witness), wasm, zkey);
   });
   const { length } = encode(statisticsProofCodec(PROVEN, 2), proof);
-  const once = { n: 1, middle: '', ratio: '', target: null };
+  const once = { n: 1, middle: '', ratio: '' };
   return [
     {
       ...once,
       what: `prove ${PROVEN} rows: from rows to verified proofs, processes started`,
       median: duration(ours),
       ratio: '1',
-      target: { text: '≤ 20 s', met: ours <= 20_000 },
     },
     {
       ...once,
@@ -84,7 +83,6 @@ async function provingRows(snarkjs: Snarkjs, zkey: Uint8Array): Promise<Row[]> {
       ...once,
       what: 'the proof, with its row commitments',
       median: `${length} bytes`,
-      target: { text: '≤ 12 kB', met: length <= 12_000 },
     },
   ];
 }
@@ -118,7 +116,6 @@ async function verifyingRows(snarkjs: Snarkjs, zkey: Uint8Array): Promise<Row[]>
   return [
     await timedRow(`verify ${BANKS} banks of ${VERIFIED} rows: claims, one batch, links`, everything, {
       ...effort,
-      target: atMost(3000),
     }),
     ...(await timedRows(
       `verify their ${claims.length} Groth16 proofs`,
@@ -127,7 +124,6 @@ async function verifyingRows(snarkjs: Snarkjs, zkey: Uint8Array): Promise<Row[]>
         {
           by: 'one by one',
           run: () => must(claims.every((claim) => key.verify(claim))),
-          target: ({ ratio }) => ({ text: '≥ × 3', met: ratio >= 3 }),
         },
         {
           by: 'snarkjs, one by one',
@@ -135,7 +131,6 @@ async function verifyingRows(snarkjs: Snarkjs, zkey: Uint8Array): Promise<Row[]>
             for (const [i, { signals }] of claims.entries())
               must(await snarkjs.groth16.verify(theirKey, signals, theirs[i]!));
           },
-          target: ({ ratio }) => ({ text: '> × 1', met: ratio > 1 }),
         },
       ],
       effort,

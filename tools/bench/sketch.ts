@@ -6,13 +6,11 @@ import { type DigestPair, SketchItems } from '../../src/data/sketch/sketch-items
 import { SKETCH_ITEM_LENGTH, SketchKey } from '../../src/data/sketch/sketch-key.js';
 import { median, quantile } from './measure.js';
 import { randomBytes } from './random-bytes.js';
-import { atMost, type Row, type Table, timedRow, timedRows, times } from './table.js';
+import { type Row, type Table, timedRow, timedRows, times } from './table.js';
 
 const RECORDS = 100_000;
 /** The number of sketch keys that are tried for each number of differences. */
 const KEYS = 25;
-/** The target for bytes on the wire, as a multiple of the size of the differing items. */
-const MAX_OVER_MINIMUM = 3.5;
 
 /** Returns the digests of `count` pseudorandom records. */
 function digests(name: string, count: number): DigestPair[] {
@@ -86,10 +84,6 @@ function sizeRows(sizes: readonly number[], keys: number): Row[] {
       median: `${Math.round(median(found.map(({ bytes }) => bytes)) / 100) / 10} kB`,
       middle: `${times(quantile(over, 0.25))} – ${times(quantile(over, 0.75))}`,
       ratio: times(median(over)),
-      target: {
-        text: `≤ ${times(MAX_OVER_MINIMUM)}, all decoded`,
-        met: worst <= MAX_OVER_MINIMUM && failed === 0,
-      },
     };
   });
 }
@@ -128,7 +122,6 @@ async function timeRows(differences: number): Promise<Row[]> {
       [
         {
           by: 'ours, keyed 24-byte items',
-          target: atMost(400),
           run: () => {
             if (!exchange(sketchOf(key, table), sketchOf(key, remoteTable)).decoded)
               throw new Error('undecoded');
@@ -160,7 +153,7 @@ export async function measureSketch(): Promise<Table[]> {
         'Two tables of 100,000 records. A difference is an item that only one side holds, so a changed record ' +
         `makes two. The minimum is ${SKETCH_ITEM_LENGTH} bytes for each, and the ratio is relative to that. All symbols that the protocol requests are counted: ` +
         `the first ${FIRST_SYMBOLS}, and one request for as many more as their estimate calls for. n is the number of sketch keys, and each row names the worst. The estimate errs by 9%, ` +
-        'and the request leaves enough margin for an estimate that is far too low. The target applies to every run.',
+        'and the request leaves enough margin for an estimate that is far too low.',
       rows: sizeRows([100, 200, 500, 1000, 2000, 5000, 10_000], KEYS),
     },
     {

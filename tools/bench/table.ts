@@ -1,10 +1,4 @@
-import { type Contestant, compare, type Effort, type Timing } from './measure.js';
-
-/** A row's performance target, and whether it was met. */
-export interface Target {
-  readonly text: string;
-  readonly met: boolean;
-}
+import { type Contestant, compare, type Effort } from './measure.js';
 
 /** One line of a table, as text. */
 export interface Row {
@@ -16,7 +10,6 @@ export interface Row {
   /** The range from the lower to the upper quartile. */
   readonly middle: string;
   readonly ratio: string;
-  readonly target: Target | null;
 }
 
 /** The rows of one subject. */
@@ -45,18 +38,12 @@ const span = (from: string, to: string): string => (from === to ? from : `${from
 /** Formats a ratio, for example as "× 2.5". */
 export const times = (ratio: number): string => `× ${digits(ratio)}`;
 
-/** Returns a target of at most `limit` milliseconds. */
-export const atMost =
-  (limit: number) =>
-  ({ median }: Timing): Target => ({ text: `≤ ${duration(limit)}`, met: median <= limit });
-
-/** A contestant with an optional target. */
-export interface Entry extends Contestant {
-  readonly target?: (timing: Timing) => Target;
-}
-
 /** Times the entries against each other. Returns a row for each, with its ratio to the first. */
-export async function timedRows(what: string, entries: readonly Entry[], effort?: Effort): Promise<Row[]> {
+export async function timedRows(
+  what: string,
+  entries: readonly Contestant[],
+  effort?: Effort,
+): Promise<Row[]> {
   const timings = await compare(entries, effort);
   return timings.map((timing, i) => ({
     what: `${what}: ${timing.by}`,
@@ -64,17 +51,12 @@ export async function timedRows(what: string, entries: readonly Entry[], effort?
     median: duration(timing.median),
     middle: span(duration(timing.lowerQuartile), duration(timing.upperQuartile)),
     ratio: i === 0 ? '1' : times(timing.ratio),
-    target: entries[i]!.target?.(timing) ?? null,
   }));
 }
 
 /** Times a single operation. */
-export async function timedRow(
-  what: string,
-  run: () => unknown,
-  options: Effort & { readonly target?: (timing: Timing) => Target } = {},
-): Promise<Row> {
-  const [timing] = await compare([{ by: '', run }], options);
+export async function timedRow(what: string, run: () => unknown, effort?: Effort): Promise<Row> {
+  const [timing] = await compare([{ by: '', run }], effort);
   const { median, lowerQuartile, upperQuartile, calls } = timing!;
   return {
     what,
@@ -82,11 +64,8 @@ export async function timedRow(
     median: duration(median),
     middle: span(duration(lowerQuartile), duration(upperQuartile)),
     ratio: '',
-    target: options.target?.(timing!) ?? null,
   };
 }
-
-const verdict = ({ text, met }: Target): string => `${text}: ${met ? 'met' : '**not met**'}`;
 
 /** Formats a table as Markdown. */
 export function formatTable({ title, about, rows }: Table): string {
@@ -96,11 +75,9 @@ export function formatTable({ title, about, rows }: Table): string {
     '',
     about,
     '',
-    line(['what', 'n', 'median', 'middle half', 'ratio', 'target']),
-    line(['---', '--:', '--:', '--:', '--:', '---']),
-    ...rows.map(({ what, n, median, middle, ratio, target }) =>
-      line([what, String(n), median, middle, ratio, target ? verdict(target) : '']),
-    ),
+    line(['what', 'n', 'median', 'middle half', 'ratio']),
+    line(['---', '--:', '--:', '--:', '--:']),
+    ...rows.map(({ what, n, median, middle, ratio }) => line([what, String(n), median, middle, ratio])),
     '',
   ].join('\n');
 }

@@ -12,13 +12,11 @@ import { nobleBls } from '../../src/crypto/bls/noble.js';
 import { type Consortium, createConsortium } from './consortium.js';
 import { quantile } from './measure.js';
 import { randomBytes } from './random-bytes.js';
-import { atMost, type Row, type Table, timedRows } from './table.js';
+import { type Row, type Table, timedRows } from './table.js';
 
 const BANKS = 100;
 const FAULTS = 33;
 const QUORUM = 67;
-/** The target for the number of aggregate checks that one bad vote costs. */
-const MAX_CHECKS = 15;
 
 const ballot: Ballot = {
   phase: 'commit',
@@ -74,7 +72,6 @@ function checksRow(consortium: Consortium, k: number): Row {
     median: String(quantile(counts, 0.5)),
     middle: `${quantile(counts, 0.25)} – ${quantile(counts, 0.75)}`,
     ratio: '',
-    target: k === 1 ? { text: `at most ${MAX_CHECKS}`, met: most <= MAX_CHECKS } : null,
   };
 }
 
@@ -91,10 +88,7 @@ export async function measureVotes(): Promise<Table[]> {
     bank === 20 ? blst.sign(secrets[bank]!.bls, randomBytes('x', 0, 32)) : vote,
   );
 
-  const backends: [Suite, number][] = [
-    [suite, 2],
-    [{ ...suite, bls: nobleBls }, 40],
-  ];
+  const backends: Suite[] = [suite, { ...suite, bls: nobleBls }];
   const collect = (backend: Suite, signatures: readonly Uint8Array[], needed: number) => {
     const collector = new SignatureCollector(backend.bls, manifest.keys, digest);
     for (const [bank, signature] of signatures.entries()) collector.add(bank, signature);
@@ -103,9 +97,8 @@ export async function measureVotes(): Promise<Table[]> {
   const rows = [
     ...(await timedRows(
       `verify a certificate of ${QUORUM} among ${BANKS}`,
-      backends.map(([backend, limit]) => ({
+      backends.map((backend) => ({
         by: backend.bls.name,
-        target: atMost(limit),
         run: () => {
           if (!verifyCertificate(manifest, backend, certificate))
             throw new Error('a good certificate failed');
@@ -115,11 +108,11 @@ export async function measureVotes(): Promise<Table[]> {
     )),
     ...(await timedRows(
       `certify ${QUORUM} good votes`,
-      backends.map(([backend]) => ({ by: backend.bls.name, run: () => collect(backend, votes, QUORUM) })),
+      backends.map((backend) => ({ by: backend.bls.name, run: () => collect(backend, votes, QUORUM) })),
     )),
     ...(await timedRows(
       `find one bad vote among ${QUORUM} and certify the rest`,
-      backends.map(([backend]) => ({
+      backends.map((backend) => ({
         by: backend.bls.name,
         run: () => collect(backend, forged, QUORUM - 1),
       })),

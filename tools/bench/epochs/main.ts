@@ -1,10 +1,10 @@
-// Measures whole epochs with two builds, one after the other, and writes their sections of docs/generated/benchmarks.md.
+// Measures whole epochs with two builds, one after the other, and prints the comparison for a contributor.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
 import { describeHost } from '../machine.js';
-import { RESULTS, writeSection } from '../sections.js';
+import { writeSection } from '../sections.js';
 import { type Built, buildHere, buildOf } from './build.js';
 import { type Context, compareRows } from './comparison.js';
 import type { Run } from './jobs.js';
@@ -16,7 +16,7 @@ interface Flags {
   readonly now?: string;
   readonly only?: readonly string[];
   readonly skip?: readonly string[];
-  readonly out: string;
+  readonly out?: string;
 }
 
 const someOf =
@@ -61,9 +61,8 @@ async function compare(flags: Flags): Promise<void> {
       '\n\n',
     );
     console.log(`${section}\n`);
-    writeSection(flags.out, section);
+    if (flags.out !== undefined) writeSection(flags.out, section);
   }
-  console.log(`written to ${flags.out}`);
 }
 
 const command = new Command('npm run bench --')
@@ -75,7 +74,7 @@ const command = new Command('npm run bench --')
   .option('--now <commit|folder>', 'the other build (default: the working tree, built first)')
   .option(
     '--only <section,…>',
-    `sections to measure and replace: ${Object.keys(SECTIONS).join(', ')}`,
+    `sections to measure: ${Object.keys(SECTIONS).join(', ')}`,
     someOf(Object.keys(SECTIONS)),
   )
   .option(
@@ -83,7 +82,7 @@ const command = new Command('npm run bench --')
     `rows, and points of the scaling fits, to skip: ${SKIPPABLE.join(', ')}`,
     someOf(SKIPPABLE),
   )
-  .option('--out <file>', 'the file to write the sections to', RESULTS)
+  .option('--out <file>', 'also write the sections to this file')
   .addHelpText(
     'after',
     '\nThe flights are measured if CONCORDAT_TEST_DATA names a folder with data/flights/20111201-claims.tsv.gz.',
