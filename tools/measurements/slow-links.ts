@@ -12,6 +12,7 @@ const CASES: readonly SlowLinkCase[] = [
   { task: 'new bank', profile: 'shared', banks: 4, rows: 10_000, kbit: 64, delta: advisedDelta(64) },
   { task: 'disputes', profile: 'shared', banks: 4, rows: 1000, kbit: 64, delta: advisedDelta(64) },
   { task: 'first epoch', profile: 'private', banks: 4, rows: 500, kbit: 64, delta: DEFAULT_DELTA },
+  { task: 'first epoch', profile: 'private', banks: 4, rows: 200, kbit: 32, delta: DEFAULT_DELTA },
 ];
 
 shareKeyProofs();
