@@ -13,7 +13,7 @@ import { reconfigurationCodec } from '../../src/consortium/reconfiguration/recon
 import { recoveryCodec } from '../../src/consortium/reconfiguration/recovery.js';
 import { statementCodec } from '../../src/consortium/signing/statement.js';
 import { certificateCodec as logLinearSignersCodec } from '../../src/crypto/bls/certificate.js';
-import type { Codec } from '../../src/crypto/encoding/encoding.js';
+import { type Codec, u53 } from '../../src/crypto/encoding/encoding.js';
 import { statisticsProofCodec } from '../../src/crypto/proofs/statistics-proof.js';
 import { stagedCodec, stateCodec } from '../../src/data/base/base-store.js';
 import { conflictTableCodec } from '../../src/data/conflict/conflict.js';
@@ -192,6 +192,6 @@ export const CODECS_BY_VERSION = new Map<string, Codecs>([
   [`protocol ${OLDEST_RUNNING_PROTOCOL}`, protocolCodecs(OLDEST_RUNNING_PROTOCOL)],
   [`protocol ${NEWEST_PROTOCOL}`, protocolCodecs(NEWEST_PROTOCOL)],
   [`state ${STATE_VERSION}`, STATE],
-  // This record is optional, and releases that do not know it ignore it, so the state's version does not cover it.
-  ['row-watch 1', { collapse: collapseCodec }],
+  // These records are optional, and releases that do not know them ignore them, so the state's version does not cover them.
+  ['row-watch 1', { rows: u53, collapse: collapseCodec }],
 ]);

@@ -130,8 +130,10 @@ export function encodingHashes(): Map<string, string[]> {
       [...CODECS_BY_VERSION].map(([version, codecs]) => {
         const lines = Object.entries(codecs).flatMap(([name, codec]) => linesOf(name, codec));
         const [kind, number] = version.split(' ');
-        for (const [name, encoder] of Object.entries(HAND_WRITTEN[kind!] ?? {}))
-          lines.push(`${name} ${hashOf(encoder(Number(number)))}`);
+        for (const [name, encoder] of Object.entries(HAND_WRITTEN[kind!] ?? {})) {
+          const encoded = encoder(Number(number));
+          if (encoded !== null) lines.push(`${name} ${hashOf(encoded)}`);
+        }
         return [version, lines.map((line) => `${version} ${line}`)];
       }),
     );

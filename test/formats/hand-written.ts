@@ -2,17 +2,20 @@
 
 import { sha256 } from '@noble/hashes/sha2.js';
 import type { Manifest } from '../../src/consortium/manifest/manifest.js';
+import { positionDigest } from '../../src/consortium/reconfiguration/recovery.js';
 import { STATEMENT_TYPES, statementDigest } from '../../src/consortium/signing/statement.js';
 import { compareBytes, concatBytes, utf8 } from '../../src/crypto/encoding/bytes.js';
 import { HASH_DOMAINS, type HashDomain, hash } from '../../src/crypto/hashes/hash.js';
 import { abridgeTable } from '../../src/data/conflict/abridged.js';
 import { buildConflictTable } from '../../src/data/conflict/conflict.js';
+import { parseSchema } from '../../src/data/definition/schema-json.js';
 import { Sketch } from '../../src/data/sketch/sketch.js';
 import { SketchItems } from '../../src/data/sketch/sketch-items.js';
 import { SketchKey } from '../../src/data/sketch/sketch-key.js';
 import { CHANNELS, encodeFrame } from '../../src/host/transport/channels.js';
 import { frameHeader } from '../../src/host/transport/frames.js';
 import { endorseLink } from '../../src/host/transport/link-endorsement.js';
+import { paddedLength } from '../../src/protocol/slices/padding.js';
 import { frameEngineMessage, frameLogMessage } from '../../src/replication/core/log/messages.js';
 import { BANKS, RULE } from './codecs.js';
 
@@ -30,6 +33,15 @@ function abridgedTables(): Uint8Array[] {
   });
   const partOf = abridgeTable(buildConflictTable(BANKS, rows, RULE), { position: 0, ids });
   return Array.from({ length: BANKS }, (_, position) => partOf(position));
+}
+
+/** Returns the lengths to which the profiles pad records on either side of a size class. */
+function paddedLengths(): number[] {
+  const fields = { id: { type: 'integer' }, note: { type: 'string', maxLength: 4000 } };
+  const schema = parseSchema({ name: 'notes', version: 1, absence: 'vote', key: ['id'], fields });
+  return (['guarded', 'private'] as const).flatMap((profile) =>
+    [1, 256, 257, 512, 513, 1025].map((length) => paddedLength({ schema, profile }, 1025, length)),
+  );
 }
 
 /** The protocol version that added each hash domain that protocol 8 does not have. */
@@ -57,7 +69,7 @@ function hashInDomain(domain: string, part: Uint8Array): Uint8Array {
   return sha256(Uint8Array.of(tag.length, ...tag, ...new Uint8Array(7), part.length, ...part));
 }
 
-/** The encoders, by the kind of version that governs them. Each takes that version's number. */
+/** The encoders, by the kind of version that governs them. Each takes that version's number, and returns null if it is too old. */
 export const HAND_WRITTEN: Readonly<Record<string, Readonly<Record<string, (version: number) => unknown>>>> =
   {
     link: {
@@ -79,6 +91,9 @@ export const HAND_WRITTEN: Readonly<Record<string, Readonly<Record<string, (vers
       'epochs.symbols': () => new Sketch(SketchItems.fromRecords(SKETCH_KEY, RECORDS)).symbols(0, 64),
       'epochs.base-row-id': () => SKETCH_KEY.baseRowId(300),
       'epochs.abridged-table': abridgedTables,
+      'epochs.padded-lengths': (protocol) => (protocol >= 10 ? paddedLengths() : null),
+      'recovery.position-digest': (protocol) =>
+        protocol >= 10 ? positionDigest(digestOf(0), 300, 'change', { lastSeal: null, voided: [] }) : null,
       'log.frames': () => [
         frameEngineMessage(Uint8Array.of(7)),
         frameLogMessage({ type: 'ping', asks: true }),

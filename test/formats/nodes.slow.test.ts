@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -131,6 +131,22 @@ describe('the nodes of 1.0.0-rc.1, which have protocol 8', () => {
 
 it.each(RELEASES.slice(1))('the nodes of release $version resume, and export the result', ({ folder }) =>
   expectResumed(folder, nodesOf(folder), 2),
+);
+
+// The first two releases had no command for backups.
+it.each(RELEASES.slice(2))(
+  'the backup of release $version is restored, with its seals and its ledger',
+  async ({ folder: release }) => {
+    const { folder, run } = nodesOf(release);
+    rmSync(folder.at('west'), { recursive: true });
+    cpSync(join(release, 'backup.tar.gz'), folder.at('backup.tar.gz'));
+    expect(await run('node restore backup.tar.gz --out west')).toMatchObject({ code: 0 });
+    const history =
+      'verify --history west/results --manifest west/manifest.json --successors west/successors';
+    expect((await run(history)).stdout).toContain('2 seals');
+    const listed = await run('breaks list --config west/node.json --json');
+    expect(JSON.parse(listed.stdout).breaks).toMatchObject([{ owner: 'nora', first: 0 }]);
+  },
 );
 
 describe.each(RELEASES)('the nodes of release $version', ({ folder: release }) => {

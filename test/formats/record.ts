@@ -6,7 +6,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, write
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { unzipSync } from 'fflate';
+import { gunzipSync, unzipSync } from 'fflate';
 import { openKeystore } from '../../src/cli/keystore.js';
 import { manifestDocument } from '../../src/consortium/manifest/documents.js';
 import { loadSuite } from '../../src/consortium/manifest/load-suite.js';
@@ -43,6 +43,9 @@ const VERIFICATIONS = [
   '--manifest shared/manifest.json shared/seal.json --result shared/reconciled.csv',
   '--manifest shared/manifest.json shared/receipt.json --receipt',
   '--manifest shared/manifest.json shared/absence.json --receipt',
+  '--manifest guarded/manifest.json guarded/seal.json --result guarded/reconciled.csv',
+  '--manifest guarded/manifest.json guarded/receipt.json --receipt',
+  '--manifest guarded/manifest.json guarded/absence.json --receipt',
   '--manifest proofs/manifest.json proofs/seal.json',
   '--manifest partitions/manifest.json partitions/seals.json --partitions',
   '--manifest private/manifest.json private/seal-0.json',
@@ -112,6 +115,20 @@ async function recordProofs(): Promise<void> {
   const files = TABLE_BANKS.map((bank) => `${bank}.csv`).join(' ');
   await concordat(`reconcile ${files} --schema schema.json --proofs required --seed 1 --out proven`);
   keep('proven', ['manifest.json', 'seal.json'], 'proofs');
+}
+
+/** A dry run under the `guarded` profile, with statistics, a disputed key, and a key that too few banks hold. */
+async function recordGuarded(): Promise<void> {
+  for (const [i, bank] of TABLE_BANKS.entries())
+    write(`guarded/${bank}.csv`, `account,balance\n1,12.50\n2,7.0${i}\n${i < 2 ? '3,1.00\n' : ''}`);
+  const files = TABLE_BANKS.map((bank) => `${bank}.csv`).join(' ');
+  await concordat(
+    `reconcile ${files} --schema ../schema.json --profile guarded --statistics on --seed 1`,
+    'guarded',
+  );
+  keep('guarded/out', ['manifest.json', 'seal.json', 'reconciled.csv', 'tree.bin'], 'guarded');
+  await concordat('receipt guarded/out --key 1 --out release/guarded/receipt.json');
+  await concordat('receipt guarded/out --key 9 --absent --out release/guarded/absence.json');
 }
 
 /** North's complaint in a setup in which west has signed a dealing with an altered share for it. */
@@ -212,6 +229,7 @@ async function recordPrivate(): Promise<void> {
   keep('table', ['seal.json', 'reconciled.csv', 'tree.bin'], 'private');
   keep('north', ['manifest.json', 'successors/1.succession.json'], 'private');
   await assignBreak();
+  await concordat('node backup release/backup.tar.gz --config west/node.json');
 }
 
 /** Gives west's ledger a policy, and an action on the break about its balance. */
@@ -231,6 +249,7 @@ try {
   recordVectors();
   await recordShared();
   await recordProofs();
+  await recordGuarded();
   await recordComplaint();
   await recordPartitions();
   await recordPrivate();
@@ -240,7 +259,8 @@ try {
   write('release/verified.json', verified);
   write('release/encodings.txt', `${[...encodingHashes().values()].flat().join('\n')}\n`);
   const archive = packFolders(work, TABLE_BANKS);
-  for (const [name, bytes] of Object.entries(unzipSync(archive)))
+  const backup = gunzipSync(readFileSync(at('release/backup.tar.gz')));
+  for (const [name, bytes] of Object.entries({ ...unzipSync(archive), backup }))
     if (Buffer.from(bytes).includes(work)) throw new Error(`${name} has a path of this machine`);
   write('release/nodes.zip', archive);
   cpSync(at('release'), target, { recursive: true });
