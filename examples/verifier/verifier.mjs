@@ -516,6 +516,7 @@ function readFrames(tree) {
 
 /** Computes the root of RFC 9162 over `size` entries from `start` on. Missing entries are empty. */
 function rootOf(entries, size, start = 0) {
+  if (size === 0) return digest('');
   if (size === 1) return digest(`00${entries[start] ?? ''}`);
   const left = leftSize(size);
   return digest(`01${rootOf(entries, left, start)}${rootOf(entries, size - left, start + left)}`);
@@ -643,6 +644,7 @@ function readTable(manifest, seal, tree, table) {
   check(at === table.length, '10.7.7: the table continues after its last row');
   return {
     ...facts,
+    isNeutral: header.isNeutral,
     rows: rows.length,
     undecidedKeys: header.undecidedIds.length + header.undecidedRows.length,
   };
