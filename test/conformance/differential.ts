@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isConcordatError } from '../../src/verify.js';
 import { alteredVectors } from './alterations.js';
-import { type OptionalCheck, type Question, readVectors, type Vector } from './vectors.js';
+import { DOCUMENT_KINDS, type OptionalCheck, type Question, readVectors, type Vector } from './vectors.js';
 import { ours, type Verdict, type Verifier, verdictOf } from './verifiers.js';
 
 /** The errors of each optional check, as the code followed by the reason. */
@@ -35,7 +35,9 @@ export async function compareVerifiers(
   { count, seed, omitted = [] }: { count: number; seed: number; omitted?: readonly OptionalCheck[] },
 ): Promise<Comparison> {
   const { faults, counts }: Comparison = { faults: [], counts: {} };
-  const originals = vectorsWithout(omitted).filter(({ valid, kind }) => valid && kind !== 'table');
+  const originals = vectorsWithout(omitted).filter(
+    ({ valid, kind }) => valid && DOCUMENT_KINDS.some((each) => each === kind),
+  );
   let compared = 0;
   for (const question of alteredVectors(originals, seed)) {
     if (compared === count) break;

@@ -1,5 +1,5 @@
-// The checks of the second verifier without which it still passes every vector. Each is named by its function and
-// its text, and has the reason.
+// The checks of the second verifier without which it still passes every published vector. Each is named by its
+// function and its text, and has the reason.
 
 /** Checks whose work another check does too, mostly with a worse message. */
 export const REDUNDANT_CHECKS = {
@@ -28,10 +28,5 @@ export const REDUNDANT_CHECKS = {
   'verifyHistory: seals.length > 0': 'Reading the epoch of a missing last seal throws.',
 };
 
-/** Limits that no other check implies, but on which no verified fact rests. Their vectors would be very large. */
-export const SIZE_LIMITS = {
-  'Seal: hex.length <= 2 * 65536': 'This verifier reports all evidence as unchecked, whatever its length.',
-  'checkChain: documents.length - linked <= 1000': 'Any further seals would be reported as skipped too.',
-  'provesPresent: concat(cells).length <= 2 * 65536': 'No honest bank signs a base with a longer row.',
-  'readBase: !row || row.raw.cells.length <= 2 * 65536': 'No honest bank signs a base with a longer row.',
-};
+/** This check is not redundant, but its vector has 1,002 seals, so only skipped-seals.long.test.ts builds it. */
+export const SKIPPED_SEALS_CHECK = 'checkChain: documents.length - linked <= 1000';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { compareVerifiers, vectorsWithout } from './differential.js';
 import { tableOfLength } from './generator/tables.js';
-import { REDUNDANT_CHECKS, SIZE_LIMITS } from './redundant-checks.js';
+import { REDUNDANT_CHECKS, SKIPPED_SEALS_CHECK } from './redundant-checks.js';
 import { removeEachCheck } from './removed-checks.js';
 import { CACHED_MODULES, loadSecondVerifier, OMITTED } from './second-verifier.isolated.js';
 import { ours, verdictOf } from './verifiers.js';
@@ -19,7 +19,16 @@ describe('the second verifier', () => {
   it('fails a vector without any one of its checks, unless that check is listed with a reason', async () => {
     const { checks, unneeded } = await removeEachCheck(vectorsWithout(OMITTED), CACHED_MODULES);
     expect(checks.size).toBeGreaterThan(150);
-    expect(unneeded.sort()).toEqual(Object.keys({ ...REDUNDANT_CHECKS, ...SIZE_LIMITS }).sort());
+    expect(unneeded.sort()).toEqual([...Object.keys(REDUNDANT_CHECKS), SKIPPED_SEALS_CHECK].sort());
+  });
+
+  it.each([
+    ['table/texts', false],
+    ['table/neutral', true],
+  ])('reports whether the cells of %s are escaped for spreadsheets', (name, isNeutral) => {
+    const { manifest, seal, tree, table } = vectorsWithout(OMITTED).find((each) => each.name === name)!.input;
+    const facts = second.verifyTable(manifest, seal, Buffer.from(tree!, 'hex'), Buffer.from(table!));
+    expect(facts).toMatchObject({ isNeutral });
   });
 
   it('accepts a table with two frames of leaves, as ours does', async () => {

@@ -1,5 +1,6 @@
 import { createPublicKey, verify } from 'node:crypto';
 import { mkdirSync, readFileSync } from 'node:fs';
+import sodium from 'libsodium-wrappers-sumo';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { epochFolder } from '../../src/node/storage/result-folders.js';
 import type { ManifestDocument } from '../../src/protocol/index.js';
@@ -44,15 +45,19 @@ describe('the conformance vectors', () => {
     },
   );
 
-  it('include a valid Ed25519 signature that OpenSSL refuses', () => {
-    function isAccepted(name: string): boolean {
-      const manifest = vectors.find((vector) => vector.name === name)!.input.manifest as ManifestDocument;
-      const x = Buffer.from(manifest.banks[0]!.identity, 'hex').toString('base64url');
-      const key = createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'Ed25519', x } });
-      const signature = Buffer.from(manifest.canonical, 'hex').subarray(-64);
-      return verify(null, Buffer.from(manifest.consortiumId, 'hex'), key, signature);
-    }
-    expect(['manifest/solo', 'manifest/cofactored'].map(isAccepted)).toEqual([true, false]);
+  it.each([
+    ['manifest/solo', true],
+    ['manifest/cofactored', false],
+  ])('show whether OpenSSL and libsodium accept the valid signature of %s: %s', async (name, isAccepted) => {
+    const manifest = vectors.find((vector) => vector.name === name)!.input.manifest as ManifestDocument;
+    const identity = Buffer.from(manifest.banks[0]!.identity, 'hex');
+    const message = Buffer.from(manifest.consortiumId, 'hex');
+    const signature = Buffer.from(manifest.canonical, 'hex').subarray(-64);
+    const x = identity.toString('base64url');
+    const key = createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'Ed25519', x } });
+    expect(verify(null, message, key, signature)).toBe(isAccepted);
+    await sodium.ready;
+    expect(sodium.crypto_sign_verify_detached(signature, message, identity)).toBe(isAccepted);
   });
 
   it('include at least 100 that are well signed but invalid', () => {

@@ -1,9 +1,9 @@
 // Reads the vectors of conformance/, whose README describes their format.
 import { readFileSync } from 'node:fs';
 
-/** The kinds whose inputs are all JSON documents. */
+/** The kinds whose documents are altered to compare two verifiers. */
 export const DOCUMENT_KINDS = ['manifest', 'seal', 'history', 'receipt'] as const;
-export const KINDS = [...DOCUMENT_KINDS, 'table'] as const;
+export const KINDS = [...DOCUMENT_KINDS, 'table', 'partitions'] as const;
 export type Kind = (typeof KINDS)[number];
 
 /** The checks that a verifier may leave out. */
@@ -17,6 +17,7 @@ export interface Input {
   readonly manifest: unknown;
   readonly seal?: unknown;
   readonly receipt?: unknown;
+  readonly partitions?: unknown;
   readonly links?: readonly unknown[];
   readonly seals?: readonly unknown[];
   /** The bytes of tree.bin, in hexadecimal. */
@@ -44,14 +45,15 @@ export interface Vector extends Question {
 export const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null;
 
-/** Returns all vectors, with their references resolved. The working directory must be the repository's root. */
+/** Returns all vectors, with their references and repetitions resolved. The working directory must be the repository's root. */
 export function readVectors(): Vector[] {
   const read = (name: string) => JSON.parse(readFileSync(`conformance/${name}.json`, 'utf8'));
   const documents = read('documents');
   function resolve(value: unknown): unknown {
     if (Array.isArray(value)) return value.map(resolve);
     if (!isObject(value)) return value;
-    const { $ref, ...members } = value;
+    const { $ref, $repeat, ...members } = value;
+    if (Array.isArray($repeat)) return $repeat.map(([piece, count]) => piece.repeat(count)).join('');
     if ($ref) return resolve({ ...documents[$ref as string], ...members });
     return Object.fromEntries(Object.entries(members).map(([name, member]) => [name, resolve(member)]));
   }

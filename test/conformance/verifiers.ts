@@ -21,7 +21,7 @@ import {
   SealChainVerifier,
 } from '../../src/protocol/seal/reconfiguration-document.js';
 import { verifySealedTable } from '../../src/report/files/tree-file.js';
-import { verifyReceipt, verifySeal } from '../../src/verify.js';
+import { verifyPartitions, verifyReceipt, verifySeal } from '../../src/verify.js';
 import type { Kind, Question } from './vectors.js';
 
 /** A verifier. Each function returns the facts or a promise of them, and throws to refuse. */
@@ -31,6 +31,7 @@ export interface Verifier {
   verifyHistory(manifest: unknown, links: readonly unknown[], seals: readonly unknown[]): object;
   verifyReceipt(manifest: unknown, receipt: unknown, links?: readonly unknown[]): object;
   verifyTable(manifest: unknown, seal: unknown, tree: Uint8Array, table: Uint8Array): object;
+  verifyPartitions(manifest: unknown, partitions: unknown, links?: readonly unknown[]): object;
 }
 
 export type Verdict =
@@ -54,17 +55,21 @@ const FACTS: Record<Kind, readonly string[]> = {
   history: ['seals', 'lastEpoch', 'reconfigurations', 'recoveries', 'skippedEpochs'],
   receipt: ['epoch', 'resultRoot', 'key', 'claim', 'undecidedFields', 'signers', 'skipped'],
   table: ['epoch', 'resultRoot', 'rows', 'undecidedKeys'],
+  partitions: ['epoch', 'cut', 'root', 'totals', 'skipped'],
 };
 
 /** Returns a verifier's verdict, with only those facts that every verifier must report. */
 export async function verdictOf(verifier: Verifier, { kind, input }: Question): Promise<Verdict> {
-  const { manifest, seal, links, seals, receipt, tree, table } = JSON.parse(JSON.stringify(input));
+  const { manifest, seal, links, seals, receipt, tree, table, partitions } = JSON.parse(
+    JSON.stringify(input),
+  );
   const calls = {
     manifest: () => verifier.verifyManifest(manifest),
     seal: () => verifier.verifySeal(manifest, seal, links),
     history: () => verifier.verifyHistory(manifest, links, seals),
     receipt: () => verifier.verifyReceipt(manifest, receipt, links),
     table: () => verifier.verifyTable(manifest, seal, Buffer.from(tree, 'hex'), Buffer.from(table)),
+    partitions: () => verifier.verifyPartitions(manifest, partitions, links),
   };
   let reported: object;
   try {
@@ -134,6 +139,8 @@ export const ours: Verifier = {
   },
   verifySeal: (manifest, seal, reconfigurations = []) => verifySeal(manifest, seal, { reconfigurations }),
   verifyTable,
+  verifyPartitions: (manifest, partitions, reconfigurations = []) =>
+    verifyPartitions(manifest, partitions, { reconfigurations }),
   verifyHistory,
   async verifyReceipt(manifest, receipt, reconfigurations = []) {
     const verified = await verifyReceipt(manifest, receipt, { reconfigurations });

@@ -5,12 +5,25 @@ import { isObject, KINDS, type Vector } from '../vectors.js';
 import { ours, verdictOf } from '../verifiers.js';
 import { historyVectors, linkedSealVectors } from './histories.js';
 import { manifestVectors } from './manifests.js';
+import { partitionsVectors } from './partitions.js';
 import { receiptVectors } from './receipts.js';
 import { schemaVectors } from './schemas.js';
 import { sealVectors } from './seals.js';
 import { tableVectors } from './tables.js';
 
 type Members = Record<string, unknown>;
+
+/** Returns a text or, if it has long repetitions, the pieces and counts from which it is built. */
+function abbreviated(text: string): unknown {
+  const $repeat: [string, number][] = [];
+  let at = 0;
+  for (const match of text.matchAll(/(\w\w)\1{999,}/g)) {
+    $repeat.push([text.slice(at, match.index), 1], [match[1]!, match[0].length / 2]);
+    at = match.index + match[0].length;
+  }
+  $repeat.push([text.slice(at), 1]);
+  return at === 0 ? text : { $repeat: $repeat.filter(([piece]) => piece !== '') };
+}
 
 /** Stores each document and leaf once, as its difference from the most similar earlier one. */
 class DocumentStore {
@@ -20,6 +33,7 @@ class DocumentStore {
   /** Returns a value with references in place of its documents and leaves. New ones are named after `name`. */
   share(value: unknown, name: string): unknown {
     if (Array.isArray(value)) return value.map((item, i) => this.share(item, `${name}/${i}`));
+    if (typeof value === 'string') return abbreviated(value);
     if (!isObject(value)) return value;
     const nameOf = (member: string) => (name.startsWith(`${member}/`) ? name : `${name}/${member}`);
     const members = Object.fromEntries(
@@ -65,6 +79,7 @@ export async function generateFiles(): Promise<Map<string, string>> {
       ...linkedSealVectors,
       ...receiptVectors,
       ...tableVectors,
+      ...partitionsVectors,
     ].map(withFacts),
   );
   const store = new DocumentStore();

@@ -37,18 +37,21 @@ export function withBodyBytes(document: ManifestDocument, from: string, to: stri
 
 const { scalar, pointBytes: identity } = ed25519.utils.getExtendedPublicKey(bytesOf('cofactored'));
 
+const { Point } = ed25519;
+const scalarOf = (...parts: Uint8Array[]) => Point.Fn.create(bytesToNumberLE(sha512(concatBytes(...parts))));
+const signWith = (nonce: bigint, r: Uint8Array, message: Uint8Array) =>
+  concatBytes(r, numberToBytesLE(Point.Fn.create(nonce + scalarOf(r, identity, message) * scalar), 32));
+
 /** Signs as Ed25519 does, but adds a point of small order to R. */
 function signWithTorsion(message: Uint8Array): Uint8Array {
-  const { Point } = ed25519;
-  const scalarOf = (...parts: Uint8Array[]) =>
-    Point.Fn.create(bytesToNumberLE(sha512(concatBytes(...parts))));
   const nonce = scalarOf(bytesOf('nonce'), message);
   const r = Point.BASE.multiply(nonce).add(Point.fromHex(ED25519_TORSION_SUBGROUP[1]!)).toBytes();
-  return concatBytes(
-    r,
-    numberToBytesLE(Point.Fn.create(nonce + scalarOf(r, identity, message) * scalar), 32),
-  );
+  return signWith(nonce, r, message);
 }
+
+/** Signs for {@link cofactored} with the neutral point as R, whose coordinate y is written as p + 1. */
+export const signWithUnreducedPoint = (message: Uint8Array): Uint8Array =>
+  signWith(0n, numberToBytesLE(Point.Fp.ORDER + 1n, 32), message);
 
 /** One bank, whose Ed25519 signatures hold only under the cofactored equation. It has no other secret key. */
 export const cofactored = amended(

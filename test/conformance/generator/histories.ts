@@ -612,3 +612,14 @@ shown.wellSigned(
   'A recovery has the epoch 2^53.',
   shownUnder(solo, 0, restartAt('0020000000000000')),
 );
+
+/** Returns a history whose recovery skips this number of sealed epochs. */
+export function historyWithSkippedSeals(count: number) {
+  const history = new ConfigurationHistory(solo.manifest, suite);
+  const seals = range(1 + count).map(() => {
+    const step = sealed(solo, {}, history.chain);
+    history.addEpoch(step);
+    return step;
+  });
+  return historyOf(solo, ...seals, linked(solo, fresh, { ...recovering(solo), epoch: 1 + count }));
+}

@@ -2,7 +2,8 @@ import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { bytesToNumberBE, bytesToNumberLE, numberToBytesBE, numberToBytesLE } from '@noble/curves/utils.js';
 import type { BankEntry, ManifestBody } from '../../../src/consortium/manifest/manifest.js';
-import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
+import { concatBytes, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
+import { hash } from '../../../src/crypto/hashes/hash.js';
 import { manifestDocument } from '../../../src/protocol/index.js';
 import {
   bytesOf,
@@ -18,7 +19,7 @@ import {
   typed,
 } from '../signing.js';
 import { infinity, spliced, vectorsOf } from './describe.js';
-import { cofactored, withBodyBytes } from './forgeries.js';
+import { cofactored, signWithUnreducedPoint, withBodyBytes } from './forgeries.js';
 import { privateRun, rc1 } from './samples.js';
 
 const { vectors, valid, wellSigned, damaged } = vectorsOf('manifest');
@@ -274,3 +275,30 @@ wellSigned('empty-label', 'ENCODING_OUT_OF_RANGE', 'A role has an empty name.', 
     roles: { '': ['a'] },
   },
 });
+
+const roleNamed = (hex: string) => `01${hex}010000000000`;
+wellSigned('roles-unordered', 'ENCODING_OUT_OF_RANGE', 'The roles do not ascend by name.', {
+  manifest: {
+    ...withBodyBytes(document, `${banksEnd}00`, `${banksEnd}0102${roleNamed('79')}${roleNamed('78')}`),
+    roles: { y: ['a'], x: ['a'] },
+  },
+});
+wellSigned('malformed-text', 'ENCODING_NOT_CANONICAL', 'The name is not UTF-8.', {
+  manifest: { ...withBodyBytes(document, toHex(utf8('solo')), `${toHex(utf8('sol'))}ff`), name: 'sol\ufffd' },
+});
+for (const member of ['id', 'genesisShare'] as const) {
+  const copy = { ...b, [member]: a[member] };
+  const genesisCommitment = hash('genesis-commit', utf8(copy.id), copy.genesisShare);
+  wellSigned(
+    `copied-${member}`,
+    'MANIFEST_DUPLICATE',
+    `Two banks have the same ${member}.`,
+    withLastBank({ ...copy, genesisCommitment }, pair),
+  );
+}
+wellSigned(
+  'unreduced-point',
+  'MANIFEST_SIGNATURE_INVALID',
+  'The point R of the signature is not canonical, which ZIP 215 would allow.',
+  withBody({}, cofactored, [signWithUnreducedPoint(cofactored.manifest.consortiumId)]),
+);

@@ -33,6 +33,7 @@ import {
 import { vectorsOf } from './describe.js';
 import { cofactored, knownOprf, OPRF_KEY, oneShareTranscript } from './forgeries.js';
 import { fresh, linked, recovering } from './histories.js';
+import { longRows, rowOfLength } from './long-rows.js';
 import { privateRun, rc1 } from './samples.js';
 
 const { vectors, valid, wellSigned, damaged } = vectorsOf('receipt');
@@ -824,4 +825,13 @@ wellSigned(
   'The hash of the absent key is in another partition.',
   upperHalf(inHalf(0)),
   'partitions',
+);
+
+const longRow = rowOfLength(65_537);
+const withLongRow = resultOf(longRows, [{ ...longRow, state: LEAF_STATE.live }]);
+wellSigned(
+  'row-too-long',
+  PROVEN,
+  'A row of the base takes 65,537 bytes.',
+  withLongRow.receipt(present(longRow.cells.id, longRow.cells), withLongRow.row(1)),
 );

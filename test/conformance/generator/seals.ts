@@ -11,6 +11,7 @@ import {
   aggregate,
   basic,
   bytesOf,
+  consortiumOf,
   four,
   newer,
   older,
@@ -430,20 +431,39 @@ wellSigned(
   withHeaderBytes(`00${commonRoot}`, `02${commonRoot}`),
 );
 wellSigned(
+  'signed-large-view',
+  'ENCODING_OUT_OF_RANGE',
+  'The view of the header is 2^32.',
+  withHeaderBytes(/^0000/, '008080808010'),
+);
+wellSigned(
+  'signed-large-index',
+  'ENCODING_OUT_OF_RANGE',
+  'The slot of the header has the index 2^16.',
+  withHeaderBytes(/^000000/, '0000808004'),
+);
+wellSigned(
   'signed-large-varint',
   'ENCODING_OUT_OF_RANGE',
   'The number of common records is 2^53.',
   withHeaderBytes(`${commonRoot}c801`, `${commonRoot}8080808080808010`),
 );
 
+const proposal: Statement = {
+  type: 'proposal',
+  epoch: 0,
+  slot: single.header.slot,
+  body: bytesOf('proposal'),
+};
+const signedBy = ({ manifest, secrets }: Consortium, bank: number, statement: Statement) => ({
+  statement,
+  signature: secrets[bank]!.sign(statementDigest(manifest.consortiumId, statement), suite.identity),
+});
+
 /** Accuses the bank of a proposal and of a second one with these changes. */
 function withEquivocation(changes: Partial<Statement>) {
-  const sign = (statement: Statement) => ({
-    statement,
-    signature: solo.secrets[0]!.sign(statementDigest(single.consortiumId, statement), suite.identity),
-  });
-  const first = sign({ type: 'proposal', epoch: 0, slot: single.header.slot, body: bytesOf('proposal') });
-  const second = sign({ ...first.statement, ...changes });
+  const first = signedBy(solo, 0, proposal);
+  const second = signedBy(solo, 0, { ...proposal, ...changes });
   return inputOf({ ...single, evidence: [{ kind: 'equivocation', accused: 0, first, second }] }, solo);
 }
 valid(
@@ -465,4 +485,24 @@ wellSigned(
   'The statements of an equivocation are of different epochs.',
   withEquivocation({ body: other, epoch: 1 }),
   'evidence',
+);
+
+const sixteen = consortiumOf('sixteen', 'abcdefghijklmnop');
+
+/** Accuses each of sixteen banks with 4,096 bytes of valid evidence, and the first with this many more. */
+function withFullEvidence(surplus: number) {
+  const evidence = range(16).map((accused) => {
+    const proposalOf = (length: number) =>
+      signedBy(sixteen, accused, { ...proposal, body: new Uint8Array(length) });
+    const second = proposalOf(accused === 0 ? 1964 + surplus : 1964);
+    return { kind: 'equivocation', accused, first: proposalOf(1963), second } as const;
+  });
+  return signed({ evidence }, sixteen);
+}
+valid('evidence-at-limit', 'Its evidence takes 65,536 bytes.', withFullEvidence(0), 'evidence');
+wellSigned(
+  'evidence-too-long',
+  'SEAL_EVIDENCE_INVALID',
+  'The evidence takes 65,537 bytes.',
+  withFullEvidence(1),
 );

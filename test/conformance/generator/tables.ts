@@ -14,6 +14,7 @@ import { manifestDocument, sealDocument } from '../../../src/protocol/index.js';
 import { bytesOf, consortiumOf, four, guarded, range, solo, typed } from '../signing.js';
 import { vectorsOf } from './describe.js';
 import { knownOprf, oneShareTranscript } from './forgeries.js';
+import { longRows, rowOfLength } from './long-rows.js';
 import { rc1 } from './samples.js';
 import { resolvedBy, sealOf } from './seals.js';
 
@@ -243,6 +244,11 @@ for (const [name, reason, input] of [
     edited(mixed, 'tree', `${toHex(undecidedId)}01`, `${toHex(undecidedId)}00`),
   ],
   [
+    'class-byte',
+    'The byte isUnvouched of a disputed key is 2.',
+    edited(mixed, 'tree', `0001${toHex(bytesOf('secret'))}`, `0201${toHex(bytesOf('secret'))}`),
+  ],
+  [
     'changed-element',
     'The OPRF element of a row in the base is changed.',
     edited(hidden, 'tree', element, toHex(other)),
@@ -286,3 +292,15 @@ wellSigned(
     `${TYPED_HEADER}\n${TYPED_LINE}\n`,
   ),
 );
+wellSigned('no-leaves', REFUSED, 'The seal counts no leaves, but its base is not the empty tree.', {
+  ...edited(one, 'tree', new RegExp(`${lastFrame(299)}.*`), toHex(bytesOf('statistics'))),
+  seal: sealDocument(solo.manifest, sealOf(solo, { base: { root: other, leaves: 0, rows: 0 } })),
+});
+
+function withRowOfLength(length: number) {
+  const row = rowOfLength(length);
+  const leaf = { state: LEAF_STATE.live, name: toHex(row.keyDigest), body: toHex(row.bytes) };
+  return tableOf(longRows, [leaf], `${Object.keys(row.cells)}\n${Object.values(row.cells)}\n`);
+}
+valid('row-at-limit', 'A row of the base takes 65,536 bytes.', withRowOfLength(65_536));
+wellSigned('row-too-long', REFUSED, 'A row of the base takes 65,537 bytes.', withRowOfLength(65_537));
