@@ -74,13 +74,14 @@ const CURRENCIES = ['EUR', 'USD', 'GBP', 'CHF', 'JPY', 'SEK', 'PLN'] as const;
  * resolved to the median, with a tolerance of five cents. All other fields are resolved by majority.
  */
 export const PAYMENTS: Schema = paymentsWith('vote');
+// An alias of `ReturnType` alone loses its name, so the reference would print all fields in each signature.
 /**
  * The schema of the generated payments. Its key is `payment`, and its other fields are `beneficiary`, `account`,
  * `amount`, `currency`, `valueDate`, `bookedAt` and `cleared`.
  * @category Test data
  * @stable
  */
-export type PaymentsSchema = ReturnType<typeof paymentsWith>;
+export type PaymentsSchema = Schema<ReturnType<typeof paymentsWith> extends Schema<infer T> ? T : never>;
 /** The payments schema in which a bank that lacks a record abstains. */
 const ABSTAINING: Schema = paymentsWith('abstain');
 
