@@ -17,8 +17,8 @@ const MAX_SCREENSHOT_BYTES = 120_000;
 const LINES = [
   { key: 'naiveBytes', name: 'Naive broadcast', light: '#bd2f2f', dark: '#f07c7c' },
   { key: 'naiveChangesBytes', name: 'Changed rows', light: '#965b00', dark: '#e3a743' },
-  { key: 'private', name: 'Concordat, private', light: '#19794b', dark: '#4fc08a' },
-  { key: 'guarded', name: 'Concordat, guarded', light: '#8a3fb5', dark: '#cf9bf0' },
+  { key: 'private', name: 'Concordat, private', light: '#2563b8', dark: '#6ea8f5' },
+  { key: 'guarded', name: 'Concordat, guarded', light: '#2563b8', dark: '#6ea8f5' },
   { key: 'shared', name: 'Concordat, shared', light: '#2563b8', dark: '#6ea8f5' },
 ];
 
