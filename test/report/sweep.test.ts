@@ -125,6 +125,17 @@ describe('the page of a sweep', () => {
     expect(figures['curves-rounds'].lines[0].amounts).toEqual([6, 6, null]);
   });
 
+  it('plots messages and delays by banks, even if another axis leads', () => {
+    const figures = figuresOf(
+      [4, 7].flatMap((banks) => [10, 100, 1000].map((records) => sampleRow(banks, records))),
+    );
+    expect(['lead-0', 'messages', 'rounds'].map((name) => figures[`curves-${name}`].title)).toEqual([
+      'records',
+      'banks',
+      'banks',
+    ]);
+  });
+
   it('has no plot for a single run', () => expect(figuresOf([sampleRow(4, 10)])).toEqual({}));
 });
 

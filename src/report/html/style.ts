@@ -69,6 +69,7 @@ nav ul { row-gap: 0; } nav a { display: inline-block; padding: .45rem 0; text-de
 .plots { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(20rem, 100%), 1fr)); gap: 1.6rem 2rem; }
 .plots > div { min-width: 0; break-inside: avoid; } .plots h3 { font-size: 1rem; margin: 0 0 .3rem; }
 .ranges { margin: 0 0 .75rem; } .ranges dd { font-size: clamp(1rem, 2vw, 1.45rem); }
+.ranges:has(> :nth-child(4)) dd { font-size: clamp(1rem, 1.4vw, 1.1rem); }
 @media (max-width: 34rem) { .tiles.ranges { grid-template-columns: 1fr; gap: .3rem; } .ranges .tile { max-width: none; padding: .3rem .9rem; } }
 .lead-plot { margin-bottom: .75rem; } .lead-plot h2 { margin-bottom: .3rem; }
 .plots .legend, :root[data-print] .plots { display: block; }

@@ -175,10 +175,10 @@ function seriesOf(rows: readonly SweepRow[], axis: PlotAxis): Series[] {
 }
 
 /**
- * Returns the wide plot with which the page opens, and a section with the messages and delays of the same runs.
- * The other settings have their middle number and their first name, so the choice does not depend on the outcome.
+ * Picks one series along an axis. The other settings have their middle number and their first name, so the choice does
+ * not depend on the outcome.
  */
-function leadPlots(rows: readonly SweepRow[], axis: PlotAxis): Plots & { markup: Html } {
+function middleSeries(rows: readonly SweepRow[], axis: PlotAxis): Series {
   let candidates = seriesOf(rows, axis);
   for (const other of varyingAxes(rows)) {
     const values = valuesOf(
@@ -188,20 +188,27 @@ function leadPlots(rows: readonly SweepRow[], axis: PlotAxis): Plots & { markup:
     const value = values[isNumeric(other) ? Math.floor((values.length - 1) / 2) : 0];
     candidates = candidates.filter((each) => each.rows[0]![other] === value);
   }
-  const series = candidates[0]!;
-  const { title, legend, plots } = bytePlots(rows, [series], 'lead');
+  return candidates[0]!;
+}
+
+/** Returns the wide plot with which the page opens, and a section with plots of the messages and delays. */
+function leadPlots(rows: readonly SweepRow[], axis: PlotAxis): Plots & { markup: Html } {
+  const leading = middleSeries(rows, axis);
+  const { title, legend, plots } = bytePlots(rows, [leading], 'lead');
   const bytes = plots[0]!;
+  // Messages grow with the number of banks, and hardly with any other setting.
+  const series = varyingAxes(rows).includes('banks') ? middleSeries(rows, 'banks') : leading;
+  const scope = series.axis !== 'epoch' && hasLaterEpochs(rows) ? ', summed over all epochs' : '';
   const counts = [
-    countPlot(series, 'messages', 'Messages'),
-    countPlot(series, 'rounds', 'Message delays to agreement'),
+    countPlot(series, 'messages', `Messages${scope}`),
+    countPlot(series, 'rounds', `Message delays to agreement${scope}`),
   ];
-  const scope = axis !== 'epoch' && hasLaterEpochs(rows) ? ', summed over all epochs' : '';
   return {
-    markup: html`<section class="lead-plot"><h2>${captionOf(title, series)}</h2>${legend}${bytes.markup}</section>`,
+    markup: html`<section class="lead-plot"><h2>${captionOf(title, leading)}</h2>${legend}${bytes.markup}</section>`,
     section: {
       id: 'messages',
       title: 'Messages and delays',
-      content: html`<div class="plots">${counts.map(({ markup }) => markup)}</div><p class="soft">These are Concordat’s figures for the runs of the first plot${scope}.</p>`,
+      content: html`<div class="plots">${counts.map(({ markup }) => markup)}</div><p class="soft">These are Concordat’s figures${series.heading && ` (${series.heading})`}.</p>`,
     },
     figures: [bytes, ...counts].map(({ figure }) => figure),
   };
@@ -291,13 +298,12 @@ function countPlot(series: Series, measure: 'messages' | 'rounds', title: string
     data: {
       ...horizontalAxis(series),
       measure,
-      range: positiveRange(amounts),
       lines: [{ ...LINES[0], amounts }],
     },
     legend: html``,
     table: dataTable([[AXIS_TITLES[axis]], [title]], cells, `${caption}, as a table`, { isLong: false }),
   };
-  return { figure, markup: html`<div><h3>${caption}</h3>${figureMarkup(figure)}</div>` };
+  return { figure, markup: html`<div><h3>${title}</h3>${figureMarkup(figure)}</div>` };
 }
 
 function rowsTable(rows: readonly SweepRow[], axes: readonly Axis[], caption: string, isLong: boolean): Html {
