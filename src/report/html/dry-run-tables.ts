@@ -1,4 +1,4 @@
-import type { BankReport, BankState, Report } from '../model/report.js';
+import type { BankState, Report } from '../model/report.js';
 import {
   BYZANTINE_STATE_NOTE,
   evidenceOf,
@@ -16,13 +16,20 @@ import { bytesCell, dataTable, decimalCell, numberCell } from './table.js';
 
 const COLOURS: Readonly<Record<string, string>> = { agreed: 'good', faulty: 'bad', silent: 'soft' };
 
+/** The meaning of an honest bank's state in naive broadcast, which seals nothing. */
+const NAIVE_MEANING: Readonly<Partial<Record<BankState, string>>> = {
+  agreed: 'computed the common result',
+  divergent: 'disagrees with another honest bank',
+  behind: 'has no result that a quorum confirms',
+};
+
 /**
  * Renders every bank with its final state, its result root, the evidence against it, and its costs.
  * @param lost the number of keys on which each bank differs from the result, by name
  * @param skippedByBank the number of each bank's rows that were left out, by name
  */
 export function banksTable(
-  banks: readonly BankReport[],
+  { perBank: banks, protocol }: Report,
   lost: ReadonlyMap<string, number>,
   skippedByBank: ReadonlyMap<string, number>,
 ): Html {
@@ -34,8 +41,9 @@ export function banksTable(
         : html`<br><span class="soft">Byzantine: <span class="word">${bank.adversary}</span></span>`;
     const keys = lost.get(bank.id) ?? 0;
     const { state } = bank;
+    const meaning = (protocol === 'naive' && NAIVE_MEANING[state]) || meaningOf(state, keys);
     const why = [
-      evidence === '' ? meaningOf(state, keys) : `${meaningOf(state, keys)}: ${evidence}`,
+      evidence === '' ? meaning : `${meaning}: ${evidence}`,
       ...(keys === 0 ? [] : [differingInWords(keys)]),
       ...(skippedByBank.has(bank.id) ? [skippedInWords(skippedByBank.get(bank.id)!)] : []),
     ].join('; ');

@@ -136,12 +136,19 @@ export function costTiles(report: Report): Html {
     shown.push(...comparisonTile(bytes.total, naive.bytes, 'naive broadcast'));
     shown.push(...comparisonTile(bytes.total, naive.compressedBytes ?? 0, 'compressed naive broadcast'));
   }
+  if (report.largestMessage && isSound(report)) {
+    const { bytes: largest, naiveBytes } = report.largestMessage;
+    shown.push([
+      byteSize(largest),
+      `in the largest message, against ${byteSize(naiveBytes)} in naive broadcast`,
+    ]);
+  }
   if (agreement)
     shown.push([
       counted(rounds, 'round'),
       isNaive ? 'message delays to agree' : `message delays to agree, in ${counted(views, 'view')}${toSeal}`,
     ]);
-  else shown.push([grouped(views), `${views === 1 ? 'view' : 'views'} without agreement`]);
+  else if (!isNaive) shown.push([grouped(views), `${views === 1 ? 'view' : 'views'} without agreement`]);
   shown.push([
     grouped(disclosed.rawRecords),
     `of ${counted(disclosed.ofRecords, 'raw record')} left their bank`,

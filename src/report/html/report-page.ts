@@ -142,7 +142,7 @@ function sectionsOf(page: ReportPage, figures: Figures): Section[] {
   const { suspicions, byEpoch, network } = report;
   const chart = (figure: Figure | null, note: Html) => figure && html`${figureMarkup(figure)}${note}`;
   const stepsNote = report.protocol === 'naive' || !report.naive ? SCALE_NOTE : COMPARISON_NOTE;
-  const banks = html`${banksTable(report.perBank, differingKeysByBank({ differences }), page.skippedByBank ?? new Map())}${byzantineNote(report)}`;
+  const banks = html`${banksTable(report, differingKeysByBank({ differences }), page.skippedByBank ?? new Map())}${byzantineNote(report)}`;
   const suspected = suspicions.map(suspicionInWords);
   const parameters = { ...page.parameters, ...report.parameters, ...ownParameters(report) };
   const again = html`<div id="command"><pre>${command}</pre></div><p><button type="button" data-copies="command" hidden>Copy the command</button></p>`;

@@ -77,7 +77,7 @@ export interface Verdict {
 export const openKeys = ({ keys }: Pick<ResultSummary, 'keys'>): number => keys.unresolved + keys.unvouched;
 
 /**
- * Returns the verdict on a run. It is `good` only if at most f banks were Byzantine, the result is not empty, no key
+ * Returns the verdict on a run. It is `good` only if the protocol tolerates its Byzantine banks, the result is not empty, no key
  * is left open or written differently by the banks, and all input rows were read without a warning.
  */
 export function verdictOf(
@@ -93,8 +93,9 @@ export function verdictOf(
   const similar = Math.max(0, ...(differences?.similarKeys ?? []).map(({ keys }) => keys));
   const groups = differences?.notCompared.length ?? 0;
   const doubted = new Set(parseWarnings.map(({ field }) => field)).size;
+  const isAttackedBroadcast = report.protocol === 'naive' && report.perBank.some(isAttacker);
   const left = [
-    isExcess && 'without guarantees',
+    (isExcess || isAttackedBroadcast) && 'without guarantees',
     isEmpty && 'the table is empty',
     open > 0 && `${counted(open, 'key')} open`,
     similar > 0 && `${counted(similar, 'key')} written differently`,

@@ -161,6 +161,12 @@ describe('the page', () => {
     expect(outside(page(sampleReport({ keys: all })))).toContain('everybody holds it');
   });
 
+  it('shows the largest message beside that of naive broadcast', () => {
+    expect(page(sampleReport({ largestMessage: { bytes: 5880, naiveBytes: 102_000 } }))).toContain(
+      'against 102 kB in naive broadcast</dt><dd>5.88 kB',
+    );
+  });
+
   it('compares naive broadcast with nothing but the lower bound', () => {
     const naive = page(sampleReport({ protocol: 'naive', lowerBoundBytes: 0, invariantsChecked: false }), {
       timeline: null,
