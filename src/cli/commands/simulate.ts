@@ -28,6 +28,11 @@ interface SimulateFlags extends DryRunFlags, GeneratedOptions, ScenarioFlags, Js
   readonly breaks?: string;
 }
 
+/** The share of disputed keys that equivocation against naive broadcast gets by default. */
+const CLOSE_VOTES = 0.01;
+
+const CLOSE_VOTES_NOTICE = `This run has --disputed ${CLOSE_VOTES} by default, because equivocation can tip only close votes. Give Concordat that option to run it on the same data.`;
+
 /** Defines `concordat simulate`, which runs a consortium with generated data, a simulated network and adversaries. */
 export function define(command: Command): void {
   const share = decimalNumber(0, 1);
@@ -37,7 +42,7 @@ export function define(command: Command): void {
     .option('--divergence <share>', 'share of keys on which one honest bank has an error', share, 0.01)
     .option(
       '--disputed <share>',
-      'share of keys with so many honest errors that no version settles (default: 0)',
+      `share of keys with so many honest errors that no version settles (default: 0, but ${CLOSE_VOTES} for equivocate under --protocol naive)`,
       share,
     )
     .option(
@@ -76,7 +81,18 @@ function listAdversaries({ json }: SimulateFlags): void {
   process.stdout.write(json ? jsonText({ adversaries: all }) : `${lines.join('\n')}\n`);
 }
 
-async function run(flags: SimulateFlags): Promise<void> {
+/**
+ * Returns true if naive broadcast meets equivocation, and `--disputed` is not given. Without disputes a key has at most one
+ * honest error, and among five or more banks no table that f attackers send could change its majority.
+ */
+function needsCloseVotes({ protocol, adversary, disputed, divergence = 0 }: SimulateFlags): boolean {
+  const isEquivocation = protocol === 'naive' && adversary?.includes('equivocate') === true;
+  return isEquivocation && disputed === undefined && divergence + CLOSE_VOTES <= 1;
+}
+
+async function run(given: SimulateFlags): Promise<void> {
+  const addsDisputes = needsCloseVotes(given);
+  const flags = addsDisputes ? { ...given, disputed: CLOSE_VOTES } : given;
   const { report: pageFile, breaks: breaksFile, json, protocol, verbose, functionModule, ...others } = flags;
   if (breaksFile !== undefined && flags.protocol === 'naive')
     usageError('--breaks: naive broadcast reports no breaks');
@@ -94,6 +110,7 @@ async function run(flags: SimulateFlags): Promise<void> {
     })
     .finally(progress.clear);
   progress.show('writing the result');
+  const title = protocol === 'naive' ? 'Naive broadcast' : 'Simulation';
   if (pageFile !== undefined) {
     // The report lists these options only if they were given, but the page lists all.
     const defaults = {
@@ -102,7 +119,7 @@ async function run(flags: SimulateFlags): Promise<void> {
       latencyMs: flags.latency ?? 'the network’s',
     };
     const page = reportPage({
-      title: `Simulation of ${report.banks} banks`,
+      title: `${title} of ${report.banks} banks`,
       report,
       isSimulation: true,
       command: commandLine('simulate', { ...others, functionModule, protocol }, []),
@@ -118,7 +135,8 @@ async function run(flags: SimulateFlags): Promise<void> {
   const breaksLocation = breaksFile ?? 'the file of `--breaks FILE.csv`';
   const findings = { differences: details && differencesOf(details), skippedRows: 0, breaksLocation };
   printPage(flags, { ...report, ...(details && detailsJson(details, findings.differences!)) }, (paint) => [
-    ...summarise(report, 'Simulation', paint, findings, { command: 'simulate', verbose }),
+    ...summarise(report, title, paint, findings, { command: 'simulate', verbose }),
+    ...labelledLines([['Data', addsDisputes ? CLOSE_VOTES_NOTICE : null]], paint),
     ...labelledLines(listed('Written', files), paint),
   ]);
   failUnlessSound(report);

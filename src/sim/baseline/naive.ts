@@ -19,7 +19,19 @@ import {
   World,
 } from '../../virtual/world.js';
 import { NaiveMessages } from './naive-messages.js';
-import { NaiveUnion } from './naive-union.js';
+import { NaiveUnion, type UnionResult } from './naive-union.js';
+
+/** An attack on naive broadcast, named as in {@link NaiveOptions}. */
+export type NaiveAttack = 'silent' | 'equivocating' | 'falsifying';
+
+/** The strategies that naive broadcast models, and the attack that each makes on it. */
+export const NAIVE_ATTACKS: ReadonlyMap<string, NaiveAttack> = new Map([
+  ['silent', 'silent'],
+  ['equivocate', 'equivocating'],
+  ['falsify', 'falsifying'],
+  ['collude', 'falsifying'],
+  ['dispute-storm', 'falsifying'],
+]);
 
 /** The options of {@link runNaive}. */
 export interface NaiveOptions {
@@ -48,8 +60,8 @@ export interface NaiveResult {
   readonly agreed: boolean;
   /** The 32-byte digest of the agreed union, or null without agreement. */
   readonly digest: Uint8Array | null;
-  /** The digest of the union that each bank computed last, or null if it computed none. */
-  readonly digests: readonly (Uint8Array | null)[];
+  /** The union that each bank computed last, or null if it computed none. */
+  readonly unions: readonly (UnionResult | null)[];
   /** The agreed union in order of key digest. It is empty without agreement. */
   readonly records: readonly Entry[];
   readonly messages: number;
@@ -121,7 +133,7 @@ export function runNaive(options: NaiveOptions): NaiveResult {
   return {
     agreed,
     digest: agreed ? digest : null,
-    digests: nodes.map((node) => node.digest),
+    unions: nodes.map(({ digest, records }) => digest && { digest, records }),
     records: agreed ? honest[0]!.records : [],
     ...traffic.total,
     uploadBytes: uploads.reduce((sum, { length }) => sum + length, 0),

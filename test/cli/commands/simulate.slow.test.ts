@@ -218,6 +218,19 @@ describe('simulate', () => {
     );
   });
 
+  it('gives equivocation against naive broadcast close votes and says so, unless --disputed is given', async () => {
+    const args = ['simulate', '--protocol', 'naive', '--adversary', 'equivocate'];
+    const split = await concordat(cwd, ...args, '--report', 'split.html');
+    expect(split.code).toBe(1);
+    expect(split.stdout).toMatch(/Naive broadcast +✘.*different roots.*--disputed 0.01 by default/s);
+    const page = readFileSync(join(cwd, 'split.html'), 'utf8');
+    expect(page).toMatch(/<h1>Naive broadcast.*--disputed 0.01/s);
+    expect(page).not.toMatch(/sealed|views without/);
+    const { stdout } = await concordat(cwd, ...args, '--disputed', '0');
+    expect(stdout).toContain('! agreed, without guarantees');
+    expect(stdout).not.toContain('by default');
+  });
+
   it('runs the naive baseline alone', async () => {
     const { code, stdout } = await concordat(cwd, ...SMALL, '--protocol', 'naive', '--json');
     expect(code).toBe(0);

@@ -35,6 +35,19 @@ describe('naive broadcast under attack', () => {
     expect(report.perBank.find(({ honest }) => !honest)!.attack).toContain('--disputed');
   });
 
+  it('does not hide a split behind a later epoch that agrees', async () => {
+    const report = await broadcast({
+      banks: 4,
+      disputed: 0,
+      epochs: 6,
+      records: 40,
+      divergence: 0.03,
+      adversaries: ['equivocate'],
+    });
+    expect(report.agreement).toBe(false);
+    expect(report.epochs).toBeLessThan(6);
+  });
+
   it.each(['lying-leader', 'crash', 'forge-stats'])('refuses %s, which it does not model', async (name) => {
     await expect(broadcast({ adversaries: ['silent', name] })).rejects.toThrow(
       `names ${name}, which naive broadcast does not model`,
