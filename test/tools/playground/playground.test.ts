@@ -69,14 +69,22 @@ describe('the gallery says what happens', () => {
     expect(trace!.changes.find(({ done }) => done)!.decided).not.toEqual(one);
   });
 
-  it('Equivocation splits only Raft, and the traces have every byte that the simulator counted', () => {
+  it('Equivocation splits naive broadcast and Raft, and the traces have every byte that the simulator counted', () => {
     const traces = [...tracesOf('Equivocation')];
-    expect(traces.map(({ sound }) => sound)).toEqual([true, true, true, false]);
+    expect(traces.map(({ sound }) => sound)).toEqual([true, false, true, false]);
+    expect(traces[1]!.verdict).toBe('Honest banks disagree');
+    const results = traces[1]!.changes.flatMap(({ decided }) => decided?.join() ?? []);
+    expect(new Set(results).size).toBeGreaterThan(1);
     const { changes, byzantine } = traces[0]!;
     expect(new Set(changes.filter(({ proven }) => proven).map(({ bank }) => bank))).toEqual(
       new Set(byzantine),
     );
     for (const { flights, bytes } of traces) expect(flights.bytes.reduce((a, b) => a + b)).toBe(bytes);
+  });
+
+  it('naive broadcast is not said to withstand an attack that it does not model', () => {
+    const [, naive] = play(read('byzantine=1&strategy=lying-leader&records=10'), bls);
+    expect(naive!.verdict).toContain('not modelled');
   });
 
   it('a run with too many Byzantine banks is not called a success', () => {

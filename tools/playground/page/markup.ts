@@ -54,7 +54,7 @@ const PROTOCOLS = [
   [
     'naive',
     'Naive',
-    'Everybody sends everything, unsigned and uncompressed. Same datasets and network; its Byzantine banks only falsify records or keep silent.',
+    'Everybody sends everything, unsigned and uncompressed. Same datasets and network; its Byzantine banks can falsify records, keep silent, or send different datasets to different banks.',
   ],
   [
     'pbft',

@@ -6,7 +6,7 @@ import type { Output } from '../../../src/protocol/wire/effects.js';
 import { stepOf } from '../../../src/report/html/phases.js';
 import { counted, grouped, groupedText, percent } from '../../../src/report/text/numbers.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
-import { runNaive } from '../../../src/sim/baseline/naive.js';
+import { NAIVE_ATTACKS, runNaive } from '../../../src/sim/baseline/naive.js';
 import type { GeneratedDatasets } from '../../../src/sim/datasets/generate.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { accuracyOf, measureEpoch } from '../../../src/sim/metrics/measure.js';
@@ -201,7 +201,7 @@ export function recordEpoch(
 
 /**
  * Records naive broadcast of the same epoch's datasets. Banks that were silent in the epoch are silent here
- * too; no other attack on messages applies.
+ * too, and equivocating banks send different tables. The findings name each strategy that the baseline does not model.
  */
 export function recordNaive(
   { consortium, network, adversaries, honest, data, seed }: PreparedScenario,
@@ -210,6 +210,11 @@ export function recordNaive(
   const recorder = new TraceRecorder(propagationBoundMs(network), (label) => stepOf(label, 'naive'));
   const { datasets } = record;
   const silent = [...adversaries.keys()].filter((bank) => wasSilent(record, bank));
+  const active = [...adversaries].filter(([bank]) => !silent.includes(bank));
+  const equivocating = active
+    .filter(([, { name }]) => NAIVE_ATTACKS.get(name) === 'equivocating')
+    .map(([bank]) => bank);
+  const unmodelled = new Set(active.map(([, { name }]) => name).filter((name) => !NAIVE_ATTACKS.has(name)));
   const senders = datasets.map((_, bank) => new Set([bank]));
   const lastAt = datasets.map(() => 0);
   for (const bank of honest) recorder.change(0, bank, { state: 'its own data' });
@@ -219,12 +224,19 @@ export function recordNaive(
     faults: consortium.manifest.faults,
     network,
     silent,
+    equivocating,
+    falsifying: active.map(([bank]) => bank).filter((bank) => !equivocating.includes(bank)),
     random: new Random(seed).fork('naive'),
     onTrace: (event) => {
       if (event.kind !== 'deliver') return;
       const { at, from, to, label, sentAt } = event;
       recorder.deliver(event);
       lastAt[to] = at;
+      if (equivocating.includes(from))
+        recorder.narrate(
+          sentAt,
+          `${bankName(from)} sends each bank a different dataset: a copy of that bank’s own.`,
+        );
       if (label === 'digest')
         recorder.narrate(
           sentAt,
@@ -235,31 +247,48 @@ export function recordNaive(
     },
   });
   const { valuesIn, ...sample } = sampleOf(data.truth, datasets);
-  if (result.digest)
-    for (const bank of honest)
-      recorder.change(lastAt[bank]!, bank, {
-        state: `result ${toHex(result.digest).slice(0, 6)}`,
-        done: true,
-        decided: valuesIn(result.records),
-      });
+  const roots = new Set<string>();
+  for (const bank of honest) {
+    const union = result.unions[bank];
+    if (!union) continue;
+    roots.add(toHex(union.digest));
+    recorder.change(lastAt[bank]!, bank, {
+      state: `result ${toHex(union.digest).slice(0, 6)}`,
+      done: result.agreed,
+      decided: valuesIn(union.records),
+    });
+  }
+  const isSplit = roots.size > 1;
+  const failure = isSplit ? 'Honest banks disagree' : 'No agreement';
+  const success =
+    unmodelled.size > 0
+      ? 'Agreement, but this attack is not modelled'
+      : 'Agreement, with nothing to prove it';
   const isBeyond = adversaries.size > consortium.manifest.faults;
   const sizeOf = (some: typeof datasets): string => grouped(some.reduce((sum, { size }) => sum + size, 0));
   return recorder.finish({
     protocol: 'naive',
     sound: result.agreed && !isBeyond,
-    verdict: !result.agreed
-      ? 'No agreement'
-      : isBeyond
-        ? TOO_MANY_FAULTS_VERDICT
-        : 'Agreement, with nothing to prove it',
+    verdict: !result.agreed ? failure : isBeyond ? TOO_MANY_FAULTS_VERDICT : success,
     findings: [
+      ...(isSplit
+        ? [
+            `The honest banks hold ${roots.size} different results. Nothing is signed, so nobody can prove who lied.`,
+          ]
+        : []),
+      ...(result.agreed && equivocating.length > 0
+        ? ['Equivocation tipped no vote. Put more payments in dispute to get close ones.']
+        : []),
+      ...[...unmodelled].map(
+        (name) => `Naive broadcast does not model “${name}”, so such a bank only sends its dataset.`,
+      ),
       ...(result.agreed ? [accuracyInWords(accuracyOf(result.records, data.truth).accuracy)] : []),
       ...(network.partitions.some(({ untilMs }) => result.timeMs < untilMs)
         ? ['All was sent before the network tore.']
         : []),
     ],
     ...result.traffic.total,
-    shown: `${sizeOf(datasets.filter((_, bank) => !silent.includes(bank)))} of ${sizeOf(datasets)}`,
+    shown: `${sizeOf(datasets.filter((_, bank) => !silent.includes(bank) && !equivocating.includes(bank)))} of ${sizeOf(datasets)}`,
     banks: datasets.length,
     byzantine: [...adversaries.keys()],
     partitions: network.partitions,
