@@ -63,8 +63,7 @@ function relocated(path: string, { folder, dist }: Variant): string {
     );
     if (path === join(dist, program)) code = asFunction(code);
   }
-  // Another release must do its own arithmetic, because a shared cache would hide a difference.
-  return (dist === DIST && withCachedCrypto(code, path)) || code;
+  return withCachedCrypto(code, path) ?? code;
 }
 
 /** Returns one script for precompiled.cjs with these programs. A module is still evaluated only when it is imported. */

@@ -1,5 +1,5 @@
 // Follows docs/guides/upgrade.md with four real nodes, from a build of the previous release to this one.
-// The tests are the steps of one story, and run in order. A second story recovers a consortium that the old release has halted.
+// Each suite is a story whose tests run in order: the guide as it is written, an upgrade with faults, and a recovery.
 
 import { execFileSync } from 'node:child_process';
 import { chmodSync, readdirSync, rmSync } from 'node:fs';
@@ -37,10 +37,11 @@ import {
 
 const SUCCESSOR = 'north/successors/after-0.manifest.json';
 const TOKEN = 'a-token-of-more-than-32-characters';
+/** Operations are expensive, so they are rare, except that every epoch, switch of release and change of terms prompts some. */
+const SUBMISSION_PAUSE_MS = 10_000;
 const SCHEMA = {
   name: 'accounts',
   version: 1,
-  absence: 'vote',
   key: ['account'],
   fields: { account: { type: 'integer' }, balance: { type: 'integer' } },
 };
@@ -57,11 +58,15 @@ export default {
   },
 };`;
 
-const [versionLine, startLine, raiseLine, checkLine, historyLine] = guideLines('sh');
+const [versionLine, startLine, raiseLine, checkLine, historyLine, guardLine] = guideLines('sh');
 const [versionOutput, checkOutput] = guideLines('text');
 
 const apis = new Map<string, Api>();
 let submitters: Submitters;
+/** The rows that only north and south export. */
+let rowsOfTwoBanks: string[];
+/** The number of keys that each epoch must leave unresolved. */
+let unresolved: number;
 /** The scheduled time of each epoch that has come. */
 const scheduled: number[] = [];
 
@@ -75,6 +80,7 @@ function writeExports(epoch: number): void {
       `2,${epoch}`,
       `3,${bank === 'west' ? 31 : 30}`,
       `4,${roundBalanceOf(epoch) + i + 1}`,
+      ...(i < 2 ? rowsOfTwoBanks : []),
     ];
     replaceText(`${bank}.csv`, `account,balance\n${rows.join('\n')}\n`);
   }
@@ -86,6 +92,7 @@ function beginEpoch(): number {
   writeExports(epoch);
   scheduled.push(firstHour + (epoch + 1) * HOUR_MS);
   setClock(scheduled[epoch]!);
+  submitters.submitNow();
   return epoch;
 }
 
@@ -98,7 +105,7 @@ async function awaitResults(epoch: number): Promise<SealDocument> {
     expect(sealOf(bank, epoch)).toMatchObject({
       resultRoot: seal.resultRoot,
       resolution: { isCertified: true },
-      totals: { unresolved: 0 },
+      totals: { unresolved },
     });
     if (seal.inputs.includes(bank))
       expect(folder.text(`${resultOf(bank, epoch)}/changes.csv`)).toContain(`,4,${roundBalanceOf(epoch)}`);
@@ -109,6 +116,7 @@ async function awaitResults(epoch: number): Promise<SealDocument> {
 /** Waits until the log has executed a further operation of each running bank. */
 async function awaitOperations(): Promise<void> {
   const before = [...nodes.keys()].map((bank) => [bank, submitters.countAt(bank)] as const);
+  submitters.submitNow();
   await until(() => before.every(([bank, count]) => submitters.countAt(bank) > count));
 }
 
@@ -129,19 +137,21 @@ async function expectService(...releases: (Release | null)[]): Promise<void> {
 }
 
 async function switchRelease(release: Release, bank: string): Promise<void> {
+  submitters.submitNow();
   await stopNode(bank);
+  submitters.submitNow();
   await startNode(release, bank);
 }
 
-async function createConsortium(): Promise<void> {
+async function createConsortium(profile: 'shared' | 'private', absence = 'vote'): Promise<void> {
   const addresses = await freeAddresses(2 * BANKS.length);
-  folder.write('schema.json', SCHEMA);
+  folder.write('schema.json', { ...SCHEMA, absence });
   writeExports(0);
   folder.write('machine.mjs', COUNTING_MACHINE);
   folder.write('consortium.json', {
     schema: 'schema.json',
     banks: Object.fromEntries(BANKS.map((bank, i) => [bank, addresses[i]])),
-    profile: 'private',
+    profile,
     reconcileFunction: 'round@1',
     delta: 500,
     epochs: { cron: '0 * * * *', gatherMs: 1000 },
@@ -162,17 +172,71 @@ async function createConsortium(): Promise<void> {
   for (const [bank, api] of apis) submitters.add(bank, api);
 }
 
+/** Runs `node change` at all banks, and waits until their nodes have switched to a manifest of protocol 10. */
+async function changeTerms(line: string): Promise<void> {
+  const countSwitches = () => logged('listening').filter(({ protocol }) => protocol === 10).length;
+  const before = countSwitches();
+  await Promise.all(BANKS.map((bank) => outputOf(start(NEW, line, bank))));
+  await until(() => {
+    submitters.submitNow();
+    return countSwitches() === before + BANKS.length;
+  });
+}
+
+/** Ends the submissions, and checks that every scheduled epoch and operation took effect once, with no bank accused. */
+async function expectNothingLost(): Promise<void> {
+  for (const bank of BANKS) {
+    const sealed = logged('epoch sealed').filter((line) => line.bank === bank);
+    const times = new Map(sealed.map((line) => [line.epoch, Date.parse(line.scheduled)]));
+    expect(scheduled.map((_, epoch) => times.get(epoch))).toEqual(scheduled);
+  }
+  expect(new Set(logged('epoch sealed').map(({ epoch, root }) => `${epoch} ${root}`)).size).toBe(
+    scheduled.length,
+  );
+  await submitters.stop();
+  expect(submitters.unexpected).toEqual([]);
+  const total = submitters.acknowledged.size;
+  const positions = [...submitters.acknowledged.values()].sort((a, b) => a - b);
+  expect(positions).toEqual(Array.from({ length: total }, (_, i) => i + 1));
+  for (const api of apis.values())
+    await until(async () => (await api.request('/log/state/total')).body.value === total);
+  for (const event of [
+    'evidence',
+    'log evidence',
+    'amnesia',
+    'recovered',
+    'log stopped',
+    'OPRF answer wrong',
+    'OPRF cache damaged',
+    'OPRF counts lost',
+    'damaged bases set aside',
+    'result differs from the seal',
+  ])
+    expect(logged(event)).toEqual([]);
+  const refusals = [...logged('message refused'), ...logged('log message refused')];
+  expect(refusals.filter(({ code }) => /MALFORMED|INVALID/.test(code))).toEqual([]);
+}
+
 function useScheduledStory(): void {
   useStory();
   beforeAll(() => {
-    submitters = new Submitters(1000);
+    submitters = new Submitters(SUBMISSION_PAUSE_MS);
     scheduled.length = 0;
+    rowsOfTwoBanks = [];
+    unresolved = 0;
   });
   afterAll(() => submitters.abort());
 }
 
-describe('a rolling upgrade under the private profile', { timeout: 300_000 }, () => {
+describe('a rolling upgrade from the shared profile to the guarded one', { timeout: 300_000 }, () => {
   useScheduledStory();
+
+  /** Returns the accounts in the agreed table of east, whose own export lacks account 5. */
+  async function agreedAccounts(): Promise<string[]> {
+    const out = `table-${scheduled.length}`;
+    await outputOf(start(NEW, `export --config east/node.json --out ${out}`));
+    return folder.text(`${out}/reconciled.csv`).match(/^\d+/gm)!;
+  }
 
   it('is between two releases that name their versions', async () => {
     expect(await outputOf(start(OLD, versionLine!))).toBe(`${OLD.version} (protocol 8 and 9)\n`);
@@ -180,7 +244,54 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
   });
 
   it('begins with a consortium that the old release has created', async () => {
-    await createConsortium();
+    rowsOfTwoBanks = ['5,50'];
+    await createConsortium('shared', 'abstain');
+    await expectService(OLD, OLD, OLD, OLD);
+  });
+
+  it.each(BANKS)('continues after the upgrade of %s', async (bank) => {
+    await switchRelease(NEW, bank);
+    await expectService(...BANKS.map((_, i) => (i <= BANKS.indexOf(bank) ? NEW : OLD)));
+  });
+
+  it('refuses the guarded profile under protocol 9', async () => {
+    expect(await outputOf(start(NEW, guardLine!, 'north'), 2)).toContain('needs protocol 10');
+  });
+
+  it('raises the protocol version, and keeps the profile and a row that two banks hold', async () => {
+    await changeTerms(raiseLine!);
+    expect(await outputOf(start(NEW, checkLine!, 'north'))).toContain(checkOutput);
+    await expectService(NEW, NEW, NEW, NEW);
+    expect(folder.json(SUCCESSOR)).toMatchObject({ protocol: 10, profile: 'shared' });
+    expect(await agreedAccounts()).toEqual(['1', '2', '3', '4', '5']);
+  });
+
+  it('moves to the guarded profile for good, and builds the table anew without that row', async () => {
+    await changeTerms(guardLine!);
+    unresolved = rowsOfTwoBanks.length;
+    await expectService(NEW, NEW, NEW, NEW);
+    expect(await outputOf(start(NEW, checkLine!, 'north'))).toContain(checkOutput);
+    expect(await agreedAccounts()).toEqual(['1', '2', '3', '4']);
+    const back = guardLine!.replace('guarded', 'shared');
+    expect(await outputOf(start(NEW, back, 'north'), 2)).toContain('the manifest in force is guarded');
+  });
+
+  it('has lost no scheduled epoch and no operation, and nobody is accused', expectNothingLost);
+
+  it('leaves one history across both changes', async () => {
+    expect(await outputOf(start(NEW, historyLine!, 'north'))).toContain(`${scheduled.length} seals`);
+  });
+
+  it('has run every command of the guide', () => {
+    expect(runs.map(({ line }) => line)).toEqual(expect.arrayContaining(guideLines('sh')));
+  });
+});
+
+describe('a rolling upgrade under the private profile', { timeout: 300_000 }, () => {
+  useScheduledStory();
+
+  it('begins with a consortium that the old release has created', async () => {
+    await createConsortium('private');
     await expectService(OLD, OLD, OLD, OLD);
   });
 
@@ -206,6 +317,7 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
     folder.write('hold', '');
     const epoch = beginEpoch();
     await awaitEvent('reconcile function called', epoch);
+    submitters.submitNow();
     const killed = nodes.get('east')!;
     killed.child.kill('SIGKILL');
     await killed.ended;
@@ -249,8 +361,7 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
 
   it('raises the protocol version, and keeps the table and the OPRF key', async () => {
     const first = scheduled.length;
-    await Promise.all(BANKS.map((bank) => outputOf(start(NEW, raiseLine!, bank))));
-    await until(() => logged('listening').filter(({ protocol }) => protocol === 10).length === BANKS.length);
+    await changeTerms(raiseLine!);
     await expectService(NEW, NEW, NEW, NEW);
     const before = folder.json('north/manifest.json');
     const after = folder.json(SUCCESSOR);
@@ -262,38 +373,7 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
     expect(await outputOf(start(NEW, raiseLine!.replace('10', '9'), 'north'), 2)).toContain('cannot go back');
   });
 
-  it('has lost no scheduled epoch and no operation, and nobody is accused', async () => {
-    for (const bank of BANKS) {
-      const sealed = logged('epoch sealed').filter((line) => line.bank === bank);
-      const times = new Map(sealed.map((line) => [line.epoch, Date.parse(line.scheduled)]));
-      expect(scheduled.map((_, epoch) => times.get(epoch))).toEqual(scheduled);
-    }
-    expect(new Set(logged('epoch sealed').map(({ epoch, root }) => `${epoch} ${root}`)).size).toBe(
-      scheduled.length,
-    );
-    await submitters.stop();
-    expect(submitters.unexpected).toEqual([]);
-    const total = submitters.acknowledged.size;
-    const positions = [...submitters.acknowledged.values()].sort((a, b) => a - b);
-    expect(positions).toEqual(Array.from({ length: total }, (_, i) => i + 1));
-    for (const api of apis.values())
-      await until(async () => (await api.request('/log/state/total')).body.value === total);
-    for (const event of [
-      'evidence',
-      'log evidence',
-      'amnesia',
-      'recovered',
-      'log stopped',
-      'OPRF answer wrong',
-      'OPRF cache damaged',
-      'OPRF counts lost',
-      'damaged bases set aside',
-      'result differs from the seal',
-    ])
-      expect(logged(event)).toEqual([]);
-    const refusals = [...logged('message refused'), ...logged('log message refused')];
-    expect(refusals.filter(({ code }) => /MALFORMED|INVALID/.test(code))).toEqual([]);
-  });
+  it('has lost no scheduled epoch and no operation, and nobody is accused', expectNothingLost);
 
   it('leaves a history that the new release verifies at every bank, and the old one cannot check', async () => {
     for (const bank of BANKS)
@@ -301,17 +381,13 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
     const newest = `verify --manifest ${SUCCESSOR} ${resultOf('north', scheduled.length - 1)}/seal.json`;
     expect(await outputOf(start(OLD, newest), 2)).toMatch(/protocol version 10.*upgrade Concordat/);
   });
-
-  it('has run every command of the guide', () => {
-    expect(runs.map(({ line }) => line)).toEqual(expect.arrayContaining(guideLines('sh')));
-  });
 });
 
 describe('a consortium that has halted under the old release', { timeout: 300_000 }, () => {
   useScheduledStory();
 
   it('is recovered by the new release, without first starting its nodes, and keeps its history', async () => {
-    await createConsortium();
+    await createConsortium('private');
     await awaitOperations();
     await awaitResults(beginEpoch());
     await submitters.stop();
@@ -337,7 +413,7 @@ describe('a consortium that has halted under the old release', { timeout: 300_00
       const history = await outputOf(start(NEW, `${historyLine} --json`, bank));
       expect(JSON.parse(history)).toMatchObject({ valid: true, recoveries: [2] });
     }
-    submitters = new Submitters(1000);
+    submitters = new Submitters(SUBMISSION_PAUSE_MS);
     for (const [bank, api] of apis) submitters.add(bank, api);
     await awaitOperations();
     expect(logged('evidence')).toEqual([]);

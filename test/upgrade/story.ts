@@ -5,7 +5,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, renameSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
@@ -26,6 +26,7 @@ export interface Release {
 }
 
 const OLD_BUNDLE = join(process.env.CONCORDAT_TEST_RUN!, 'previous-cli');
+const OLD_CACHE = join(process.env.CONCORDAT_TEST_RUN!, 'previous-cache');
 export const OLD: Release = {
   cli: join(OLD_BUNDLE, 'main.mjs'),
   version: PREVIOUS_VERSION,
@@ -70,10 +71,14 @@ export const logged = (msg: string, from: Iterable<Run> = runs): LogLine[] =>
   [...from].flatMap(({ lines }) => lines.filter((line) => line.msg === msg));
 const wordsOf = (line: string, bank: string): string[] => line.replaceAll('$BANK', bank).split(' ');
 
-export function start({ cli }: Release, line: string, bank = ''): Run {
-  const child = spawn(process.execPath, ['-r', folder.at('clock.cjs'), cli, ...wordsOf(line, bank)], {
+/** Returns a release's own folder for cached cryptography. A shared cache would hide a difference between the releases. */
+const cacheOf = (release: Release): string | undefined =>
+  release === OLD ? OLD_CACHE : process.env.CONCORDAT_TEST_CACHE;
+
+export function start(release: Release, line: string, bank = ''): Run {
+  const child = spawn(process.execPath, ['-r', folder.at('clock.cjs'), release.cli, ...wordsOf(line, bank)], {
     cwd: folder.path,
-    env: { ...process.env, CONCORDAT_PASSWORD: PASSWORD },
+    env: { ...process.env, CONCORDAT_PASSWORD: PASSWORD, CONCORDAT_TEST_CACHE: cacheOf(release) },
   });
   const run: Run = { line, child, lines: [], output: '', ended: once(child, 'close').then(([code]) => code) };
   for (const stream of [child.stdout, child.stderr])
@@ -131,6 +136,7 @@ export function useStory(): void {
   usePreviousRelease();
 
   beforeEach(async () => {
+    mkdirSync(OLD_CACHE, { recursive: true });
     if (!existsSync(OLD_BUNDLE)) await bundle({ folder: OLD_BUNDLE, dist: PREVIOUS_DIST });
   });
 

@@ -69,6 +69,7 @@ export class Submitters {
   readonly #loops: Promise<void>[] = [];
   #isStopping = false;
   #isAborted = false;
+  #pauses = new AbortController();
 
   /** @param pauseMs the time between an answer and that bank's next operation */
   constructor(private readonly pauseMs = 20) {}
@@ -82,15 +83,23 @@ export class Submitters {
     return [...this.acknowledged.keys()].filter((id) => id.startsWith(`${bank}-`)).length;
   }
 
+  /** Ends the current pauses, so that every bank has an operation under way. */
+  submitNow(): void {
+    this.#pauses.abort();
+    this.#pauses = new AbortController();
+  }
+
   /** Starts no more operations, and waits until those under way are acknowledged. */
   async stop(): Promise<void> {
     this.#isStopping = true;
+    this.#pauses.abort();
     await Promise.all(this.#loops);
   }
 
   /** Gives up the operations under way, after a failed test. */
   abort(): void {
     this.#isStopping = true;
+    this.#pauses.abort();
     this.#isAborted = true;
   }
 
@@ -101,7 +110,7 @@ export class Submitters {
         this.retried.add(id);
         await sleep(100);
       }
-      await sleep(this.pauseMs);
+      await sleep(this.pauseMs, undefined, { signal: this.#pauses.signal }).catch(() => {});
     }
   }
 
