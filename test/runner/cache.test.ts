@@ -2,8 +2,6 @@ import { readdirSync } from 'node:fs';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { loadBls } from '../../src/crypto/bls/load.js';
 import { edwardsKeyFault } from '../../src/crypto/keys/public-key.js';
-import { GENERATOR } from '../../src/crypto/oprf/ristretto.js';
-import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { oncePerProcess, oncePerRun } from './cache.js';
 
 it('computes once for equal arguments, and never confuses different ones', () => {
@@ -56,18 +54,3 @@ it('never gives the verdict on a signature to another key, an unproven key or an
   for (const wrong of [other, key!.bytes, { bytes: key!.bytes }])
     expect(bls.fastAggregateVerify([wrong as never], message, signature)).toBe(false);
 });
-
-it.each(['sodium', 'noble'] as const)(
-  'gives the right products of %s, also the second time',
-  async (name) => {
-    const group = await loadRistretto(name);
-    expect(group.name).toBe(name);
-    const two = group.add(GENERATOR, GENERATOR);
-    const four = group.add(two, two);
-    for (let round = 0; round < 2; round++) {
-      const products = [group.multiplyBase(2n), group.multiply(2n, two), group.multiply(1n, two)];
-      expect(products).toStrictEqual([two, four, two]);
-      for (const product of products) product.fill(0);
-    }
-  },
-);

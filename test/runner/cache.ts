@@ -1,6 +1,6 @@
 // Caches the results of pure functions. The function itself computes every result at least once in a run, and a call that throws
 // is never cached.
-import { hash } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
@@ -47,7 +47,7 @@ function intercept<F extends PureFunction>(
     apply(target, self, args) {
       const compute = (): unknown => Reflect.apply(target, self, args);
       const text = isCaching() ? textOf(identify(...args)) : null;
-      return text === null ? compute() : resultOf(hash('sha256', text), compute);
+      return text === null ? compute() : resultOf(createHash('sha256').update(text).digest('hex'), compute);
     },
   });
 }
@@ -59,7 +59,7 @@ export function oncePerProcess<F extends PureFunction>(pure: F, identify?: Ident
     if (results.size >= MAX_RESULTS) results.clear();
     if (!results.has(digest)) results.set(digest, compute());
     const result = results.get(digest);
-    return result instanceof Uint8Array ? new Uint8Array(result) : result;
+    return result instanceof Uint8Array ? Uint8Array.from(result) : result;
   };
   return intercept(pure, resultOf, identify);
 }

@@ -50,24 +50,7 @@ const APPENDED: Readonly<Record<string, readonly string[]>> = {
     'deriveSecrets = (...args) => (testCache.isCaching() ? new BankSecrets(deriveOnce(...args)) : derive(...args));',
   ],
   'keys/public-key': [perRun('edwardsKeyFault')],
-  'oprf/ristretto-noble': ['isElement', 'multiply', 'multiplyBase', 'sum'].map((name) =>
-    perProcess(`nobleRistretto.${name}`),
-  ),
-  // Simulations with one seed evaluate the same inputs, and a proof's verifier repeats products of its prover.
-  'oprf/ristretto-sodium': [
-    'const createGroup = sodiumRistretto;',
-    'const cachedModules = new WeakMap();',
-    'const withCache = (sodium) => ({',
-    '  ...sodium,',
-    '  crypto_scalarmult_ristretto255: testCache.oncePerProcess(sodium.crypto_scalarmult_ristretto255),',
-    '  crypto_scalarmult_ristretto255_base: testCache.oncePerProcess(sodium.crypto_scalarmult_ristretto255_base),',
-    '});',
-    'sodiumRistretto = (sodium) => {',
-    '  if (!testCache.isCaching()) return createGroup(sodium);',
-    '  if (!cachedModules.has(sodium)) cachedModules.set(sodium, withCache(sodium));',
-    '  return createGroup(cachedModules.get(sodium));',
-    '};',
-  ],
+  'oprf/ristretto-noble': [perProcess('nobleRistretto.isElement')],
 };
 
 /** Returns the code of a module of src/ or dist/ with its functions cached, or null if it has none to cache. */
