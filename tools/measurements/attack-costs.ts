@@ -3,7 +3,7 @@
 //   node tools/run.mjs tools/measurements/attack-costs.ts [--only NAME[,NAME…]] [--records N] [--seeds N]
 //
 // Each strategy is compared with an honest run on the same records, so records that merely differ are not counted
-// as an attack. The Byzantine bank is once the last leader and once the first, and the most expensive seed counts.
+// as an attack. The Byzantine bank once follows and once leads, and the most expensive seed counts.
 // The script exits with 1 if honest banks send more than five times as many bytes per view, unless the strategy is
 // an exception, or if they buffer too many unverified bytes from the Byzantine bank. Parts of the base that the
 // Byzantine bank draws have a bound of their own instead: three tables from each honest bank in an epoch.
@@ -120,11 +120,13 @@ function run(byzantine: Map<number, Adversary>, byEpoch: readonly (readonly Data
     ms: epochs.reduce((sum, { tookMs, views }) => sum + tookMs / views, 0),
     views: Math.max(...epochs.map(({ views }) => views)),
     datasets: epochs.map(({ datasets }) => datasets),
-    schedule: epochs[0]!.sealed.find(Boolean)!.seal.header.schedule,
+    leaders: epochs.map(({ sealed }) => sealed.find(Boolean)!.seal.header.schedule[0]!),
   };
 }
 
 const honestRun = run(new Map(), datasetsByEpoch);
+/** A bank that leads neither epoch. The last in the first epoch's order may be the first in the second's. */
+const follower = BANKS.find((bank) => !honestRun.leaders.includes(bank))!;
 
 /** Returns the cost of a strategy at this bank, under the seed with the most bytes. */
 function costOf(strategy: Adversary, bank: number) {
@@ -152,7 +154,7 @@ const names =
 printHeader(['strategy', 'follows', 'leads', 'views', 'time', 'tables drawn', 'buffered, bytes']);
 for (const name of names) {
   const strategy = resolveAdversary(name);
-  const costs = [honestRun.schedule.at(-1)!, honestRun.schedule[0]!].map((bank) => costOf(strategy, bank));
+  const costs = [follower, honestRun.leaders[0]!].map((bank) => costOf(strategy, bank));
   const max = (figure: 'views' | 'timeRatio' | 'tables' | 'buffered') =>
     Math.max(...costs.map((cost) => cost[figure]));
   printRow([
