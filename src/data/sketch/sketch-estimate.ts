@@ -24,7 +24,7 @@ export function estimateDifferences(counts: ArrayLike<number>): number {
 }
 
 /**
- * The number of symbols (7.7 kB) that a bank sends before any are requested. They decode 150 differences 997
+ * The number of symbols (7.5 kB) that a bank sends before any are requested. They decode 150 differences 997
  * times in 1000, and estimate larger differences to within 9%. Fewer symbols give worse estimates, which
  * occasionally make the receiver request more than 3.5 times the bytes of the differing items.
  */
