@@ -258,6 +258,15 @@ export async function runAttacks(): Promise<Attacks> {
       return [...violation(offers.length > 0, 'freshness: withdrawn records are offered'), ...violations];
     },
 
+    'a follower or the leader starts a run that it has already withdrawn': () =>
+      [first, leader].flatMap((bank) => {
+        const net = new RunNet(fixture).withdraw(1, [bank]).move(1);
+        const violations = net.expectSeal(1);
+        const types = ['new-view', 'commitment', 'draft', 'inclusion-request', 'slices'] as const;
+        const isOffered = types.some((type) => net.sentBy(bank, type).length > 0);
+        return [...violation(isOffered, 'freshness: withdrawn records are offered'), ...violations];
+      }),
+
     'a value is locked, and all banks withdraw their records': () => locked().withdraw(1).expectSeal(1),
 
     'the banks are split between two runs for several views'() {
