@@ -178,7 +178,8 @@ export class BankObserver {
         this.#starts.push((begun) => {
           checker.onBegin(bank, epoch, run, records, simulation.isPast(epoch));
           current.records = records;
-          if (records) this.#checkBeginning(records, begun);
+          // A run that was withdrawn while its start was held begins without an offer of its records.
+          if (records && run > current.withdrawnRun) this.#checkBeginning(records, begun);
         });
         break;
       }

@@ -10,9 +10,12 @@ const LATE_VIEW = 900045;
 const HELD_START = 910006;
 /** In this seed a restored bank withdraws a run before it may start it, and then rightly warns that it waits. */
 const WITHDRAWN_WHILE_HELD = 5400420;
+/** In this seed such a withdrawn run starts only after its records have passed the age limit. */
+const EXPIRED_WHILE_HELD = 8000189;
 const SEEDS = [
   HELD_START,
   WITHDRAWN_WHILE_HELD,
+  EXPIRED_WHILE_HELD,
   ...(IS_LONG ? [...Array.from({ length: 100 }, (_, i) => i + 1), LATE_VIEW] : [7, 11]),
 ];
 
