@@ -138,6 +138,7 @@ export class EpochCampaign {
     const simulation = new SimulatedConsortium({
       ...options,
       onTrace(event) {
+        options.onTrace?.(event);
         if (scenario.compared && event.kind === 'deliver' && !options.adversaries.has(event.from))
           sketchBytes += draftSketchBytes(event, banks);
       },
@@ -203,7 +204,11 @@ export class EpochCampaign {
       scenario.reconcileFunction && new ResolutionChecker(scenario, this.#suite, this.#resolutions);
     this.#resolutionChecker = checker;
     return {
-      ...(checker && { callFunction: checker.callFunction, onSend: checker.onSend }),
+      ...(checker && {
+        callFunction: checker.callFunction,
+        onSend: checker.onSend,
+        onTrace: checker.onTrace,
+      }),
       schema,
       banks: datasets.map((dataset, i) => ({ id: ids[i]!, dataset })),
       faults: scenario.faults,

@@ -34,6 +34,10 @@ describe('epochs with a reconcile function', () => {
     expect(campaign.run(campaign.draw(2000270)).violations).toEqual([]);
   });
 
+  it('allow further replies to a bank that crashes on each day of a long wait for the OPRF', () => {
+    expect(campaign.run(campaign.draw(8000272)).violations).toEqual([]);
+  });
+
   it.each(Array.from({ length: sweep(4, 60) }, (_, i) => i + 1))('violate nothing in seed %i', (seed) => {
     expect(campaign.run(campaign.draw(seed)).violations).toEqual([]);
   });

@@ -21,6 +21,7 @@ import { createMessageReader } from '../../../src/sim/network/message-reader.js'
 import type { EpochRecord } from '../../../src/virtual/epoch-record.js';
 import { isTimely } from '../../../src/virtual/network.js';
 import type { DelayedAnswer } from '../../../src/virtual/shared-call.js';
+import type { TraceEvent } from '../../../src/virtual/trace.js';
 import { networkOf } from '../epochs/draw-scenario.js';
 import { type FunctionBehaviour, honestOf, type Scenario } from '../epochs/scenario.js';
 
@@ -65,6 +66,8 @@ export class ResolutionChecker {
   /** The simulation under observation. Set it before the first epoch. */
   simulation!: SimulatedConsortium;
   readonly #epochs = new Map<number, EpochFacts>();
+  /** The number of times that each bank has restarted. */
+  readonly #restarts = new Map<number, number>();
   readonly #honest: readonly number[];
   readonly #read: (bytes: Uint8Array) => Message | null;
 
@@ -109,11 +112,15 @@ export class ResolutionChecker {
     };
   };
 
+  readonly onTrace = (event: TraceEvent): void => {
+    if (event.kind === 'restart') this.#restarts.set(event.to, (this.#restarts.get(event.to) ?? 0) + 1);
+  };
+
   readonly onSend = (from: number, to: number, bytes: Uint8Array): void => {
     const message = this.#read(bytes);
     if (message?.type !== 'resolution-vote' && message?.type !== 'resolution-output') return;
     const isHonest = this.#honest.includes(from);
-    if (isHonest) this.#countReply(`bank-${from} sends bank-${to} its ${message.type}`, message.epoch);
+    if (isHonest) this.#countReply(from, `bank-${from} sends bank-${to} its ${message.type}`, message.epoch);
     if (message.type === 'resolution-output' || !message.vote) return;
     const { claim } = message.vote;
     const name = `${toHex(claim.root)}/${toHex(claim.digest)}/${claim.unresolved}`;
@@ -252,11 +259,11 @@ export class ResolutionChecker {
    * Checks the rate limit: two messages unasked, and in this epoch and the next a burst of two and one more for each doubling
    * of 4Δ. A restarted bank has forgotten what it sent.
    */
-  #countReply(what: string, epoch: number): void {
+  #countReply(from: number, what: string, epoch: number): void {
     const { now, consortium } = this.simulation;
     const sent = getOrInsert(this.#factsOf(epoch).replies, what, () => ({ since: now, count: 0 }));
     const doublings = Math.log2(1 + (now - sent.since) / (4 * consortium.manifest.parameters.delta));
-    const lives = 1 + this.scenario.crashes.length;
+    const lives = 1 + (this.#restarts.get(from) ?? 0);
     if (++sent.count > lives * (2 + 2 * (3 + doublings))) this.#alarm('bytes', epoch, `${what} too often`);
   }
 
