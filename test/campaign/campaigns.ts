@@ -70,8 +70,6 @@ async function epochs(banks?: number, isGuarded = false): Promise<Campaign<Scena
         'the private profile': Boolean(scenario.oprf),
         'the guarded profile': Boolean(scenario.guarded),
         'a change of profile': verdict.reconfigured && Boolean(scenario.reconfiguration!.profile),
-        'protocol 9': scenario.protocol === 9,
-        'the private profile under protocol 9': Boolean(scenario.oprf) && scenario.protocol === 9,
         'a view change': verdict.viewChanged,
         ...crashCoverage(verdict),
         'a lost disk': verdict.lost > 0,
@@ -94,7 +92,7 @@ async function epochs(banks?: number, isGuarded = false): Promise<Campaign<Scena
     smaller: smallerScenarios,
     maxShrinkRuns: 60,
     minCoverage: {
-      ...(!isGuarded && { 'the private profile': 0.15, 'protocol 9': 0.1 }),
+      ...(!isGuarded && { 'the private profile': 0.15 }),
       'the guarded profile': 0.1,
       'a view change': 0.3,
       'a crash and restart': 0.2,

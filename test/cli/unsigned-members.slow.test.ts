@@ -193,16 +193,13 @@ describe('the documents of a release', () => {
     await expectRefusedHoweverAltered('decision.json', line);
   });
 
-  it.each(['--audit', '--complaint', '--oprf-evidence'])(
-    'are refused by %s with an unknown member',
-    async (flag) => {
-      cpSync(release, folder.path, { recursive: true });
-      const line = Object.keys(folder.json('verified.json')).find((each) => each.includes(flag))!;
-      const file = line.split(' ')[2]!;
-      folder.alter(file, { accused: 'north' });
-      refusal(await run(`verify ${line}`), 1);
-    },
-  );
+  it.each(['--audit', '--complaint'])('are refused by %s with an unknown member', async (flag) => {
+    cpSync(release, folder.path, { recursive: true });
+    const line = Object.keys(folder.json('verified.json')).find((each) => each.includes(flag))!;
+    const file = line.split(' ')[2]!;
+    folder.alter(file, { accused: 'north' });
+    refusal(await run(`verify ${line}`), 1);
+  });
 });
 
 describe('a node', () => {

@@ -70,7 +70,7 @@ it.each(['é=1,é=2', 'é=1, e\u0301=2'])('--oprf-allowances refuses the repeate
 });
 
 it('verify refuses every pair of document kinds, because it would check only one', async () => {
-  const kinds = ['receipt', 'partitions', 'decision', 'audit', 'history', 'complaint', 'oprf-evidence'];
+  const kinds = ['receipt', 'partitions', 'decision', 'audit', 'history', 'complaint'];
   writeFileSync(`${cwd}/empty.json`, '{}');
   for (const [i, kind] of kinds.entries())
     for (const other of kinds.slice(i + 1)) {

@@ -23,8 +23,7 @@ import { Random } from '../../src/virtual/random.js';
 import {
   basic,
   four,
-  newer,
-  older,
+  guarded,
   pair,
   range,
   signLink,
@@ -39,10 +38,7 @@ import {
 import { type Input, isObject, type Question } from './vectors.js';
 
 const CONSORTIA = new Map(
-  [basic, four, newer, older, pair, solo, ten, typed].map((each) => [
-    toHex(each.manifest.consortiumId),
-    each,
-  ]),
+  [basic, four, guarded, pair, solo, ten, typed].map((each) => [toHex(each.manifest.consortiumId), each]),
 );
 
 /** Returns the consortium of a manifest, seal or receipt, if its secret keys are known. */

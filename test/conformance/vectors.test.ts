@@ -9,21 +9,11 @@ import { isConcordatError } from '../../src/verify.js';
 import { concordat } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
 import { generateFiles } from './generator/files.js';
-import { type Input, readVectors } from './vectors.js';
+import { readVectors } from './vectors.js';
 import { ours, verdictOf } from './verifiers.js';
 
 const vectors = readVectors();
 const invalid = vectors.filter(({ valid }) => !valid);
-
-/** Returns the protocol versions of the first manifest and of each successor, whether or not they are valid. */
-function protocolsOf({ manifest, links = [] }: Input): number[] {
-  // The version follows the predecessor's id, the epoch, and the lengths of the successor and of its body.
-  const start = 32 + 8 + 2 + 2;
-  const later = (links as { succession: string }[]).map(({ succession }) =>
-    Buffer.from(succession, 'hex').readUInt16BE(start),
-  );
-  return [(manifest as { protocol: number }).protocol, ...later];
-}
 
 describe('the conformance vectors', () => {
   it('are what the generator writes', async () => {
@@ -35,15 +25,6 @@ describe('the conformance vectors', () => {
     expect(new Set(vectors.map(({ name }) => name)).size).toBe(vectors.length);
     expect(new Set(vectors.map(({ input }) => JSON.stringify(input))).size).toBe(vectors.length);
   });
-
-  it.each([8, 10] as const)(
-    'say that they need protocol %d exactly if one of their manifests has it',
-    (protocol) => {
-      const marked = vectors.filter(({ needs }) => needs?.includes(`protocol-${protocol}`));
-      const found = vectors.filter(({ input }) => protocolsOf(input).includes(protocol));
-      expect(marked.map(({ name }) => name)).toEqual(found.map(({ name }) => name));
-    },
-  );
 
   it.each([
     ['manifest/solo', true],
@@ -96,8 +77,8 @@ describe('concordat verify --history', () => {
     }
     const line = 'verify results --history --manifest manifest.json --successors links --json';
     const { code, stdout, stderr } = await concordat(folder.path, ...line.split(' '));
-    // A missing seal makes the folder an incomplete input.
-    const refusal = stderr.includes('it lacks the seal') ? 2 : 1;
+    // A missing seal makes the folder an incomplete input, and another protocol cannot be checked.
+    const refusal = /it lacks the seal|it has protocol version/.test(stderr) ? 2 : 1;
     expect(code, stderr).toBe(valid ? 0 : refusal);
     if (valid) expect({ recoveries: [], skippedEpochs: [], ...JSON.parse(stdout) }).toMatchObject(facts!);
   });

@@ -12,16 +12,15 @@ export const PASSWORD = 'only for tests';
 /** The banks that reconcile a table under the `private` profile, and run a log and decisions. */
 export const TABLE_BANKS = ['north', 'south', 'east', 'west'];
 
-/** Opens the banks whose folders are in `folder`, with links in memory. By default they run this release. */
+/** Opens the banks whose folders are in `folder`, with links in memory. */
 export function openBanks(
   folder: string,
   names: readonly string[],
   rowsOf: (bank: string) => Record<string, string>[],
-  release = { openBank },
 ): Promise<BankHandle[]> {
   const transportOf = memoryTransports();
   const open = (bank: string) =>
-    release.openBank({
+    openBank({
       config: join(folder, bank, 'node.json'),
       password: PASSWORD,
       transport: transportOf(bank),

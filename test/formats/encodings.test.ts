@@ -1,13 +1,13 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { OLDEST_RUNNING_PROTOCOL } from '../../src/consortium/manifest/protocol-version.js';
+import { PROTOCOL_VERSION } from '../../src/consortium/manifest/protocol-version.js';
 import { ROOT } from '../cli/built.js';
 import { encodingHashes } from './encodings.js';
 import { RELEASES } from './releases.js';
 
-/** Matches the recorded encodings of bilateral matching, which has been removed. */
-const WITHDRAWN = /\b(matching|consents|pair-result|match-receipt|match-proofs)\b/;
+/** Matches the recorded encoding of evidence against an OPRF server, which no node of protocol 10 has ever written. */
+const WITHDRAWN = / oprf\.evidence /;
 
 describe('the bytes of every message and stored record', () => {
   const isUnreleased =
@@ -31,8 +31,8 @@ describe('the bytes of every message and stored record', () => {
     for (const each of ofVersion) expect(lines, 'a change needs a new version').toEqual(each);
   });
 
-  it('are compared for the oldest protocol that runs, even between releases', () => {
-    expect(recorded.flat()).toContain(hashes.get(`protocol ${OLDEST_RUNNING_PROTOCOL}`)![0]);
+  it('are compared for the protocol that runs, even between releases', () => {
+    expect(recorded.flat()).toContain(hashes.get(`protocol ${PROTOCOL_VERSION}`)![0]);
   });
 });
 

@@ -3,30 +3,10 @@
 import { dkgOf } from '../../src/consortium/setup/manifest-proposal.js';
 import type { Suite } from '../../src/consortium/signing/suite.js';
 import { fromHex, toHex } from '../../src/crypto/encoding/bytes.js';
-import { encode } from '../../src/crypto/encoding/encoding.js';
 import { readSetupFile } from '../../src/node/setup/bank-files.js';
-import { oprfEvidenceCodec } from '../../src/protocol/oprf/evidence.js';
-import { batchId, signOprfMessage } from '../../src/protocol/oprf/messages.js';
-import type { Consortium } from '../../src/virtual/consortium.js';
 
 const SIGNATURE_LENGTH = 64;
 const SHARE_LENGTH = 32;
-
-/** Returns encoded evidence that `server` has signed a false answer to an OPRF request of bank 0. */
-export function falseAnswerEvidence(
-  { manifest, secrets }: Consortium,
-  server: number,
-  suite: Suite,
-  proof = new Uint8Array(64),
-): Uint8Array {
-  const blinded = manifest.oprf!.commitments[0]!;
-  const heading = { client: 0, server, version: 1, left: 0, batch: batchId(blinded) };
-  const answer = signOprfMessage(
-    { manifest, secrets: secrets[server]!, identity: suite.identity },
-    { type: 'answer', ...heading, evaluated: blinded, proof },
-  );
-  return encode(oprfEvidenceCodec, { blinded, answer });
-}
 
 /** Alters the share of `recipient` in a hexadecimal dealing for four banks. The signature then no longer fits. */
 export function alterShare(dealing: string, recipient: number): string {

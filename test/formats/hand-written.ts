@@ -1,11 +1,10 @@
 // The encodings on the wire that have no codec, each applied to fixed inputs. Released hashes depend on these inputs.
 
-import { sha256 } from '@noble/hashes/sha2.js';
 import type { Manifest } from '../../src/consortium/manifest/manifest.js';
 import { positionDigest } from '../../src/consortium/reconfiguration/recovery.js';
 import { STATEMENT_TYPES, statementDigest } from '../../src/consortium/signing/statement.js';
-import { compareBytes, concatBytes, utf8 } from '../../src/crypto/encoding/bytes.js';
-import { HASH_DOMAINS, type HashDomain, hash } from '../../src/crypto/hashes/hash.js';
+import { compareBytes, concatBytes } from '../../src/crypto/encoding/bytes.js';
+import { HASH_DOMAINS, hash } from '../../src/crypto/hashes/hash.js';
 import { abridgeTable } from '../../src/data/conflict/abridged.js';
 import { buildConflictTable } from '../../src/data/conflict/conflict.js';
 import { parseSchema } from '../../src/data/definition/schema-json.js';
@@ -44,64 +43,31 @@ function paddedLengths(): number[] {
   );
 }
 
-/** The protocol version that added each hash domain that protocol 8 does not have. */
-const ADDED_DOMAINS: Readonly<Record<string, number>> = { recovery: 9, 'recovery-position': 10 };
-
-/** The hash domains of bilateral matching, which the recorded hash of protocol 9 includes. */
-const REMOVED_DOMAINS = [
-  'pair-seed',
-  'pair-secret',
-  'pair-manual',
-  'pair-body',
-  'pair-result',
-  'pair-balance',
-  'pair-withdrawals',
-  'match-id',
-  'book-export',
-  'pair-rows',
-  'row-exchange',
-];
-
-/** Hashes one part of fewer than 256 bytes. `hash` refuses a removed domain, so its frame is built here. */
-function hashInDomain(domain: string, part: Uint8Array): Uint8Array {
-  if (!REMOVED_DOMAINS.includes(domain)) return hash(domain as HashDomain, part);
-  const tag = utf8(`concordat/1/${domain}`);
-  return sha256(Uint8Array.of(tag.length, ...tag, ...new Uint8Array(7), part.length, ...part));
-}
-
-/** The encoders, by the kind of version that governs them. Each takes that version's number, and returns null if it is too old. */
-export const HAND_WRITTEN: Readonly<Record<string, Readonly<Record<string, (version: number) => unknown>>>> =
-  {
-    link: {
-      frames: () =>
-        (['message', 'hello', 'ack', 'next'] as const).map((kind) => frameHeader(kind, 2 ** 20 + 5)),
-      'endorsed-digest': () =>
-        endorseLink(
-          { consortiumId: digestOf(0) } as Manifest,
-          { bank: 1, transport: 'tls', key: digestOf(1), expires: 300 },
-          (digest) => concatBytes(digest, digest),
-        ),
-    },
-    protocol: {
-      channels: () => CHANNELS.map((channel) => [channel, encodeFrame(channel, Uint8Array.of(7))]),
-      'signed-digests': () =>
-        STATEMENT_TYPES.map((type, view) =>
-          statementDigest(digestOf(0), { type, epoch: 3, slot: { view, index: 1 }, body: digestOf(1) }),
-        ),
-      'epochs.symbols': () => new Sketch(SketchItems.fromRecords(SKETCH_KEY, RECORDS)).symbols(0, 64),
-      'epochs.base-row-id': () => SKETCH_KEY.baseRowId(300),
-      'epochs.abridged-table': abridgedTables,
-      'epochs.padded-lengths': (protocol) => (protocol >= 10 ? paddedLengths() : null),
-      'recovery.position-digest': (protocol) =>
-        protocol >= 10 ? positionDigest(digestOf(0), 300, 'change', { lastSeal: null, voided: [] }) : null,
-      'log.frames': () => [
-        frameEngineMessage(Uint8Array.of(7)),
-        frameLogMessage({ type: 'ping', asks: true }),
-      ],
-      'hash-domains': (protocol) =>
-        [...HASH_DOMAINS, ...(protocol <= 9 ? REMOVED_DOMAINS : [])]
-          .filter((domain) => (ADDED_DOMAINS[domain] ?? 8) <= protocol)
-          .sort()
-          .map((domain) => hashInDomain(domain, digestOf(0))),
-    },
-  };
+/** The encoders, by the kind of version that governs them. */
+export const HAND_WRITTEN: Readonly<Record<string, Readonly<Record<string, () => unknown>>>> = {
+  link: {
+    frames: () =>
+      (['message', 'hello', 'ack', 'next'] as const).map((kind) => frameHeader(kind, 2 ** 20 + 5)),
+    'endorsed-digest': () =>
+      endorseLink(
+        { consortiumId: digestOf(0) } as Manifest,
+        { bank: 1, transport: 'tls', key: digestOf(1), expires: 300 },
+        (digest) => concatBytes(digest, digest),
+      ),
+  },
+  protocol: {
+    channels: () => CHANNELS.map((channel) => [channel, encodeFrame(channel, Uint8Array.of(7))]),
+    'signed-digests': () =>
+      STATEMENT_TYPES.map((type, view) =>
+        statementDigest(digestOf(0), { type, epoch: 3, slot: { view, index: 1 }, body: digestOf(1) }),
+      ),
+    'epochs.symbols': () => new Sketch(SketchItems.fromRecords(SKETCH_KEY, RECORDS)).symbols(0, 64),
+    'epochs.base-row-id': () => SKETCH_KEY.baseRowId(300),
+    'epochs.abridged-table': abridgedTables,
+    'epochs.padded-lengths': paddedLengths,
+    'recovery.position-digest': () =>
+      positionDigest(digestOf(0), 300, 'change', { lastSeal: null, voided: [] }),
+    'log.frames': () => [frameEngineMessage(Uint8Array.of(7)), frameLogMessage({ type: 'ping', asks: true })],
+    'hash-domains': () => [...HASH_DOMAINS].sort().map((domain) => hash(domain, digestOf(0))),
+  },
+};

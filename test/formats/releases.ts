@@ -5,3 +5,12 @@ const FOLDER = join(import.meta.dirname, 'releases');
 
 /** The folders that `node test/formats/main.mjs` has written, one for each release. */
 export const RELEASES = readdirSync(FOLDER).map((version) => ({ version, folder: join(FOLDER, version) }));
+
+/** Returns a manifest's document with another protocol version, which follows the two bytes of the body's length. */
+export function withProtocol(manifest: Record<string, string>, protocol: number) {
+  const canonical = manifest.canonical!;
+  return {
+    ...manifest,
+    canonical: canonical.slice(0, 4) + protocol.toString(16).padStart(4, '0') + canonical.slice(8),
+  };
+}

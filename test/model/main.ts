@@ -170,16 +170,14 @@ const parts: Record<string, () => void | Promise<void>> = {
         const { states, bankStates, violation } = searchBarrier(bounds);
         return { counts: `${states} states, ${bankStates} of a bank`, failure: violation };
       });
-    for (const protocol of [9, 10])
-      report(`whether to stop: protocol ${protocol}, n = 4, 2 rounds`, () => {
-        const { states, violation } = searchStopAgreement({
-          protocol,
-          rounds: 2,
-          byzantine: 1,
-          proposals: ['run', 'stop'],
-        });
-        return { counts: `${states} states`, failure: violation };
+    report('whether to stop: n = 4, 2 rounds', () => {
+      const { states, violation } = searchStopAgreement({
+        rounds: 2,
+        byzantine: 1,
+        proposals: ['run', 'stop'],
       });
+      return { counts: `${states} states`, failure: violation };
+    });
   },
 
   'oprf-key'() {

@@ -97,13 +97,6 @@ describe('a bank', () => {
     expect(create({ suite: Promise.resolve(suite) })).toThrow(/^suite .* await loadSuite/);
   });
 
-  it('refuses a manifest whose protocol this release only verifies', async () => {
-    const { manifest, secrets, suite } = await dealingConsortium(4, 1, { protocol: 8 });
-    expect(() => new Bank({ manifest, index: 0, secrets: secrets[0]!, suite })).toThrow(
-      /^manifest cannot be run: .* not protocol 8/,
-    );
-  });
-
   it('ignores messages from itself or unknown senders, and refuses malformed ones', () => {
     const net = new Net(fixture).start();
     const bytes = fixture.encode(net.sent[0]!.message);

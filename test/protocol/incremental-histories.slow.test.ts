@@ -1,6 +1,6 @@
 /**
  * Runs random histories through real banks, and compares every epoch with a full epoch: the first one of fresh banks
- * that have the same inputs and datasets. Only an unchanged row that protocol 10 keeps during an outage may differ.
+ * that have the same inputs and datasets. Only an unchanged row that is kept during an outage may differ.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -120,9 +120,8 @@ const oprf = (await createPrivateConsortium()).under(5n);
 const parameters = { statistics: 'on' } as const;
 const privateTerms = { parameters, oprf: oprf.manifest.oprf! };
 const profiles = [
-  { profile: 'shared', protocol: 10, fixture: await consortium(4, 1, { parameters }) },
-  { profile: 'private', protocol: 9, fixture: await consortium(4, 1, { ...privateTerms, protocol: 9 }) },
-  { profile: 'private', protocol: 10, fixture: await consortium(4, 1, privateTerms) },
+  { profile: 'shared', fixture: await consortium(4, 1, { parameters }) },
+  { profile: 'private', fixture: await consortium(4, 1, privateTerms) },
 ];
 
 /** Returns the rows of the base that two of three inputs hold unchanged, and that the third lacks. */
@@ -136,97 +135,93 @@ function keptRows(base: Base, inputs: readonly Dataset[]) {
   });
 }
 
-describe.each(profiles)(
-  'random histories under $profile, protocol $protocol',
-  ({ profile, protocol, fixture }) => {
-    const keepsRows = profile === 'private' && protocol === 10;
-    /** The situations that the histories reached, which shows that the comparison is not vacuous. */
-    const reached = new Set<string>();
+describe.each(profiles)('random histories under $profile', ({ profile, fixture }) => {
+  const keepsRows = profile === 'private';
+  /** The situations that the histories reached, which shows that the comparison is not vacuous. */
+  const reached = new Set<string>();
 
-    function startEpoch(net: Net, epoch: number, datasets: readonly Dataset[]) {
-      for (const [bank, dataset] of datasets.entries()) net.input(bank, { type: 'start', dataset });
-      const sealedAt = (bank: number) => net.output(bank, 'sealed').find((each) => each.epoch === epoch);
-      return function finish(banks: readonly number[]): SealedOutput[] {
-        net.run(300_000, () => banks.every(sealedAt));
-        expect(banks.filter(sealedAt), 'the banks that sealed').toEqual(banks);
-        return banks.map((bank) => sealedAt(bank)!);
-      };
+  function startEpoch(net: Net, epoch: number, datasets: readonly Dataset[]) {
+    for (const [bank, dataset] of datasets.entries()) net.input(bank, { type: 'start', dataset });
+    const sealedAt = (bank: number) => net.output(bank, 'sealed').find((each) => each.epoch === epoch);
+    return function finish(banks: readonly number[]): SealedOutput[] {
+      net.run(300_000, () => banks.every(sealedAt));
+      expect(banks.filter(sealedAt), 'the banks that sealed').toEqual(banks);
+      return banks.map((bank) => sealedAt(bank)!);
+    };
+  }
+
+  function noteSituations({ outcome, table }: SealedOutput, removedKeys: Set<number>): void {
+    const { base, list } = outcome!;
+    if (!list.inheritsRows) return;
+    for (const key of KEYS) {
+      const row = base.find(digestOf(key));
+      if (row?.isSuspended) reached.add('suspended row');
+      if (row && removedKeys.delete(key)) reached.add('returning key');
     }
+    if (base.summary.leaves > base.summary.rows + 1) reached.add('tombstone');
+    if (list.rows.some(({ values }) => values.includes(undefined))) reached.add('partial row');
+    if (list.undecidedRows.length > 0) reached.add('undecided row');
+    if (table!.rows.some(({ id }) => !isBaseRowId(id))) reached.add('contested new key');
+  }
 
-    function noteSituations({ outcome, table }: SealedOutput, removedKeys: Set<number>): void {
-      const { base, list } = outcome!;
-      if (!list.inheritsRows) return;
-      for (const key of KEYS) {
-        const row = base.find(digestOf(key));
-        if (row?.isSuspended) reached.add('suspended row');
-        if (row && removedKeys.delete(key)) reached.add('returning key');
+  function checkHistory(history: readonly Step[]): void {
+    const net = new Hosts(fixture, {});
+    const removedKeys = new Set<number>();
+    let holdings: Holdings[] = KEYS.map(() => BANKS.map(() => 0));
+    for (const [epoch, { changes, fault }] of history.entries()) {
+      holdings = holdings.map((held, key) => changes[key] ?? held);
+      const tables = BANKS.map((bank) => tableOf(holdings, bank));
+      const datasets = profile === 'private' ? tables.map((table) => oprf.withOutputs(table)) : tables;
+      const before = net.banks[0]!.base!;
+
+      if (fault?.type === 'absence') net.crash(fault.bank);
+      const finish = startEpoch(net, epoch, datasets);
+      if (fault?.type === 'crash') {
+        net.run(fault.after, () => net.banks[fault.bank]!.next.epoch > epoch);
+        if (net.banks[fault.bank]!.next.epoch === epoch) net.restart(fault.bank, datasets[fault.bank]);
       }
-      if (base.summary.leaves > base.summary.rows + 1) reached.add('tombstone');
-      if (list.rows.some(({ values }) => values.includes(undefined))) reached.add('partial row');
-      if (list.undecidedRows.length > 0) reached.add('undecided row');
-      if (table!.rows.some(({ id }) => !isBaseRowId(id))) reached.add('contested new key');
-    }
+      const { inputs } = finish(BANKS.filter((bank) => bank !== fault?.bank))[0]!;
+      if (fault?.type === 'absence') net.restart(fault.bank, null);
+      net.run(300_000, () => net.banks.every(({ next, base }) => next.epoch > epoch && base));
+      expect(net.banks.map(({ base }) => base?.summary)).toEqual(
+        BANKS.map(() => net.banks[0]!.base!.summary),
+      );
 
-    function checkHistory(history: readonly Step[]): void {
-      const net = new Hosts(fixture, {});
-      const removedKeys = new Set<number>();
-      let holdings: Holdings[] = KEYS.map(() => BANKS.map(() => 0));
-      for (const [epoch, { changes, fault }] of history.entries()) {
-        holdings = holdings.map((held, key) => changes[key] ?? held);
-        const tables = BANKS.map((bank) => tableOf(holdings, bank));
-        const datasets = profile === 'private' ? tables.map((table) => oprf.withOutputs(table)) : tables;
-        const before = net.banks[0]!.base!;
-
-        if (fault?.type === 'absence') net.crash(fault.bank);
-        const finish = startEpoch(net, epoch, datasets);
-        if (fault?.type === 'crash') {
-          net.run(fault.after, () => net.banks[fault.bank]!.next.epoch > epoch);
-          if (net.banks[fault.bank]!.next.epoch === epoch) net.restart(fault.bank, datasets[fault.bank]);
-        }
-        const { inputs } = finish(BANKS.filter((bank) => bank !== fault?.bank))[0]!;
-        if (fault?.type === 'absence') net.restart(fault.bank, null);
-        net.run(300_000, () => net.banks.every(({ next, base }) => next.epoch > epoch && base));
-        expect(net.banks.map(({ base }) => base?.summary)).toEqual(
-          BANKS.map(() => net.banks[0]!.base!.summary),
-        );
-
-        const sealed = inputs.map((bank) => net.output(bank, 'sealed').find((each) => each.epoch === epoch)!);
-        const fresh = new Net(fixture, { absent: BANKS.filter((bank) => !inputs.includes(bank)) });
-        const full = startEpoch(fresh, 0, datasets)(inputs);
-        const inputTables = inputs.map((bank) => tables[bank]!);
-        const kept = keepsRows ? keptRows(before, inputTables) : [];
-        if (kept.length > 0) {
-          reached.add('kept row');
-          const rows = asSortedText([...learnt(full[0]!).rows, ...kept]);
-          for (const each of sealed) expect(asSortedText(learnt(each).rows), `epoch ${epoch}`).toEqual(rows);
-        } else {
-          expect(sealed.map(learnt), `epoch ${epoch}`).toEqual(full.map(learnt));
-          expect(receiptsOf(fixture, sealed[0]!), `epoch ${epoch}`).toEqual(receiptsOf(fixture, full[0]!));
-        }
-
-        noteSituations(sealed[0]!, removedKeys);
-        for (const key of KEYS)
-          if (before.find(digestOf(key)) && !sealed[0]!.outcome!.base.find(digestOf(key)))
-            removedKeys.add(key);
-        if (fault && epoch > 0) reached.add(fault.type);
+      const sealed = inputs.map((bank) => net.output(bank, 'sealed').find((each) => each.epoch === epoch)!);
+      const fresh = new Net(fixture, { absent: BANKS.filter((bank) => !inputs.includes(bank)) });
+      const full = startEpoch(fresh, 0, datasets)(inputs);
+      const inputTables = inputs.map((bank) => tables[bank]!);
+      const kept = keepsRows ? keptRows(before, inputTables) : [];
+      if (kept.length > 0) {
+        reached.add('kept row');
+        const rows = asSortedText([...learnt(full[0]!).rows, ...kept]);
+        for (const each of sealed) expect(asSortedText(learnt(each).rows), `epoch ${epoch}`).toEqual(rows);
+      } else {
+        expect(sealed.map(learnt), `epoch ${epoch}`).toEqual(full.map(learnt));
+        expect(receiptsOf(fixture, sealed[0]!), `epoch ${epoch}`).toEqual(receiptsOf(fixture, full[0]!));
       }
-      if (BANKS.some((bank) => net.output(bank, 'base-fetched').length > 0)) reached.add('fetched base');
-    }
 
-    it('give the rows, breaks, totals, statistics and receipts of a full epoch', { timeout: 600_000 }, () => {
-      fc.assert(fc.property(anyHistory, checkHistory), { numRuns: HISTORIES, endOnFailure: true });
-      expect([...reached].sort()).toEqual([
-        'absence',
-        'contested new key',
-        'crash',
-        'fetched base',
-        ...(keepsRows ? ['kept row'] : []),
-        'partial row',
-        'returning key',
-        'suspended row',
-        'tombstone',
-        'undecided row',
-      ]);
-    });
-  },
-);
+      noteSituations(sealed[0]!, removedKeys);
+      for (const key of KEYS)
+        if (before.find(digestOf(key)) && !sealed[0]!.outcome!.base.find(digestOf(key))) removedKeys.add(key);
+      if (fault && epoch > 0) reached.add(fault.type);
+    }
+    if (BANKS.some((bank) => net.output(bank, 'base-fetched').length > 0)) reached.add('fetched base');
+  }
+
+  it('give the rows, breaks, totals, statistics and receipts of a full epoch', { timeout: 600_000 }, () => {
+    fc.assert(fc.property(anyHistory, checkHistory), { numRuns: HISTORIES, endOnFailure: true });
+    expect([...reached].sort()).toEqual([
+      'absence',
+      'contested new key',
+      'crash',
+      'fetched base',
+      ...(keepsRows ? ['kept row'] : []),
+      'partial row',
+      'returning key',
+      'suspended row',
+      'tombstone',
+      'undecided row',
+    ]);
+  });
+});

@@ -20,24 +20,20 @@ const schema = parseSchema({
   },
 });
 
-it.each([9, 10])(
-  'under protocol %i, three equal numbers outvote an outlier among seven banks',
-  (protocol) => {
-    const { suite, keysOf } = cryptography();
-    const honest = [[1n, 100n, 100n]];
-    const tables = [honest, honest, honest, [], [], [], [[1n, 9999n, 9999n]]];
-    const simulation = new SimulatedConsortium({
-      schema,
-      protocol,
-      banks: idsOf(7).map((id, i) => ({ id, dataset: Dataset.fromRecords(schema, tables[i]!) })),
-      faults: 2,
-      adversaries: new Map(),
-      network: networkPreset('synchronous', { banks: 7 }),
-      suite,
-      seed: 1,
-      keys: idsOf(7).map(keysOf),
-    });
-    expect([...resultRows(simulation.runEpoch().sealed[0]!.outcome!)][0]!.values).toEqual([1n, 100n, 100n]);
-    expect(simulation.checker.violations).toEqual([]);
-  },
-);
+it('three equal numbers outvote an outlier among seven banks', () => {
+  const { suite, keysOf } = cryptography();
+  const honest = [[1n, 100n, 100n]];
+  const tables = [honest, honest, honest, [], [], [], [[1n, 9999n, 9999n]]];
+  const simulation = new SimulatedConsortium({
+    schema,
+    banks: idsOf(7).map((id, i) => ({ id, dataset: Dataset.fromRecords(schema, tables[i]!) })),
+    faults: 2,
+    adversaries: new Map(),
+    network: networkPreset('synchronous', { banks: 7 }),
+    suite,
+    seed: 1,
+    keys: idsOf(7).map(keysOf),
+  });
+  expect([...resultRows(simulation.runEpoch().sealed[0]!.outcome!)][0]!.values).toEqual([1n, 100n, 100n]);
+  expect(simulation.checker.violations).toEqual([]);
+});

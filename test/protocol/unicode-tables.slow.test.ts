@@ -1,12 +1,10 @@
 // Verdicts under different Unicode tables. The tables are imitated, so these tests run on any runtime.
 
-import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { loadSuite } from '../../src/consortium/manifest/load-suite.js';
 import { Manifest } from '../../src/consortium/manifest/manifest.js';
 import { KeyRotation, rotationRequest } from '../../src/consortium/reconfiguration/key-rotation.js';
 import { proposeManifest } from '../../src/consortium/setup/setup.js';
-import { fromHex } from '../../src/crypto/encoding/bytes.js';
 import { parseSchema } from '../../src/data/definition/schema-json.js';
 import { inputOf, resultOf } from '../../src/data/outcome/function-call.js';
 import { sortedRows } from '../../src/data/outcome/result.js';
@@ -14,7 +12,6 @@ import { Dataset } from '../../src/data/records/dataset.js';
 import { allPartitions, partition } from '../../src/data/schema/partition.js';
 import type { Schema } from '../../src/data/schema/schema.js';
 import { Bank } from '../../src/protocol/bank.js';
-import { verifyEvidence } from '../../src/protocol/index.js';
 import { checkReceipt } from '../../src/protocol/seal/receipts/check-receipt.js';
 import { signRoot } from '../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../src/protocol/seal/receipts/issuer.js';
@@ -80,10 +77,8 @@ const create = (options: Partial<ConsortiumOptions> = {}) =>
   });
 
 /** Runs an epoch, and returns the outputs of the first three banks, which are honest. */
-function runEpoch(protocol: number, tables: string[][][], options: Partial<SimulatedConsortiumOptions> = {}) {
-  const created = create({ parameters: options.parameters ?? {}, oprf: options.oprf && {} });
-  const manifest = Manifest.ofDryRun({ ...created.manifest.body, protocol }, created.secrets, suite);
-  const consortium = { ...created, manifest };
+function runEpoch(tables: string[][][], options: Partial<SimulatedConsortiumOptions> = {}) {
+  const consortium = create({ parameters: options.parameters ?? {}, oprf: options.oprf && {} });
   const outputs: Output[] = [];
   new SimulatedConsortium({
     schema,
@@ -115,7 +110,7 @@ describe.each([
   ['private', {}],
 ])('under the %s profile, a Byzantine bank', (_, oprf) => {
   it('cannot split the executors with a text on which their tables differ', () => {
-    const { sealed, evidence } = runEpoch(9, disputeWith(NAME), { adversaries, oprf });
+    const { sealed, evidence } = runEpoch(disputeWith(NAME), { adversaries, oprf });
     expect(sealed).toHaveLength(3);
     expect(evidence).toEqual([]);
   });
@@ -126,24 +121,15 @@ describe.each([
       ['é', 'Zoe\u0301'],
       ['e\u0301', 'Zoé'],
     ];
-    const { rows, sealed } = runEpoch(9, [honest, honest, honest, lookAlikes], { adversaries, oprf });
+    const { rows, sealed } = runEpoch([honest, honest, honest, lookAlikes], { adversaries, oprf });
     expect(rows).toEqual([honest, honest, honest]);
     expect(sealed[0]!.outcome!.totals).toMatchObject({ settled: 1, unvouched: 1 });
   });
 });
 
-it('under protocol 8, a dealt record that is not in form C is still evidence against its dealer', async () => {
-  // A simulation of release 1.0.0-rc.2 wrote this evidence, after bank d had dealt the name 'Zoe\u0301'.
-  const { manifest, evidence } = JSON.parse(
-    readFileSync(new URL('unicode-evidence.json', import.meta.url), 'utf8'),
-  );
-  expect(await verifyEvidence(manifest, fromHex(evidence))).toEqual({ accused: 'd', kind: 'bad-slices' });
-});
-
 it('a reconcile function’s output and look-ups are not normalised', () => {
   const seen: unknown[] = [];
   runEpoch(
-    9,
     disputeWith('Zo').map((rows) => [...rows, ['é', 'Ada']]),
     {
       parameters: { reconcileFunction: { name: 'own', version: 1, timeLimitMs: 5000 } },
@@ -169,7 +155,7 @@ it.each([
   ['undecided', [[NAME, 'Eve']]],
 ])('a receipt cannot show that the look-alike of a present key is %s', (state, planted) => {
   const honest = [[REORDERED, 'Ada']];
-  const { manifest, secrets, sealed } = runEpoch(9, [honest, honest, honest, [...honest, ...planted]]);
+  const { manifest, secrets, sealed } = runEpoch([honest, honest, honest, [...honest, ...planted]]);
   const { seal, outcome } = sealed[0]!;
   const signatures = secrets.map((own, bank) => signRoot(manifest, seal, bank, own, suite));
   const issuer = new ReceiptIssuer({ ...outcome!, manifest, seal }, signatures, suite);

@@ -1,6 +1,6 @@
 import { genesisCommitment, Manifest, manifestDigest } from '../../src/consortium/manifest/manifest.js';
 import { DEFAULT_PARAMETERS } from '../../src/consortium/manifest/parameters.js';
-import { NEWEST_PROTOCOL } from '../../src/consortium/manifest/protocol-version.js';
+import { PROTOCOL_VERSION } from '../../src/consortium/manifest/protocol-version.js';
 import type { Suite } from '../../src/consortium/signing/suite.js';
 import { defaultSuite } from '../../src/consortium/signing/suite.js';
 import type { Bls } from '../../src/crypto/bls/bls.js';
@@ -39,7 +39,7 @@ export function createConsortium(bls: Bls, banks: number, faults: number): Conso
       key: ['id'],
       fields: { id: { type: 'integer' } },
     }),
-    protocol: NEWEST_PROTOCOL,
+    protocol: PROTOCOL_VERSION,
     parameters: DEFAULT_PARAMETERS,
     banks: secrets.map((secret, i) => {
       const id = `bank-${i}`;

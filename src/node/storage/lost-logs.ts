@@ -27,17 +27,13 @@ const recordShape = v.object({ logs: v.array(v.union([integerIn(0), v.picklist(J
 /** The name of a log. A number is the first epoch of a manifest, and names the bank's write-ahead log under it. */
 type LogName = number | (typeof JOB_LOGS)[number];
 
-/** Returns the path of the file by which release 1.0.0-rc.1 listed a log as lost. */
-const oldMarker = (directory: string, log: LogName): string => join(directory, `${log}.lost`);
-
 /**
  * Returns the logs that must be opened as lost.
  * @throws `INPUT_UNREADABLE`
  */
 export function readLostLogs(directory: string): LogName[] {
   const file = join(directory, LOST_FILE);
-  const listed = existsSync(file) ? readChecksummed(recordShape, file).logs : [];
-  return [...listed, ...JOB_LOGS.filter((log) => existsSync(oldMarker(directory, log)))];
+  return existsSync(file) ? readChecksummed(recordShape, file).logs : [];
 }
 
 /**
@@ -80,5 +76,4 @@ export function clearLostLogs(directory: string, opened: readonly LogName[]): vo
 
 function writeLostLogs(directory: string, logs: readonly LogName[]): void {
   replaceFile(join(directory, LOST_FILE), withChecksum(jsonText({ logs })), { mode: SECRET_FILE });
-  for (const log of JOB_LOGS) rmSync(oldMarker(directory, log), { force: true });
 }

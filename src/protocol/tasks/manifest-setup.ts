@@ -67,7 +67,7 @@ export interface ManifestSetupOptions {
   readonly schema?: Schema | undefined;
   /** The privacy profile. The default is `private`, or `shared` if there is no schema. */
   readonly profile?: Profile | undefined;
-  /** The protocol version. The default is that of `predecessor`, or else the newest. Raise it once every bank's node runs it. */
+  /** The protocol version. This release accepts only 10, which is the default. */
   readonly protocol?: number | undefined;
   /** The protocol parameters that differ from their defaults. */
   readonly parameters?: Partial<ProtocolParameters> | undefined;
@@ -143,7 +143,7 @@ export class ManifestSetup {
       setupError({ code: 'SETUP_BANK_UNKNOWN', bank }, `${bank} is not among "banks"`);
     this.#options = options;
     this.#suite = suite;
-    const protocol = chooseProtocol(options.protocol, predecessor?.manifest.protocol);
+    const protocol = chooseProtocol(options.protocol);
     this.#terms = withProfileDefaults({ protocol, name, faults, schema, profile, parameters, banks: [] });
     expectTerms({ ...this.#terms, oprfAllowances: options.oprfAllowances }, banks);
     this.#contribution = { oneTime: freshBytes(), share: predecessor?.oprfShare ?? null };

@@ -1,11 +1,9 @@
 import { loadSuite } from '../../consortium/manifest/load-suite.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { downgradeFault } from '../../consortium/manifest/protocol-version.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
 import type { SubmissionStatus, SubmitOptions } from '../core/client/submission.js';
 import type { ReplicaHostStatus } from '../core/host/hosted-replica.js';
-import { unfitSuccessor } from '../core/host/reconfiguration.js';
 import type { ReplicaOutput } from '../core/log/replica.js';
 import type { Health } from '../core/monitor/metrics.js';
 import type { AuditDocument } from '../core/operations/audit-export.js';
@@ -207,8 +205,6 @@ export async function openReplica(options: OpenReplicaOptions): Promise<ReplicaH
     exportAudit: (from) => host.exportAudit(from),
     async reconfigure(successor, changes = {}) {
       expectKnownOptions(changes, { secrets: true });
-      const downgrade = downgradeFault(member.manifest.protocol, successor.protocol);
-      if (downgrade) throw unfitSuccessor(downgrade);
       if (successor.indexOf(member.bank) < 0) return host.reconfigure(successor);
       const next = { ...member, manifest: successor, secrets: changes.secrets ?? member.secrets };
       const earlier = [...predecessors, member.manifest];

@@ -35,8 +35,6 @@ export const MIN_COVERAGE = {
   'a missed scheduled time': 0.15,
   'a reconfiguration': 0.15,
   'a forwarded reconfiguration': 0.03,
-  'protocol 9': 0.15,
-  'protocol 10': 0.5,
 };
 
 /** The interval at which operators act, and at which the rules about time are checked. */
@@ -82,7 +80,6 @@ export class BarrierSimulation {
       random,
       startTime: START,
       terms: {
-        protocol: scenario.protocol,
         schema: SCHEMA,
         parameters: { delta: DELTA, statistics: 'none' },
         oprf: honest.some(({ evaluateMs }) => evaluateMs > 0) ? {} : undefined,
@@ -104,7 +101,6 @@ export class BarrierSimulation {
     while (placements.some(({ successor }) => !cluster.generations[successor])) cluster.prepareSuccessor({});
 
     const { manifest } = cluster.generations[0]!;
-    this.facts.add(manifest.protocol === 9 ? 'protocol 9' : 'protocol 10');
     this.runTimeoutMs = (manifest.faults + 1) * 32 * DELTA;
     this.preparationTimeoutMs = 2 * DELTA + OPRF_WAIT_MS + this.runTimeoutMs;
     this.checker = new BarrierChecker(manifest, byzantine.length);

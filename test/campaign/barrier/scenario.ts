@@ -49,8 +49,6 @@ export interface BankSettings {
 
 export interface BarrierScenario {
   readonly seed: number;
-  /** The first manifest's protocol version; by default the newest. */
-  readonly protocol?: number | undefined;
   /** The honest banks, which have the first indices. */
   readonly honest: readonly BankSettings[];
   readonly byzantine: readonly Strategy[];
@@ -145,7 +143,6 @@ export function drawBarrierScenario(seed: number, fixedSize?: number): BarrierSc
 
   return {
     seed,
-    protocol: new Random(seed).fork('protocol').chance(0.3) ? 9 : undefined,
     honest,
     byzantine,
     // An export must outlive its read and its epoch.

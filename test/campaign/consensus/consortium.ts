@@ -6,7 +6,7 @@ import {
   manifestDigest,
 } from '../../../src/consortium/manifest/manifest.js';
 import { DEFAULT_PARAMETERS } from '../../../src/consortium/manifest/parameters.js';
-import { NEWEST_PROTOCOL } from '../../../src/consortium/manifest/protocol-version.js';
+import { PROTOCOL_VERSION } from '../../../src/consortium/manifest/protocol-version.js';
 import { uint64 } from '../../../src/crypto/encoding/bytes.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
 import { BankSecrets, publicKeys } from '../../../src/crypto/keys/keys.js';
@@ -39,7 +39,7 @@ export function consensusConsortium(
   });
   const publicKey = (suite.identity as unknown as { publicKey(secret: Uint8Array): Uint8Array }).publicKey;
   const body: ManifestBody = {
-    protocol: NEWEST_PROTOCOL,
+    protocol: PROTOCOL_VERSION,
     name: 'engine',
     faults,
     schema,

@@ -1,5 +1,4 @@
 import { PROFILES, type Profile, STATISTICS_MODES } from '../../../src/consortium/manifest/parameters.js';
-import { OLDEST_RUNNING_PROTOCOL } from '../../../src/consortium/manifest/protocol-version.js';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { adversaries, OPRF_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
@@ -128,19 +127,13 @@ const defaultProfile = (seed: number): Profile =>
 
 /** Draws the scenario of a seed: protocol variant, size, Byzantine banks, network, crashes, datasets and parameters. */
 export function drawScenario(seed: number, banks?: number, profile?: Profile): Scenario {
-  const drawn = withProtocol(withAttackOnNotices(drawWithoutRuns(seed, banks, profile)));
+  const drawn = withAttackOnNotices(drawWithoutRuns(seed, banks, profile));
   const history = new Random(seed).fork('history');
   const hasHistory = history.chance(HISTORY_SHARES[drawn.absence ?? 'vote']);
   const scenario = withAuthority(hasHistory ? withHistory(drawn, 2 * drawn.latencyMs + 1, history) : drawn);
   const random = new Random(seed).fork('runs');
   const hasRuns = random.chance(RUNS_SHARE) && !scenario.reconfiguration;
   return hasRuns ? withRuns(scenario, 2 * scenario.latencyMs + 1, random) : scenario;
-}
-
-/** Makes a quarter of the scenarios use the older of the two protocols that this release runs. It lacks `guarded`. */
-function withProtocol(scenario: Scenario): Scenario {
-  const isOlder = new Random(scenario.seed).fork('protocol').chance(0.25);
-  return isOlder && !scenario.guarded ? { ...scenario, protocol: OLDEST_RUNNING_PROTOCOL } : scenario;
 }
 
 /** Makes a quarter of the schemas trust one or two banks. A manifest must have them, so they are not among those that leave. */

@@ -1,6 +1,5 @@
 import { type ChainState, chainCodec } from '../../../src/consortium/manifest/chain.js';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
-import { NEWEST_PROTOCOL } from '../../../src/consortium/manifest/protocol-version.js';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import {
   assembleReconfiguration,
@@ -183,7 +182,6 @@ export class ReconfigurationRun {
       faults: maxFaults(banks),
       byzantine,
       epochs: 1,
-      ...(profile && { protocol: NEWEST_PROTOCOL }),
       ...(profile === 'guarded' && { guarded: true }),
       ...(profile === 'private' && { oprf: {} }),
     };
@@ -205,7 +203,6 @@ export class ReconfigurationRun {
       random: new Random(scenario.seed).fork(name),
       parameters: { delta: networkOf(scenario).deltaMs, ...parametersOf(scenario) },
       keys,
-      protocol: scenario.protocol,
       profile: profileIn(scenario),
       oprf: scenario.oprf,
       before: this.simulation.consortium,

@@ -230,7 +230,6 @@ export class EpochCampaign {
       },
       suite: this.#suite,
       seed: scenario.seed,
-      protocol: scenario.protocol,
       keys,
       ...(consortium && { consortium }),
       ...(chain && { chain }),
@@ -307,7 +306,6 @@ export class EpochCampaign {
       schema,
       suite: this.#suite,
       random: new Random(seed).fork('consortium'),
-      protocol: scenario.protocol,
       keys,
     });
     const [leader] = genesisChain(manifest).schedule as [number];

@@ -21,8 +21,6 @@ export interface ByzantineBank {
 export interface Scenario {
   /** Seeds the datasets, the network and the Byzantine banks' choices. */
   readonly seed: number;
-  /** The protocol version of the first manifest; the newest by default. */
-  readonly protocol?: number;
   readonly banks: number;
   readonly faults: number;
   readonly epochs: number;

@@ -50,8 +50,6 @@ export interface NodeScenario {
   readonly profile: Profile;
   /** The profile of all successors, if it is stronger. They then have the newest protocol. */
   readonly nextProfile?: Profile | undefined;
-  /** The first manifest's protocol version; by default the newest. */
-  readonly protocol?: number | undefined;
   readonly hasStatistics: boolean;
   /** Whether the banks also run the log and decisions. */
   readonly replicates: boolean;
@@ -154,7 +152,7 @@ export function drawNodeScenario(seed: number, size?: number): NodeScenario {
 }
 
 /**
- * Makes half of the scenarios `private`, which is the default profile, and runs some under protocol 9. The regression tests pin
+ * Makes half of the scenarios `private`, which is the default profile. The regression tests pin
  * seeds as they are before this step.
  * @param isGuarded whether the first manifest or its successors must be `guarded`
  */
@@ -168,7 +166,6 @@ export function withTerms(scenario: NodeScenario, isGuarded = false): NodeScenar
     ...scenario,
     profile,
     nextProfile,
-    protocol: random.chance(0.15) && profile !== 'guarded' ? 9 : undefined,
     byzantine: attacksOprf ? { ...byzantine, strategy: random.pick(OPRF_STRATEGIES) } : byzantine,
   };
 }
@@ -235,7 +232,6 @@ export function* smallerNodeScenarios(scenario: NodeScenario): Iterable<NodeScen
   const plain = {
     profile: 'shared',
     nextProfile: undefined,
-    protocol: undefined,
     hasStatistics: false,
     replicates: false,
     source: 'function',

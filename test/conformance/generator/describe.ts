@@ -1,4 +1,4 @@
-import type { Input, Kind, Need, Vector } from '../vectors.js';
+import type { Input, Kind, OptionalCheck, Vector } from '../vectors.js';
 
 /** Returns a list of vectors of one kind, and the functions that add to it. The facts are filled in later. */
 export function vectorsOf(kind: Kind) {
@@ -7,17 +7,17 @@ export function vectorsOf(kind: Kind) {
     name: string,
     verdict: Omit<Vector, 'name' | 'kind' | 'input'>,
     input: Input,
-    needs: Need[],
+    needs: OptionalCheck[],
   ) => {
     vectors.push({ name: `${kind}/${name}`, kind, ...verdict, ...(needs.length > 0 && { needs }), input });
   };
   const invalid =
     (wellSigned: boolean) =>
-    (name: string, code: string, reason: string, input: Input, ...needs: Need[]) =>
+    (name: string, code: string, reason: string, input: Input, ...needs: OptionalCheck[]) =>
       add(name, { valid: false, reason, code, wellSigned }, input, needs);
   return {
     vectors,
-    valid: (name: string, description: string, input: Input, ...needs: Need[]) =>
+    valid: (name: string, description: string, input: Input, ...needs: OptionalCheck[]) =>
       add(name, { valid: true, description }, input, needs),
     /** Adds an invalid vector in which every signature is genuine. */
     wellSigned: invalid(true),

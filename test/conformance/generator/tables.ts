@@ -15,7 +15,7 @@ import { bytesOf, consortiumOf, four, guarded, range, solo, typed } from '../sig
 import { vectorsOf } from './describe.js';
 import { knownOprf, oneShareTranscript } from './forgeries.js';
 import { longRows, rowOfLength } from './long-rows.js';
-import { rc1 } from './samples.js';
+import { RC3, rc3 } from './samples.js';
 import { resolvedBy, sealOf } from './seals.js';
 
 const { vectors, valid, wellSigned, damaged } = vectorsOf('table');
@@ -122,7 +122,7 @@ function everyLeaf(consortium: Consortium) {
 const mixed = everyLeaf(solo);
 const hidden = everyLeaf(knownOprf);
 valid('shared', 'It has every kind and state of leaf.', mixed);
-valid('guarded', 'It has the same leaves under the guarded profile.', everyLeaf(guarded), 'protocol-10');
+valid('guarded', 'It has the same leaves under the guarded profile.', everyLeaf(guarded));
 valid('oprf', 'It has the same leaves under the private profile.', hidden);
 valid('empty', 'It has no rows.', tableOfLength(0));
 valid(
@@ -130,18 +130,12 @@ valid(
   'A reconcile function has decided a row, which is in the list.',
   tableOf(four, [], 'id,balance\n1,0.00\n', { rows: [listedRow(four, [1n, 0n])] }),
 );
-const RC1 = 'test/formats/releases/1.0.0-rc.1/shared';
-valid(
-  'rc1',
-  'Release 1.0.0-rc.1 made it.',
-  {
-    manifest: rc1('shared/manifest'),
-    seal: rc1('shared/seal'),
-    tree: readFileSync(`${RC1}/tree.bin`, 'hex'),
-    table: readFileSync(`${RC1}/reconciled.csv`, 'utf8'),
-  },
-  'protocol-8',
-);
+valid('rc3', 'Release 1.0.0-rc.3 made it.', {
+  manifest: rc3('shared/manifest'),
+  seal: rc3('shared/seal'),
+  tree: readFileSync(`${RC3}/shared/tree.bin`, 'hex'),
+  table: readFileSync(`${RC3}/shared/reconciled.csv`, 'utf8'),
+});
 
 const typedValues = [-(2n ** 64n), 'A', -5n, -1n, 250n, true, 'savings', null];
 const TYPED_HEADER = 'id,code,balance,opened,changed,active,kind,note';

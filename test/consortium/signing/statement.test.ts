@@ -58,7 +58,7 @@ describe('the signed digest of a statement', () => {
     );
   });
 
-  it('is these bytes in protocol version 8', () => {
+  it('is these bytes', () => {
     expect(digest(base)).toMatchInlineSnapshot(
       `"b1a59a3517514b2a49a166c9efae2b5778337312b7d1b151dc763d98e477552a"`,
     );

@@ -34,14 +34,13 @@ interface Circumstances {
   readonly withheld?: readonly number[];
   /** The bank that reports. Without one, all records are revealed, as in a dry run. */
   readonly self?: number | undefined;
-  readonly trustsKeyIds?: boolean;
 }
 
 /** Reconciles one key, given each bank's other fields, or null if it lacks the key. The last f banks are Byzantine. */
 function run(
   schema: Schema,
   held: readonly (readonly Value[] | null)[],
-  { withheld = [], self, trustsKeyIds = false }: Circumstances = {},
+  { withheld = [], self }: Circumstances = {},
 ) {
   const faults = Math.floor((held.length - 1) / 3);
   const inputs = [...held.keys()];
@@ -59,7 +58,7 @@ function run(
   const revealed = new Map(
     plain.table.rows.map((row) => [row, datasets.map(({ entries }) => entries[0] ?? null)]),
   );
-  const request = { ...plain, versions, trustsKeyIds, ...(self === undefined ? { revealed } : { self }) };
+  const request = { ...plain, versions, ...(self === undefined ? { revealed } : { self }) };
   const outcome = reconcileOutcome(request);
   const rows = sortedRows(outcome);
   const truth = new GroundTruth(facts, { datasets, inputs, requests: new Map([[self ?? 0, request]]) });
@@ -265,8 +264,7 @@ describe('a row is marked as composed', () => {
   });
 
   it('only if more than its key is decided', () => {
-    // Only protocol 9 gives a row to a key that was opened for one holder.
-    const circumstances = { withheld: [1, 2, 3], trustsKeyIds: true };
+    const circumstances = { withheld: [2, 3] };
     const result = run(schemaOf({ owner: TEXT }), [['a'], ['b'], ['c'], ['d']], circumstances);
     expect(result).toMatchObject({ values: [undefined], composedKeys: [] });
   });

@@ -191,7 +191,7 @@ export async function dkgAttacks(): Promise<Attacks> {
     genesisShare: filled(0),
   }));
   const proposed = (bank: ManifestProposal['banks'][number]): ManifestProposal => ({
-    protocol: 9,
+    protocol: 10,
     name: 'x',
     profile: 'shared',
     faults: 0,

@@ -2,7 +2,7 @@
 
 import { Manifest, manifestDigest } from '../../../src/consortium/manifest/manifest.js';
 import { DAY_MS } from '../../../src/consortium/manifest/oprf-terms.js';
-import { NEWEST_PROTOCOL } from '../../../src/consortium/manifest/protocol-version.js';
+import { PROTOCOL_VERSION } from '../../../src/consortium/manifest/protocol-version.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { joinBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
@@ -40,7 +40,6 @@ export interface NetworkTerms {
   readonly allowance?: number;
   readonly version?: number;
   readonly faults?: number;
-  readonly protocol?: number;
   /** Selects one of several sharings of the same key. */
   readonly sharing?: number;
   /** Lists the banks in reverse order. */
@@ -66,7 +65,6 @@ function createManifest({
   faults = 1,
   allowance = 25,
   version = 1,
-  protocol = NEWEST_PROTOCOL,
   sharing = 0,
   isReversed = false,
 }: NetworkTerms) {
@@ -85,7 +83,7 @@ function createManifest({
   const { body: terms, banks } = consortium.manifest;
   const body = {
     ...terms,
-    protocol,
+    protocol: PROTOCOL_VERSION,
     name: 'oprf',
     faults,
     schema,

@@ -10,10 +10,6 @@ it.each(Object.entries(await profileAttacks()))('no rule is broken if %s', (_, a
 });
 
 describe('a collision of key ids', () => {
-  it('still seals an invented key under protocol 9', () => {
-    expect(runWithOneId({ suite, profile: 'shared', protocol: 9 }, LONE_KEYS).keys).toEqual(['invented']);
-  });
-
   it('opens a lone record under guarded if the other key is planted at f honest banks, as documented', () => {
     const terms = { suite, profile: 'guarded', absence: 'abstain' } as const;
     const banks = LONE_KEYS.with(0, { planted: 'x' });
@@ -29,12 +25,10 @@ it('a lone record is opened under guarded once its own key is planted at f hones
   expect(opened({ k: 'planted' })).toContain('secret');
 });
 
-it('a key of one honest bank and one that withholds its version is undecided, but has a row under protocol 9', () => {
+it('a key of one honest bank and one that withholds its version is undecided', () => {
   const withholding = new Map([[3, adversaries['withhold-slices']]]);
   const terms = { suite, profile: 'shared', absence: 'abstain', adversaries: withholding } as const;
-  const run = (protocol: number) => runEpochs({ ...terms, protocol }, [{ k: 'a' }, {}, {}, { k: 'b' }]);
-  expect(run(9)).toMatchObject({ keys: ['k'], violations: [] });
-  expect(run(10)).toMatchObject({
+  expect(runEpochs(terms, [{ k: 'a' }, {}, {}, { k: 'b' }])).toMatchObject({
     keys: [],
     reasons: [expect.stringMatching(/its versions were not opened for 2 holders of one key$/)],
     violations: [],
@@ -60,13 +54,6 @@ describe('a sealed row that one bank lacks while another is down', () => {
     const split = [{ k: 'old' }, { k: 'old' }, {}, {}];
     expect(runEpochs(terms, sealed, split).keys).toEqual([]);
     expect(runEpochs(terms, sealed, split, split)).toMatchObject({ keys: ['k'], violations: [] });
-  });
-
-  it('still leaves the result under protocol 9', () => {
-    expect(runOutage({ suite, profile: 'private', protocol: 9 })).toMatchObject({
-      keys: ['common'],
-      violations: [],
-    });
   });
 });
 

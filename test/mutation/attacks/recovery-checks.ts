@@ -40,7 +40,7 @@ function among(banks: string, script: (cluster: RecoveryCluster) => Promise<void
 }
 
 /** Returns a node whose manifest has other members, under which no simulated node could start. */
-function withManifest(node: RecoveringNode, members: { schema?: Schema; protocol?: number }): RecoveringNode {
+function withManifest(node: RecoveringNode, members: { schema: Schema }): RecoveringNode {
   const real = node.consortium.manifest;
   const descriptors = Object.getOwnPropertyDescriptors({ ...members, indexOf: real.indexOf.bind(real) });
   return { ...node, consortium: { ...node.consortium, manifest: Object.create(real, descriptors) } };
@@ -96,12 +96,6 @@ export const RECOVERY_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
     await expectRefusal(
       cluster.atA((node) => expectPreparable(withManifest(node, { schema: NO_TABLE }), {})),
       'without a table',
-    );
-  }),
-  'the release does not run the protocol': among('a', async (cluster) => {
-    await expectRefusal(
-      cluster.atA((node) => expectPreparable(withManifest(node, { protocol: 8 }), {})),
-      'not protocol 8',
     );
   }),
   'the bank is not a member': among('a', async (cluster) => {

@@ -16,7 +16,7 @@ const FOR_STOP = ESTIMATE.stop | VOTE.stop;
 function splitAfter(proposals: readonly Decision[]): string[] {
   const board = new StatusBoard(thresholds);
   const banks = [0, 1, 2].map(
-    (self) => new StopAgreement({ thresholds, self, delta: 0, protocol: 10 }, board, EPOCH, null),
+    (self) => new StopAgreement({ thresholds, self, delta: 0 }, board, EPOCH, null),
   );
   const step = (self: number, proposal: Decision, heard: readonly number[]) => {
     board.present = heard;

@@ -97,16 +97,15 @@ class Nodes {
 
 // A bank merges changes that fall close together, so it may send fewer. With equal latencies it always decides as it votes.
 it.each([
-  { protocol: 10, size: 4, statuses: 5 },
-  { protocol: 10, size: 5, statuses: 6 },
-  { protocol: 10, size: 6, statuses: 6 },
-  { protocol: 10, size: 7, statuses: 5 },
-  { protocol: 9, size: 4, statuses: 7 },
+  { size: 4, statuses: 5 },
+  { size: 5, statuses: 6 },
+  { size: 6, statuses: 6 },
+  { size: 7, statuses: 5 },
 ])(
-  'each of $size banks sends each other one up to $statuses statuses under protocol $protocol and varying latency',
-  async ({ protocol, size, statuses }) => {
+  'each of $size banks sends each other one up to $statuses statuses under varying latency',
+  async ({ size, statuses }) => {
     const banks = 'abcdefg'.slice(0, size);
-    const nodes = new Nodes({ banks: [...banks], terms: { protocol }, readMs: () => 300 });
+    const nodes = new Nodes({ banks: [...banks], readMs: () => 300 });
     await nodes.start(banks);
     // The repeat that follows a new link is no part of an epoch.
     await nodes.pass(8000);

@@ -1,7 +1,6 @@
 import { readdirSync, statSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
-import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { OprfElementCache } from '../../../src/data/oprf/element-cache.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
@@ -16,8 +15,6 @@ import { OprfParticipant } from '../../../src/protocol/oprf/participant.js';
 import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
 import { type Consortium, createConsortium, keysFrom } from '../../../src/virtual/consortium.js';
 import { Random } from '../../../src/virtual/random.js';
-import { concordat } from '../../cli/built.js';
-import { falseAnswerEvidence } from '../../formats/forgeries.js';
 import { wholeClaims } from '../oprf/harness.js';
 import { BANKS, KEYS, MANIFEST, suite, until, World } from './world.js';
 
@@ -186,14 +183,6 @@ describe('nodes under the private profile', () => {
     const alert = vi.fn();
     new OprfStatusTracker(manifest, { log: { alert } } as never).onEvent({ type: 'wrong-answer', server: 3 });
     expect(alert.mock.calls).toMatchObject([['error', 'OPRF answer wrong', { peer: 'd' }]]);
-  });
-
-  it('cannot be accused with a file of OPRF evidence', async () => {
-    const evidence = toHex(falseAnswerEvidence(first, 3, suite));
-    world.write('e.json', JSON.stringify({ format: 'concordat-tag-evidence', version: 1, evidence }));
-    world.write('m.json', manifestDocument(manifest));
-    const result = await concordat(world.path, 'verify', '--oprf-evidence', 'e.json', '--manifest', 'm.json');
-    expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining('protocol 10 has no evidence') });
   });
 });
 

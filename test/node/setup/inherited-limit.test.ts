@@ -19,11 +19,7 @@ const fitted = defaultDisclosureRateLimit(narrow, 512);
 
 async function inherited(limit: number | null, schema = wide, settings: Settings = {}) {
   const parameters = { disclosureRateLimit: limit };
-  const { manifest } = await consortium(4, 1, {
-    schema: narrow,
-    protocol: settings.protocol ?? 9,
-    parameters,
-  });
+  const { manifest } = await consortium(4, 1, { schema: narrow, parameters });
   const context = { schema, banks: manifest.banks, predecessor: manifest, spell: String };
   return proposedTerms(settings, context).parameters.disclosureRateLimit;
 }

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import * as protocols from '../../../src/consortium/manifest/protocol-version.js';
-import { NEWEST_PROTOCOL } from '../../../src/consortium/manifest/protocol-version.js';
+import { PROTOCOL_VERSION } from '../../../src/consortium/manifest/protocol-version.js';
 import { nodeFileSystem } from '../../../src/host/storage/file-system.js';
 import { FileLock } from '../../../src/host/storage/lock.js';
 import * as migration from '../../../src/node/storage/migration.js';
@@ -234,8 +234,8 @@ describe('a state folder', () => {
 
   it('tells a newer command which protocol its node runs', () => {
     new Computer({ ...OWN_LABEL, software: '0.9.0' }).operate(() => {
-      expectNodeRuns(STATE, NEWEST_PROTOCOL);
-      expect(() => expectNodeRuns(STATE, NEWEST_PROTOCOL + 1)).toThrow('runs Concordat 0.9.0');
+      expectNodeRuns(STATE, PROTOCOL_VERSION);
+      expect(() => expectNodeRuns(STATE, PROTOCOL_VERSION + 1)).toThrow('runs Concordat 0.9.0');
     });
   });
 
@@ -246,7 +246,7 @@ describe('a state folder', () => {
     for (const [i, bank] of ['c', 'd'].entries()) {
       const node = cluster.node(bank);
       await node.handle!.close();
-      const later = { ...OWN_LABEL, software: '99.0.0', newestProtocol: NEWEST_PROTOCOL + 1 };
+      const later = { ...OWN_LABEL, software: '99.0.0', newestProtocol: PROTOCOL_VERSION + 1 };
       node.computer.operate(() => writeStateLabel(node.path('state'), later));
       await cluster.start(bank);
       await cluster.seal(i + 1);

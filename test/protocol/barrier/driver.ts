@@ -1,6 +1,5 @@
 /** Drives one real start barrier by hand. The tests and the explorer play its host and the other three banks. */
 
-import { NEWEST_PROTOCOL } from '../../../src/consortium/manifest/protocol-version.js';
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import type {
   BarrierInput,
@@ -87,7 +86,6 @@ export class Driver {
     const daily = (time: number) => first + DAY * (Math.floor((time - first) / DAY) + 1);
     this.barrier = new StartBarrier({
       thresholds: { size: 4, faults: 1, quorum: 3 },
-      protocol: NEWEST_PROTOCOL,
       self: 0,
       firstEpoch: 0,
       delta: DELTA,

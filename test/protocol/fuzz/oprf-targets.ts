@@ -18,7 +18,6 @@ import { ConcordatError, isConcordatError } from '../../../src/crypto/encoding/e
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { OprfClient } from '../../../src/protocol/oprf/client.js';
 import { type OprfEffect, runOprfJob } from '../../../src/protocol/oprf/effects.js';
-import { verifyOprfEvidence } from '../../../src/protocol/oprf/evidence.js';
 import {
   type OprfMessageBody,
   oprfMessageCodec,
@@ -26,10 +25,7 @@ import {
 } from '../../../src/protocol/oprf/messages.js';
 import { OprfServer } from '../../../src/protocol/oprf/server.js';
 import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
-import { createConsortium as createLocalConsortium } from '../../../src/virtual/consortium.js';
-import { Random } from '../../../src/virtual/random.js';
 import { dryRunSecrets } from '../../../src/virtual/secrets.js';
-import { falseAnswerEvidence } from '../../formats/forgeries.js';
 import { bytewise, CHEAP, coded, SIGNED, type Target } from './target.js';
 
 const filled = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
@@ -68,29 +64,7 @@ type OprfConsortium = ReturnType<typeof createConsortium>;
 /** Returns the targets for the OPRF and its DKG. A Byzantine bank signs the mutants, so that they pass the signature check. */
 export function oprfTargets(schema: Schema, suite: Suite): Target[] {
   const consortium = createConsortium(schema, suite);
-  return [
-    ...evaluationTargets(consortium, suite),
-    evidenceTarget(schema, suite),
-    ...dealing(consortium, suite),
-  ];
-}
-
-/** Returns the target for OPRF evidence, which only protocol 8 has. */
-function evidenceTarget(schema: Schema, suite: Suite): Target {
-  const ids = [...'abcd'];
-  const oprf = { allowances: ids.map(() => 100) };
-  const terms = { name: 'oprf', ids, faults: 1, schema, oprf, protocol: 8 };
-  const consortium = createLocalConsortium({ ...terms, suite, random: new Random(1) });
-  return bytewise({
-    name: 'OPRF evidence',
-    weight: SIGNED,
-    samples: [0, 64].map((length) =>
-      falseAnswerEvidence(consortium, BYZANTINE, suite, new Uint8Array(length)),
-    ),
-    read: (bytes) => {
-      if (verifyOprfEvidence(consortium.manifest, bytes).server !== BYZANTINE) throw new Error('slander');
-    },
-  });
+  return [...evaluationTargets(consortium, suite), ...dealing(consortium, suite)];
 }
 
 /** These effects, and those of the jobs among them. */

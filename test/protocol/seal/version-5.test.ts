@@ -11,7 +11,7 @@ const read = (name: string) =>
 
 it('names both versions when it refuses the manifest and seal of an earlier protocol version', async () => {
   await expect(verifySeal(read('manifest.json'), read('seal.json'))).rejects.toMatchObject({
-    detail: { code: 'VERSION_UNSUPPORTED', what: 'protocol', found: 5, oldest: 8, needsUpgrade: false },
+    detail: { code: 'VERSION_UNSUPPORTED', what: 'protocol', found: 5, oldest: 10, needsUpgrade: false },
   });
 });
 

@@ -1,6 +1,6 @@
 import { genesisCommitment, Manifest, manifestDigest } from '../../../../src/consortium/manifest/manifest.js';
 import { DEFAULT_PARAMETERS } from '../../../../src/consortium/manifest/parameters.js';
-import { NEWEST_PROTOCOL } from '../../../../src/consortium/manifest/protocol-version.js';
+import { PROTOCOL_VERSION } from '../../../../src/consortium/manifest/protocol-version.js';
 import { defaultSuite } from '../../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../../src/crypto/bls/load.js';
 import { BankSecrets, publicKeys } from '../../../../src/crypto/keys/keys.js';
@@ -59,7 +59,7 @@ async function createTestBanks(): Promise<TestBanks> {
   const manifestOf = (name: string): Manifest => {
     const banks = [...name].map((id) => all.get(id)!.entry);
     const body = {
-      protocol: NEWEST_PROTOCOL,
+      protocol: PROTOCOL_VERSION,
       name,
       faults: 1,
       schema,
