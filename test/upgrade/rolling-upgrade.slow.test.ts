@@ -58,7 +58,7 @@ export default {
   },
 };`;
 
-const [versionLine, startLine, raiseLine, checkLine, historyLine, guardLine] = guideLines('sh');
+const [versionLine, startLine, checkLine, historyLine, guardLine] = guideLines('sh');
 const [versionOutput, checkOutput] = guideLines('text');
 
 const apis = new Map<string, Api>();
@@ -126,8 +126,7 @@ async function awaitOperations(): Promise<void> {
  * @param releases the release of each bank, in the order of `BANKS`, or null if it is stopped
  */
 async function expectService(...releases: (Release | null)[]): Promise<void> {
-  const labels = BANKS.map((bank) => (nodes.has(bank) ? folder.json(`${bank}/state/version.json`) : null));
-  expect(labels.map((label) => label?.newestProtocol)).toEqual(releases.map((each) => each?.newestProtocol));
+  expect(BANKS.map((bank) => nodes.get(bank)?.release ?? null)).toEqual(releases);
   for (const bank of nodes.keys())
     await until(async () => (await apis.get(bank)!.request('/ready')).status === 200);
   await awaitOperations();
@@ -172,9 +171,9 @@ async function createConsortium(profile: 'shared' | 'private', absence = 'vote')
   for (const [bank, api] of apis) submitters.add(bank, api);
 }
 
-/** Runs `node change` at all banks, and waits until their nodes have switched to a manifest of protocol 10. */
+/** Runs `node change` at all banks, and waits until their nodes have switched to the new manifest. */
 async function changeTerms(line: string): Promise<void> {
-  const countSwitches = () => logged('listening').filter(({ protocol }) => protocol === 10).length;
+  const countSwitches = () => logged('listening').length;
   const before = countSwitches();
   await Promise.all(BANKS.map((bank) => outputOf(start(NEW, line, bank))));
   await until(() => {
@@ -239,7 +238,7 @@ describe('a rolling upgrade from the shared profile to the guarded one', { timeo
   }
 
   it('is between two releases that name their versions', async () => {
-    expect(await outputOf(start(OLD, versionLine!))).toBe(`${OLD.version} (protocol 8 and 9)\n`);
+    expect(await outputOf(start(OLD, versionLine!))).toBe(`${OLD.version} (protocol 9 and 10)\n`);
     expect(await outputOf(start(NEW, versionLine!))).toBe(`${versionOutput}\n`);
   });
 
@@ -254,15 +253,7 @@ describe('a rolling upgrade from the shared profile to the guarded one', { timeo
     await expectService(...BANKS.map((_, i) => (i <= BANKS.indexOf(bank) ? NEW : OLD)));
   });
 
-  it('refuses the guarded profile under protocol 9', async () => {
-    expect(await outputOf(start(NEW, guardLine!, 'north'), 2)).toContain('needs protocol 10');
-  });
-
-  it('raises the protocol version, and keeps the profile and a row that two banks hold', async () => {
-    await changeTerms(raiseLine!);
-    expect(await outputOf(start(NEW, checkLine!, 'north'))).toContain(checkOutput);
-    await expectService(NEW, NEW, NEW, NEW);
-    expect(folder.json(SUCCESSOR)).toMatchObject({ protocol: 10, profile: 'shared' });
+  it('keeps a row that two banks hold', async () => {
     expect(await agreedAccounts()).toEqual(['1', '2', '3', '4', '5']);
   });
 
@@ -278,7 +269,7 @@ describe('a rolling upgrade from the shared profile to the guarded one', { timeo
 
   it('has lost no scheduled epoch and no operation, and nobody is accused', expectNothingLost);
 
-  it('leaves one history across both changes', async () => {
+  it('leaves one history across the upgrade and the change', async () => {
     expect(await outputOf(start(NEW, historyLine!, 'north'))).toContain(`${scheduled.length} seals`);
   });
 
@@ -297,8 +288,6 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
 
   it('refuses to start the new release while the old one runs on the folder', async () => {
     expect(await outputOf(start(NEW, startLine!, 'north'), 1)).toContain('a second copy of the bank');
-    // `node change` relies on this label to know which release runs.
-    expect(folder.json('north/state/version.json').newestProtocol).toBe(OLD.newestProtocol);
   });
 
   it('continues with one new bank, also while the next one is stopped', async () => {
@@ -329,23 +318,20 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
     await expectService(NEW, NEW, NEW, OLD);
   });
 
-  it('lets a bank roll back and sign at once, but not sign for the new protocol', async () => {
+  it('lets a bank roll back and sign at once', async () => {
     await switchRelease(OLD, 'north');
-    expect(await outputOf(start(NEW, raiseLine!, 'north'), 2)).toContain(
-      `node runs Concordat ${OLD.version}, which lacks protocol 10`,
-    );
     await stopNode('west');
     await expectService(OLD, NEW, NEW, null);
   });
 
-  it('reaches all banks, which still run protocol 9', async () => {
+  it('reaches all banks', async () => {
     await startNode(NEW, 'west');
     await expectService(OLD, NEW, NEW, NEW);
     await switchRelease(NEW, 'north');
     await expectService(NEW, NEW, NEW, NEW);
   });
 
-  it('leaves seals of protocol 9 that both releases verify', async () => {
+  it('leaves seals that both releases verify', async () => {
     const manifest = folder.json('north/manifest.json');
     const seals = scheduled.map((_, epoch) => sealOf('north', epoch));
     // One process checks all seals, because a command for each would take longer than the epochs did.
@@ -359,27 +345,24 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
     }
   });
 
-  it('raises the protocol version, and keeps the table and the OPRF key', async () => {
+  it('changes the terms, and keeps the table and the OPRF key', async () => {
     const first = scheduled.length;
-    await changeTerms(raiseLine!);
+    await changeTerms('node change --config $BANK/node.json --delta 600');
     await expectService(NEW, NEW, NEW, NEW);
     const before = folder.json('north/manifest.json');
     const after = folder.json(SUCCESSOR);
-    expect([before.protocol, after.protocol]).toEqual([9, 10]);
-    expect(after).toMatchObject({ profile: 'private', oprf: before.oprf });
+    expect(after).toMatchObject({ profile: 'private', oprf: before.oprf, parameters: { delta: 600 } });
     // A successor that started empty would have a store of bases of its own.
     expect(readdirSync(folder.at(`north/state/from-${first}`))).not.toContain('bases');
     expect(await outputOf(start(NEW, checkLine!, 'north'))).toContain(checkOutput);
-    expect(await outputOf(start(NEW, raiseLine!.replace('10', '9'), 'north'), 2)).toContain('cannot go back');
   });
 
   it('has lost no scheduled epoch and no operation, and nobody is accused', expectNothingLost);
 
-  it('leaves a history that the new release verifies at every bank, and the old one cannot check', async () => {
+  it('leaves a history that the new release verifies at every bank, and the old one too', async () => {
     for (const bank of BANKS)
       expect(await outputOf(start(NEW, historyLine!, bank))).toContain(`${scheduled.length} seals`);
-    const newest = `verify --manifest ${SUCCESSOR} ${resultOf('north', scheduled.length - 1)}/seal.json`;
-    expect(await outputOf(start(OLD, newest), 2)).toMatch(/protocol version 10.*upgrade Concordat/);
+    expect(await outputOf(start(OLD, historyLine!, 'north'))).toContain(`${scheduled.length} seals`);
   });
 });
 

@@ -21,8 +21,6 @@ import { PREVIOUS_DIST, PREVIOUS_VERSION, usePreviousRelease } from './previous-
 export interface Release {
   readonly cli: string;
   readonly version: string;
-  /** This tells the releases apart, because the package keeps its last version until the next release. */
-  readonly newestProtocol: number;
 }
 
 const OLD_BUNDLE = join(process.env.CONCORDAT_TEST_RUN!, 'previous-cli');
@@ -30,9 +28,8 @@ const OLD_CACHE = join(process.env.CONCORDAT_TEST_RUN!, 'previous-cache');
 export const OLD: Release = {
   cli: join(OLD_BUNDLE, 'main.mjs'),
   version: PREVIOUS_VERSION,
-  newestProtocol: 9,
 };
-export const NEW: Release = { cli: BUNDLED_CLI, version: PACKAGE.version, newestProtocol: 10 };
+export const NEW: Release = { cli: BUNDLED_CLI, version: PACKAGE.version };
 export const BANKS = ['north', 'south', 'east', 'west'];
 export const HOUR_MS = 3_600_000;
 /** Shifts a process's wall clock by the number in a file. Epochs are hourly, so each is due exactly when the test says. */
@@ -54,6 +51,7 @@ const [, startLine] = guideLines('sh');
 type LogLine = Record<string, any>;
 
 interface Run {
+  readonly release: Release;
   readonly line: string;
   readonly child: ChildProcess;
   readonly lines: LogLine[];
@@ -80,7 +78,14 @@ export function start(release: Release, line: string, bank = ''): Run {
     cwd: folder.path,
     env: { ...process.env, CONCORDAT_PASSWORD: PASSWORD, CONCORDAT_TEST_CACHE: cacheOf(release) },
   });
-  const run: Run = { line, child, lines: [], output: '', ended: once(child, 'close').then(([code]) => code) };
+  const run: Run = {
+    release,
+    line,
+    child,
+    lines: [],
+    output: '',
+    ended: once(child, 'close').then(([code]) => code),
+  };
   for (const stream of [child.stdout, child.stderr])
     createInterface(stream).on('line', (text) => {
       if (/^\{.*\}$/.test(text)) run.lines.push(JSON.parse(text));
@@ -101,7 +106,7 @@ export async function startNode(release: Release, bank: string, line = startLine
   nodes.set(bank, node);
   await until(() => logged('in service', [node]).length > 0 || node.child.exitCode !== null);
   expect(node.child.exitCode, node.output).toBeNull();
-  expect(logged('listening', [node])).toMatchObject([{ protocol: 9, software: release.version }]);
+  expect(logged('listening', [node])).toMatchObject([{ protocol: 10, software: release.version }]);
 }
 
 export async function stopNode(bank: string): Promise<void> {
