@@ -180,7 +180,7 @@ export const FORMATS = {
   },
   label: {
     file: LABEL_FILE,
-    write: (folder) => void writeStateLabel(folder, { ...OWN_LABEL, migratingFrom: 1 }),
+    write: (folder) => void writeStateLabel(folder, OWN_LABEL),
     read: readStateLabel,
   },
   observations: {
