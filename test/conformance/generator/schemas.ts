@@ -166,7 +166,7 @@ wellSigned(
 );
 wellSigned(
   'schema-matching',
-  'MATCHING_REMOVED',
-  'The schema has the member matching.',
+  'ENCODING_NOT_CANONICAL',
+  'The schema begins with the marker of a removed member.',
   withSchema({}, (hex) => `8100027b7d${hex}`),
 );
