@@ -1,9 +1,9 @@
 // Checks that `src` is no larger than its ceiling. Comments, blank lines, imports and re-exports are free. Tokens are counted
 // as well as lines, so that joining lines gains nothing.
 //
-// `node tools/check-size.mjs [FOLDER]` prints the size, and exits with 1 if it is above the ceiling.
+// `node tools/check-size.mjs` prints the size, and exits with 1 if it is above the ceiling.
 import { readdirSync, readFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import ts from 'typescript';
 
 /** The largest allowed size. To make room, delete code: the change that exceeds a ceiling must not raise it. */
@@ -30,7 +30,7 @@ function sizeOf(file) {
   return { 'code lines': lines.size, tokens: tokens.length };
 }
 
-const folder = resolve(process.argv[2] ?? join(import.meta.dirname, '../src'));
+const folder = join(import.meta.dirname, '../src');
 const sizes = readdirSync(folder, { recursive: true })
   .filter((name) => /\.[cm]?[jt]s$/.test(name))
   .map((name) => sizeOf(join(folder, name)));

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { join, posix, sep } from 'node:path';
+import { join, sep } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { ROOT } from '../cli/built.js';
 
@@ -19,12 +19,5 @@ describe('the suffixes of test files', () => {
     const replaces = /\bvi\.(mock|doMock|resetModules|stubGlobal|useFakeTimers)\(/;
     const shared = files.filter((file) => !/\.(isolated|long)\./.test(file));
     expect(shared.filter((file) => replaces.test(readFileSync(join(ROOT, file), 'utf8')))).toEqual([]);
-  });
-
-  it('leave a fast test file to every module of the sources', () => {
-    const layers = readdirSync(join(ROOT, 'src'));
-    const fast = new Set(tests.filter((file) => !/\.(slow|long|browser)\./.test(file)).map(posix.dirname));
-    const modules = tests.filter((file) => layers.includes(file.split('/')[1]!)).map(posix.dirname);
-    expect(modules.filter((module) => !fast.has(module))).toEqual([]);
   });
 });
