@@ -11,8 +11,8 @@ import { Installed } from './installed.js';
 
 /** The limits in bytes, gzipped. */
 const MAX_VERIFY_LOADED = 90_000;
-const MAX_VERIFY_IN_ONE_FILE = 145_000;
-const MAX_VERIFY_SEAL_IN_ONE_FILE = 125_000;
+const MAX_VERIFY_IN_ONE_FILE = 120_000;
+const MAX_VERIFY_SEAL_IN_ONE_FILE = 96_000;
 const MAX_SHAMIR = 15_000;
 
 const TREE_BUILDER = /node_modules\/(merkletreejs|buffer)\//;
@@ -132,7 +132,7 @@ describe('concordat/verify', async () => {
   });
 
   it.each(['concordat', 'concordat/verify'])(
-    'verifySeal of %s takes at most 125 kB in one file, with all checks of evidence',
+    'verifySeal of %s takes at most 96 kB in one file, with all checks of evidence',
     async (entry) => {
       await bundle(project, `export { isConcordatError, verifySeal } from '${entry}';`, directory);
       expect(gzippedSize(directory, ['main.js'])).toBeLessThanOrEqual(MAX_VERIFY_SEAL_IN_ONE_FILE);

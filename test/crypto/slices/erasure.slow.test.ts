@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
-import { afterEach, describe, expect, it, vi } from 'vitest';
-import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
+import { describe, expect, it } from 'vitest';
+import { joinBytes } from '../../../src/crypto/encoding/bytes.js';
 import {
   decode,
   encode,
@@ -10,7 +9,7 @@ import {
   MAX_CODED,
   MAX_FRAGMENTS,
 } from '../../../src/crypto/slices/erasure.js';
-import { reedSolomonModule } from '../../../src/crypto/slices/reed-solomon-module.js';
+import { encodeWithPackage } from '../../../tools/bench/reed-solomon-package.js';
 import { codeOf, NONSENSE, pick, randomness, subsets } from '../fixtures/sharing-fixture.js';
 
 // The code a second time, with nothing but tables of GF(2^8) modulo x^8 + x^4 + x^3 + x^2 + 1.
@@ -50,12 +49,6 @@ function reference(payload: Uint8Array, k: number, n: number): Uint8Array[] {
           ),
     ),
   );
-}
-
-/** The part of WebAssembly that is watched. */
-interface Compiler {
-  readonly Module: unknown;
-  readonly Instance: new (module: object) => { exports: { memory: { readonly buffer: ArrayBuffer } } };
 }
 
 const last = (k: number, n: number): number[] => Array.from({ length: k }, (_, i) => n - 1 - i);
@@ -112,6 +105,26 @@ describe('encode', () => {
       expect(encode(randomness(n, 300), k, n)).toEqual(reference(randomness(n, 300), k, n));
   });
 
+  function expectBytesOfPackage(k: number, n: number, length: number): void {
+    const payload = randomness(n, length);
+    const fragments = encode(payload, k, n);
+    expect(joinBytes(fragments), `${k} of ${n}`).toEqual(encodeWithPackage(payload, k, n));
+    for (const indices of [last(k, n), pick(length, k, n)])
+      expect(decode(some(fragments, indices), k, n, length), `${k} of ${n}`).toEqual(payload);
+  }
+
+  it('gives the bytes of reed-solomon-erasure.wasm for every shape up to 40 fragments, and for the largest', () => {
+    for (let n = 2; n <= 40; n++) for (let k = 1; k < n; k++) expectBytesOfPackage(k, n, 500 + n);
+    for (const k of [1, 86, 255]) expectBytesOfPackage(k, MAX_FRAGMENTS, 3000);
+  });
+
+  it.each([8191, 8192, 8193, 20_000])(
+    'gives those bytes for fragments of %i bytes, around the end of a stripe',
+    (each) => {
+      expectBytesOfPackage(5, 14, 5 * each - 1);
+    },
+  );
+
   it('is systematic, padded with zeros, all of one length', () => {
     const fragments = encode(Uint8Array.of(1, 2, 3, 4, 5, 6, 7), 3, 5);
     expect(fragments.slice(0, 3).map((f) => [...f])).toEqual([
@@ -129,7 +142,7 @@ describe('encode', () => {
     );
   });
 
-  it('gives the payload alone without parity, where the coder would trap', () => {
+  it('gives the payload alone without parity', () => {
     expect(encode(Uint8Array.of(1, 2, 3), 2, 2)).toEqual([Uint8Array.of(1, 2), Uint8Array.of(3, 0)]);
     expect(encode(Uint8Array.of(5), 1, 1)).toEqual([Uint8Array.of(5)]);
   });
@@ -140,7 +153,7 @@ describe('encode', () => {
     expect(payload).toEqual(randomness('kept', 100));
   });
 
-  it('refuses what the coder would trap on, before it is asked', () => {
+  it('refuses an impossible shape', () => {
     const refused = (k: unknown, n: unknown) =>
       codeOf(() => encode(new Uint8Array(8), k as number, n as number));
     for (const n of [257, 258, 1000, 2 ** 32, Number.POSITIVE_INFINITY])
@@ -261,54 +274,5 @@ describe('decode', () => {
     );
     const results = subsets(3, 5).map((set) => decode(some(tampered, set), 3, 5, 10).join());
     expect(new Set(results).size).toBeGreaterThan(2);
-  });
-});
-
-describe('the coder', () => {
-  afterEach(() => {
-    vi.unstubAllGlobals();
-    vi.resetModules();
-  });
-
-  it('is, byte for byte, the module of the package', () => {
-    const path =
-      '../../../node_modules/@digitaldefiance/reed-solomon-erasure.wasm/dist/reed_solomon_erasure_bg.wasm';
-    const module = readFileSync(new URL(path, import.meta.url));
-    expect(module.equals(reedSolomonModule()), 'run tools/inline-reed-solomon.mjs').toBe(true);
-  });
-
-  it('stays correct and within bounded memory over many calls with different parameters', async () => {
-    const real = (globalThis as unknown as { WebAssembly: Compiler }).WebAssembly;
-    const memories: { readonly buffer: ArrayBuffer }[] = [];
-    class Watched {
-      constructor(module: object) {
-        const instance = new real.Instance(module);
-        memories.push(instance.exports.memory);
-        // biome-ignore lint/correctness/noConstructorReturn: stands for the real one
-        return instance;
-      }
-    }
-    vi.resetModules();
-    vi.stubGlobal('WebAssembly', { Module: real.Module, Instance: Watched });
-    const fresh = await import('../../../src/crypto/slices/erasure.js');
-    const bytes = randomness('many', 40_000);
-    for (let i = 0; i < 900; i++) {
-      const k = 1 + ((i * 7) % 40);
-      const n = k + 1 + ((i * 13) % 60);
-      const payload = bytes.subarray(0, k * (1 + ((i * 11) % 900)));
-      const fragments = some(fresh.encode(payload, k, n), i % 2 === 0 ? pick(i, k, n) : last(k, n));
-      const decoded = fresh.decode(fragments, k, n, payload.length);
-      if (!equalBytes(decoded, payload)) expect.unreachable(`wrong in round ${i}`);
-    }
-    expect(memories.length).toBeGreaterThan(1);
-    for (const { buffer } of memories) expect(buffer.byteLength).toBeLessThan(2 ** 25);
-  });
-
-  it('needs neither the file system nor the network', async () => {
-    vi.resetModules();
-    vi.stubGlobal('fetch', () => expect.unreachable());
-    vi.stubGlobal('process', undefined);
-    const fresh = await import('../../../src/crypto/slices/erasure.js');
-    expect(fresh.encode(Uint8Array.of(1, 2), 2, 3)).toEqual(reference(Uint8Array.of(1, 2), 2, 3));
   });
 });
