@@ -1,6 +1,6 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { staleReports, updateReports } from '../../tools/api/report.js';
 import { build, ROOT } from '../cli/built.js';
 import { SamplePackage } from './sample-package.js';
@@ -54,4 +54,18 @@ describe('an API report', () => {
     expect(updateReports(sample.root)).toEqual(['api/sample-gone.api.md']);
     expect(staleReports(sample.root)).toEqual([]);
   });
+});
+
+it('a declaration that two entry points export is in one report, and the other notices when its export goes', () => {
+  const sample = new SamplePackage(['index', 'other']);
+  onTestFinished(() => sample.remove());
+  sample.declare('index', DECLARATIONS);
+  sample.declare('other', "export { pay } from './index.js';");
+  const [other, index] = updateReports(sample.root).map((file) =>
+    readFileSync(join(sample.root, file), 'utf8'),
+  );
+  expect(index).toMatch(/function pay.*type Unit/s);
+  expect(other).toContain("```ts\nexport { pay } from 'sample';\n```");
+  sample.declare('other', 'export {};');
+  expect(staleReports(sample.root)).toEqual(['api/sample-other.api.md']);
 });

@@ -1,5 +1,5 @@
-// Makes the API reports in api/ with API Extractor, from the built declaration files. A report has every signature
-// that one entry point exposes, including those of types that it does not export.
+// Makes the API reports in api/ with API Extractor, from the built declaration files. Together they have every signature
+// that an entry point exposes, including those of types that none exports. Each declaration is in one report.
 import {
   existsSync,
   mkdirSync,
@@ -12,6 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CompilerState, Extractor, ExtractorConfig, ExtractorLogLevel } from '@microsoft/api-extractor';
+import ts from 'typescript';
 import { type EntryPoint, entryPoints } from './surface.js';
 
 const FOLDER = 'api';
@@ -55,18 +56,57 @@ function makeReports(root: string): Map<string, string> {
     const compilerState = CompilerState.create(configOf(root, entries[0]!, scratch), {
       additionalEntryPoints: entries.map(({ types }) => types),
     });
-    return new Map(
-      entries.map((entry) => [
-        `${FOLDER}/${reportName(entry)}`,
-        extract(entry, configOf(root, entry, scratch), compilerState),
-      ]),
+    const statements = entries.flatMap((entry) =>
+      statementsOf(entry, extract(entry, configOf(root, entry, scratch), compilerState)),
     );
+    return new Map(entries.map((entry) => [`${FOLDER}/${reportName(entry)}`, reportOf(entry, statements)]));
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }
 }
 
 const reportName = ({ name }: EntryPoint): string => name.replaceAll('/', '-') + SUFFIX;
+
+/** A statement that an entry point exposes. */
+interface Statement {
+  readonly entry: EntryPoint;
+  readonly text: string;
+  /** The text without the keyword `export`. It is the same in all entry points that expose the statement. */
+  readonly signature: string;
+  /** The name that it declares, if the entry point exports it. */
+  readonly exportedName: string | undefined;
+}
+
+function statementsOf(entry: EntryPoint, report: string): Statement[] {
+  const code = /^```ts\n(.*)^```/ms.exec(report)![1]!;
+  const file = ts.createSourceFile('report.d.ts', code, ts.ScriptTarget.Latest);
+  return file.statements.map((statement) => {
+    const text = statement.getFullText(file).trim();
+    const exportedName = /^export (?:abstract )?\w+ (\w+)/m.exec(text)?.[1];
+    return { entry, text, exportedName, signature: text.replace(/^export /m, '') };
+  });
+}
+
+/**
+ * Returns the report of an entry point. A statement belongs to the first entry point that exports it, or else to the first
+ * that uses it. Another one that exports it gets a line that says so, because dropping that export changes the API too.
+ */
+function reportOf(entry: EntryPoint, statements: readonly Statement[]): string {
+  const reexports = new Set<string>();
+  const declarations: string[] = [];
+  for (const { text, signature, exportedName } of statements.filter((each) => each.entry === entry)) {
+    const copies = statements.filter((each) => each.signature === signature);
+    const owner = (copies.find((each) => each.exportedName) ?? copies[0]!).entry;
+    if (owner === entry || text.startsWith('export {')) declarations.push(text);
+    else if (exportedName) reexports.add(`export { ${exportedName} } from '${owner.name}';`);
+  }
+  const code = [[...reexports].join('\n'), ...declarations].join('\n\n').trim();
+  return [
+    `## API report for \`${entry.name}\``,
+    '> `npm run api` writes this file. A type that it does not declare is in another report of this folder.',
+    `\`\`\`ts\n${code}\n\`\`\`\n`,
+  ].join('\n\n');
+}
 
 function extract(entry: EntryPoint, config: ExtractorConfig, compilerState: CompilerState): string {
   const errors: string[] = [];
@@ -83,7 +123,6 @@ function extract(entry: EntryPoint, config: ExtractorConfig, compilerState: Comp
     throw new Error(`The declarations of ${entry.name} have errors:\n${errors.join('\n')}`);
   return (
     readFileSync(join(config.reportFolder, reportName(entry)), 'utf8')
-      .replace(/^## .*/, `## API report for \`${entry.name}\``)
       // API Extractor keeps the docstrings inside unions, but a change of wording is no change of the API.
       .replaceAll(/^ *\/\*\*.*?\*\/\n/gms, '')
       // It marks everything as @public, even a type that is not exported. Other checks cover docstrings.
