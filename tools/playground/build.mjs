@@ -36,7 +36,7 @@ const page = `<!doctype html>
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<meta http-equiv="Content-Security-Policy" content="default-src 'none'; script-src ${allowed(main)} 'wasm-unsafe-eval'; style-src ${allowed(style)}; worker-src blob:; img-src data:; base-uri 'none'; form-action 'none'">
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; script-src ${allowed(main)}; style-src ${allowed(style)}; worker-src blob:; img-src data:; base-uri 'none'; form-action 'none'">
 <title>Concordat playground</title>
 <link rel="icon" href="data:,">
 <style>${style}</style>
