@@ -74,7 +74,7 @@ interface Library {
 }
 
 const PACKAGE = 'pkcs11js';
-const INSTALL = 'npm install pkcs11js@2.1.6';
+const INSTALL = 'npm install pkcs11js@2.1.7';
 
 // Constants from PKCS #11 3.0. The package lacks those for Edwards curves.
 const CKA = {

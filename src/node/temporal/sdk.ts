@@ -4,7 +4,7 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { PartitionedBank } from '../setup/partitions.js';
 
 const INSTALL =
-  'npm install @temporalio/activity@1.24.0 @temporalio/client@1.24.0 @temporalio/worker@1.24.0 @temporalio/workflow@1.24.0';
+  'npm install @temporalio/activity@1.28.0 @temporalio/client@1.28.0 @temporalio/worker@1.28.0 @temporalio/workflow@1.28.0';
 
 /** The failures of {@link runWorker} and {@link runEpoch}. Each is the `detail` of a `ConcordatError`. */
 export type TemporalError =

@@ -78,7 +78,7 @@ it('a missing package is named in one line', async () => {
   const run = start('token login x.keystore.json --pin-file pin', '', ['--import', './hide.mjs']);
   expect(await run.ended).toBe(2);
   expect(run.output).toBe(
-    'concordat: a token needs a package: npm install pkcs11js@2.1.6 (in a clone of Concordat: node tools/ci-packages/install.mjs)\n',
+    'concordat: a token needs a package: npm install pkcs11js@2.1.7 (in a clone of Concordat: node tools/ci-packages/install.mjs)\n',
   );
 });
 
