@@ -18,8 +18,8 @@ import { licenceOf } from './licences.mjs';
 
 const ROOT = resolve(import.meta.dirname, '..');
 
-/** Entries of dist/ that have no source in src/: the bundles, the list for npm, and the lock of tests that build. */
-const WITHOUT_SOURCE = new Set(['playground', 'report/html/chart-library.js', '.building', '.npmignore']);
+/** Entries of dist/ that have no source in src/: the bundles, and the lock of tests that build. */
+const WITHOUT_SOURCE = new Set(['playground', 'report/html/chart-library.js', '.building']);
 
 /** The files outside src/ and tools/ on which the output depends. The lock file stands for the installed packages. */
 const SETTINGS = ['LICENSE', 'package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.build.json'];
@@ -113,11 +113,11 @@ function emitDeclarations() {
     stdio: 'inherit',
   });
   if (status !== 0) process.exit(status ?? 1);
-  ignoreUnreachableDeclarations();
+  removeUnreachableDeclarations();
 }
 
-/** Keeps out of the package every declaration file that no entry point imports, directly or indirectly. */
-function ignoreUnreachableDeclarations() {
+/** Deletes every declaration file that no entry point imports, directly or indirectly. */
+function removeUnreachableDeclarations() {
   const { exports } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
   const reachable = new Set(
     Object.values(exports).flatMap(({ types }) => (types ? [posix.normalize(types)] : [])),
@@ -128,12 +128,11 @@ function ignoreUnreachableDeclarations() {
     for (const [, stem] of code.matchAll(/(?:from |import[ (])['"](\.[^'"]+)\.js['"]/g))
       reachable.add(posix.join(posix.dirname(file), `${stem}.d.ts`));
   }
-  const unreachable = filesIn('dist').filter((name) => name.endsWith('.d.ts') && !reachable.has(name));
-  const lines = unreachable.map((name) => `/${posix.relative('dist', name)}\n`);
-  writeFileSync(join(ROOT, 'dist/.npmignore'), lines.join(''));
+  const unreachable = filesIn('dist').filter((name) => isDeclarationOutput(name) && !reachable.has(name));
+  for (const name of unreachable) rmSync(join(ROOT, name));
 }
 
-const isDeclarationOutput = (name) => name.endsWith('.d.ts') || name === 'dist/.npmignore';
+const isDeclarationOutput = (name) => name.endsWith('.d.ts');
 
 const { values: options } = parseArgs({ options: { 'no-types': { type: 'boolean' } } });
 const inputs = [...SETTINGS, ...filesIn('src')];
