@@ -12,11 +12,12 @@ import * as thread from '../../src/system/thread.js';
 import { build, ROOT } from '../cli/built.js';
 import { PACKAGE } from '../package/installed.js';
 import { withCachedCrypto } from './cached-crypto.js';
-import { V8_FLAGS } from './v8-flags.js';
+import { CHILD_V8_FLAGS } from './v8-flags.js';
 
 const DIST = join(ROOT, 'dist', sep);
 const FOLDER = join(process.env.CONCORDAT_TEST_RUN!, 'cli');
 const LOADER = join(import.meta.dirname, 'precompiled.cjs');
+const LAZY_WIDTH = join(import.meta.dirname, 'lazy-string-width.cjs');
 
 /** The programs of dist/ that are bundled, by their names in the bundle. */
 const PROGRAMS = {
@@ -56,6 +57,7 @@ function asFunction(code: string): string {
 function relocated(path: string, { folder, dist }: Variant): string {
   let code = readFileSync(path, 'utf8');
   code = code.replaceAll('import.meta.url', JSON.stringify(pathToFileURL(path)));
+  code = code.replace('"string-width"', JSON.stringify(LAZY_WIDTH));
   for (const [name, program] of Object.entries(PROGRAMS)) {
     code = code.replaceAll(
       `builtProgram("${program}")`,
@@ -98,7 +100,7 @@ async function writeScript(
   names: readonly Program[],
   variant: Variant,
 ): Promise<void> {
-  const flags = V8_FLAGS.join(' ');
+  const flags = CHILD_V8_FLAGS.join(' ');
   writeFileSync(join(outdir, file), await bundledScript(names, variant));
   execFileSync(process.execPath, [LOADER, join(outdir, file), flags]);
   for (const name of names) {

@@ -7,6 +7,9 @@ import { STOP_SIGNALS } from '../../src/system/signals.js';
 const isCryptoTest = /test[\\/]crypto[\\/]/.test(expect.getState().testPath!);
 process.env.CONCORDAT_TEST_CACHE = isCryptoTest ? '' : process.env.CONCORDAT_TEST_RUN;
 
+// The processes that tests start can run on another Node.js than the tests do. .ci/run gives the reason.
+if (process.env.CONCORDAT_TEST_NODE) process.execPath = process.env.CONCORDAT_TEST_NODE;
+
 // Node.js compares equal bytes at once, and vitest one by one. Whatever is not strictly equal is left to vitest.
 expect.addEqualityTesters([(a, b) => (a instanceof Uint8Array && isDeepStrictEqual(a, b)) || undefined]);
 

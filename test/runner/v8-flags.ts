@@ -1,12 +1,20 @@
+import { execFileSync } from 'node:child_process';
+
 /**
- * V8's settings for the processes of tests, which affect only their cost. By default V8 counts on idle cores for collecting and
+ * Returns V8's settings for the processes of tests, which affect only their cost. By default V8 counts on idle cores for collecting and
  * compiling, and a test run has none. Every supported version of Node.js must know each setting.
  */
-export const V8_FLAGS: readonly string[] = [
+const flagsFor = (version: string): readonly string[] => [
   '--no-parallel-scavenge',
   '--no-flush-bytecode',
   '--no-allocation-site-pretenuring',
   '--no-turbo-loop-peeling',
   // Later versions of Node.js lack this setting.
-  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=400000'] : []),
+  ...(version.startsWith('v20.') ? ['--interrupt-budget=400000'] : []),
 ];
+
+/** The settings for the Node.js that runs this process. */
+export const V8_FLAGS = flagsFor(process.version);
+
+/** The settings for the processes that a test starts, to which setup.ts may give another Node.js. */
+export const CHILD_V8_FLAGS = flagsFor(execFileSync(process.execPath, ['--version'], { encoding: 'utf8' }));

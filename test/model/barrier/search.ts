@@ -6,6 +6,7 @@
  * {@link lies}. The honest banks are alike, so states that differ by a rotation of them are explored once.
  */
 
+import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import type { BarrierOptions, BarrierOutput } from '../../../src/protocol/barrier/effects.js';
 import type { BarrierStatus, Decision } from '../../../src/protocol/barrier/status.js';
 import { requestedRun } from '../../../src/protocol/barrier/time.js';
@@ -105,7 +106,7 @@ const LAST_DAY = 2;
 
 /** In the explorer every bank is bank 0 to itself, so a signature does not depend on its signer. */
 const verify: BarrierOptions['verify'] = (_, epoch, successor, signature) =>
-  signature.join() === signatureOf(0, epoch, successor).join();
+  equalBytes(signature, signatureOf(0, epoch, successor));
 
 const textOf = (status: BarrierStatus | null): string => {
   if (!status) return '';

@@ -22,8 +22,11 @@ export const EPOCH = 1;
 export const successorId = (successor: number): Uint8Array => new Uint8Array(32).fill(successor);
 
 /** Returns a simulated signature. Byzantine banks of the tests call this only with their own index. */
-export const signatureOf = (bank: number, epoch: number, successor: Uint8Array): Uint8Array =>
-  Uint8Array.of(bank, epoch, successor[0]!, ...new Uint8Array(61).fill(7));
+export function signatureOf(bank: number, epoch: number, successor: Uint8Array): Uint8Array {
+  const signature = new Uint8Array(64).fill(7);
+  signature.set([bank, epoch, successor[0]!]);
+  return signature;
+}
 
 const verifySignature = (bank: number, epoch: number, successor: Uint8Array, signature: Uint8Array) =>
   equalBytes(signature, signatureOf(bank, epoch, successor));
