@@ -35,8 +35,7 @@ export interface Verifier {
 }
 
 export type Verdict =
-  | { readonly valid: true; readonly facts: object }
-  | { readonly valid: false; readonly error: unknown };
+  { readonly valid: true; readonly facts: object } | { readonly valid: false; readonly error: unknown };
 
 const FACTS: Record<Kind, readonly string[]> = {
   manifest: ['consortiumId', 'protocol', 'name', 'faults', 'quorum', 'profile', 'dryRun', 'banks'],

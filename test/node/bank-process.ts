@@ -11,8 +11,7 @@ export type Said =
 
 /** What it is told. */
 export type Told =
-  | { readonly type: 'start' }
-  | { readonly type: 'letter'; readonly from: number; readonly bytes: Uint8Array };
+  { readonly type: 'start' } | { readonly type: 'letter'; readonly from: number; readonly bytes: Uint8Array };
 
 /** The consortium of all processes. Keys are derived from names, and so the same everywhere. */
 export const founded = () => consortium(4, 1, { parameters: { statistics: 'none', delta: 200 } });

@@ -324,15 +324,7 @@ export function startsOf({ seed, banks, latencyMs }: Scenario): number[] {
 }
 
 type NetworkSettings =
-  | 'seed'
-  | 'banks'
-  | 'latencyMs'
-  | 'farLinks'
-  | 'loss'
-  | 'duplicate'
-  | 'reorder'
-  | 'partitions'
-  | 'unstable';
+  'seed' | 'banks' | 'latencyMs' | 'farLinks' | 'loss' | 'duplicate' | 'reorder' | 'partitions' | 'unstable';
 
 /** Returns the network of a scenario. Its Δ holds once it has healed. */
 export function networkOf(scenario: Pick<Scenario, NetworkSettings>): NetworkModel {
