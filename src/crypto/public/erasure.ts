@@ -21,6 +21,7 @@ export interface EncodeOptions {
  * Each fragment records its number, the threshold and the data's hash.
  *
  * Fragments hide nothing: the first ones contain the data in the clear. Use `shamir` or `slices` for secrets.
+ * The code is not constant-time.
  * @throws `ARGUMENT_OUT_OF_RANGE`, or `ERASURE_TOO_LONG` if the fragments together would exceed 256 MiB.
  * @example
  * ```ts

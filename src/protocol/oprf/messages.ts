@@ -124,7 +124,7 @@ export const isForServer = (
   isFromClient(body) || body.type === 'inquiry';
 
 /** The encoding of a batch's elements. It does not validate them. */
-export const elementsCodec = bytes(ELEMENT_LENGTH * blindedCount(OPRF_BATCH_SIZE), 'elements');
+const elementsCodec = bytes(ELEMENT_LENGTH * blindedCount(OPRF_BATCH_SIZE), 'elements');
 /** The maximum length of an OPRF message in bytes. */
 export const MAX_OPRF_MESSAGE: number = ELEMENT_LENGTH * blindedCount(OPRF_BATCH_SIZE) + 256;
 

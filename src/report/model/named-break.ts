@@ -141,13 +141,14 @@ function differenceOf(
   });
   const isAgreed = typeof agreed === 'bigint';
   if (known.length === 0 || (agreed !== undefined && !isAgreed)) return null;
-  const low = known.reduce((least, value) => (value < least ? value : least));
+  const low = known.reduce(smaller);
   const high = known.reduce(larger);
   const units = isAgreed ? larger(high - agreed, agreed - low) : high - low;
   // If all known numbers are equal, the break is about a value that is empty or not disclosed.
   return units === 0n ? null : { units, text: distanceText(field, units) };
 }
 
+const smaller = (a: bigint, b: bigint): bigint => (a < b ? a : b);
 const larger = (a: bigint, b: bigint): bigint => (a > b ? a : b);
 
 function distanceText(field: Field, units: bigint): string {

@@ -120,7 +120,7 @@ export interface ReconfigurationPlan {
   readonly leaving: readonly number[];
   /** Indices of the banks that stay with new keys. */
   readonly rekeyed: readonly number[];
-  /** The successor's profile, if it is stronger. The successor then has the newest protocol. */
+  /** The successor's profile, if it is stronger. */
   readonly profile?: 'guarded' | 'private';
   /** Generates a new OPRF key even if the old one could be reshared. */
   readonly newKey?: boolean;

@@ -48,7 +48,7 @@ export interface NodeScenario {
   readonly banks: readonly string[];
   /** The first manifest's profile. */
   readonly profile: Profile;
-  /** The profile of all successors, if it is stronger. They then have the newest protocol. */
+  /** The profile of all successors, if it is stronger. */
   readonly nextProfile?: Profile | undefined;
   readonly hasStatistics: boolean;
   /** Whether the banks also run the log and decisions. */

@@ -13,6 +13,7 @@ import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import type { OprfTerms } from '../../../src/consortium/manifest/oprf-terms.js';
 import { oprfTermsFault } from '../../../src/consortium/manifest/oprf-terms.js';
 import { DEFAULT_PARAMETERS } from '../../../src/consortium/manifest/parameters.js';
+import { PROTOCOL_VERSION } from '../../../src/consortium/manifest/protocol-version.js';
 import { expectCompatibleSuccessor } from '../../../src/consortium/reconfiguration/reconfiguration.js';
 import {
   proposeManifest,
@@ -191,7 +192,7 @@ export async function dkgAttacks(): Promise<Attacks> {
     genesisShare: filled(0),
   }));
   const proposed = (bank: ManifestProposal['banks'][number]): ManifestProposal => ({
-    protocol: 10,
+    protocol: PROTOCOL_VERSION,
     name: 'x',
     profile: 'shared',
     faults: 0,
