@@ -1,6 +1,6 @@
 // Caches the results of pure functions. The function itself computes every result at least once in a run, and a call that throws
 // is never cached.
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
@@ -47,7 +47,7 @@ function intercept<F extends PureFunction>(
     apply(target, self, args) {
       const compute = (): unknown => Reflect.apply(target, self, args);
       const text = isCaching() ? textOf(identify(...args)) : null;
-      return text === null ? compute() : resultOf(createHash('sha256').update(text).digest('hex'), compute);
+      return text === null ? compute() : resultOf(hash('sha256', text), compute);
     },
   });
 }
