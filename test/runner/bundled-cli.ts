@@ -132,7 +132,7 @@ if (!existsSync(FOLDER)) await bundle({ folder: FOLDER, dist: DIST });
 /** The path of the bundled command line. */
 export const BUNDLED_CLI = join(FOLDER, 'main.mjs');
 
-/** Makes the code in this process start the bundled programs, until the returned spy is restored. */
+/** Makes the code in this process start the bundled programs, until the returned spy is restored. Only `.isolated` files can do so. */
 export function startBundledPrograms() {
   const { builtProgram } = thread;
   return vi.spyOn(thread, 'builtProgram').mockImplementation((path) => {
