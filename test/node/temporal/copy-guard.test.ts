@@ -4,7 +4,7 @@ import { claimFolder } from '../../../src/node/temporal/copy-guard.js';
 import type { SwapResult, TokenSwap } from '../../../src/node/temporal/workflows.js';
 import { Folder } from '../../cli/folder.js';
 
-/** Returns a register like the workflow's, which `workers.slow.test.ts` tests on a real server. */
+/** Returns a register like the workflow's, which `workers.isolated.slow.test.ts` tests on a real server. */
 function newRegister(): (request: TokenSwap) => Promise<SwapResult> {
   let current: string | null = null;
   return async ({ held, next }) => {
