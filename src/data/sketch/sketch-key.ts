@@ -1,5 +1,5 @@
 import { expectBytes } from '../../crypto/encoding/bytes.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError, messageOf } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { littleEndian32, SIPHASH_KEY_LENGTH, sipHashKey, sipHashLanes } from '../../crypto/hashes/siphash.js';
 
@@ -54,11 +54,7 @@ export type SketchError =
 
 /** Throws a typed {@link SketchError}. */
 export function sketchError(detail: SketchError): never {
-  const { code, ...facts } = detail;
-  throw new ConcordatError<SketchError>(
-    detail,
-    `${code.toLowerCase().replaceAll('_', ' ')}: ${JSON.stringify(facts)}`,
-  );
+  throw new ConcordatError<SketchError>(detail, messageOf(detail));
 }
 
 /**
