@@ -188,7 +188,7 @@ describe('whole epochs with real cryptography', () => {
     const small = seeds(1, 800)
       .map((seed) => drawScenario(seed))
       .filter(({ banks, records, epochs }) => banks === 4 && records <= 24 && epochs === 2)
-      .slice(0, 40);
+      .slice(0, sweep(12, 40));
     const runs = small.map((scenario) => ({ seed: scenario.seed, ...campaign.run(scenario) }));
     expect(runs.flatMap(({ seed, violations }) => violations.map((each) => `${seed}: ${each}`))).toEqual([]);
     expect(runs.some(({ viewChanged }) => viewChanged)).toBe(true);
