@@ -90,11 +90,13 @@ export const ADMISSION: ConformanceCases = {
   },
 
   async 'a handshake that comes byte by byte does not put off its deadline'(harness) {
-    const opening: number[] = [];
+    const recorded: number[] = [];
     const relay = await harness.relay((await harness.bank('c')).address);
-    relay.tap = (chunk) => opening.length > 0 || opening.push(...chunk);
+    relay.tap = (chunk) => recorded.push(...chunk);
     await harness.bank('a', { peers: { c: relay.address } });
-    await harness.until('a true handshake is recorded', () => opening.length > 0);
+    // A chunk can be a single byte. A hundred bytes take ten seconds here, and are less than the first message.
+    await harness.until('a true handshake is recorded', () => recorded.length >= 100);
+    const opening = recorded.slice(0, 100);
     const b = await harness.bank('b', { limits: { handshakeMs: 200 } });
     const socket = harness.socket(b);
     const drip = setInterval(() => socket.write(Uint8Array.from(opening.splice(0, 1))), 100);
