@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { namesNeedingExamples, promisedOutput, runnableExamples } from '../../tools/api/rules.js';
 import { readSurfaces } from '../../tools/api/surface.js';
 import { ROOT } from '../cli/built.js';
-import { CHILD_V8_FLAGS } from '../runner/v8-flags.js';
+import { childV8Flags } from '../runner/v8-flags.js';
 import { transpiled } from './consumer.js';
 import { docstringExamples } from './documents.js';
 import { FIXTURES, type Surroundings } from './example-fixtures.js';
@@ -56,7 +56,7 @@ for (const path of process.argv.splice(2)) {
 
 /** Runs examples in one process, which loads the package only once, and returns the output of each. */
 async function outputsOf(paths: readonly string[], variables: Surroundings['env'] = {}): Promise<string[]> {
-  const args = [...CHILD_V8_FLAGS, project.write('runner.mjs', RUNNER), ...paths];
+  const args = [...childV8Flags(), project.write('runner.mjs', RUNNER), ...paths];
   const env = { ...process.env, FORCE_COLOR: '0', ...variables };
   // The limit kills an example that hangs, before the test's own limit abandons it.
   const { stdout } = await run(process.execPath, args, { env, timeout: TIMEOUT_MS - 20_000 });

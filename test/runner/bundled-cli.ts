@@ -12,7 +12,7 @@ import * as thread from '../../src/system/thread.js';
 import { build, ROOT } from '../cli/built.js';
 import { PACKAGE } from '../package/installed.js';
 import { withCachedCrypto } from './cached-crypto.js';
-import { CHILD_V8_FLAGS } from './v8-flags.js';
+import { childV8Flags } from './v8-flags.js';
 
 const DIST = join(ROOT, 'dist', sep);
 const FOLDER = join(process.env.CONCORDAT_TEST_RUN!, 'cli');
@@ -100,7 +100,7 @@ async function writeScript(
   names: readonly Program[],
   variant: Variant,
 ): Promise<void> {
-  const flags = CHILD_V8_FLAGS.join(' ');
+  const flags = childV8Flags().join(' ');
   writeFileSync(join(outdir, file), await bundledScript(names, variant));
   execFileSync(process.execPath, [LOADER, join(outdir, file), flags]);
   for (const name of names) {

@@ -16,5 +16,6 @@ const flagsFor = (version: string): readonly string[] => [
 /** The settings for the Node.js that runs this process. */
 export const V8_FLAGS = flagsFor(process.version);
 
-/** The settings for the processes that a test starts, to which setup.ts may give another Node.js. */
-export const CHILD_V8_FLAGS = flagsFor(execFileSync(process.execPath, ['--version'], { encoding: 'utf8' }));
+/** Returns the settings for the processes that a test starts, to which setup.ts may give another Node.js. */
+export const childV8Flags = (): readonly string[] =>
+  flagsFor(execFileSync(process.execPath, ['--version'], { encoding: 'utf8' }));

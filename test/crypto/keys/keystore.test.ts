@@ -157,10 +157,10 @@ describe('a keystore', () => {
       expect(() => decryptKeystore(keystore, password, { maxCost })).toThrow(coded('KEYSTORE_COST_INVALID')),
   );
 
-  test.each([null, undefined, 4, 'text', [], {}, [keystore]])(
-    'is refused as malformed if it is %j',
-    (document) => expect(() => decryptKeystore(document, password)).toThrow(coded('KEYSTORE_MALFORMED')),
-  );
+  test('is refused as malformed unless it is an object with the members of a keystore', () => {
+    for (const document of [null, undefined, 4, 'text', [], {}, [keystore]])
+      expect(() => decryptKeystore(document, password)).toThrow(coded('KEYSTORE_MALFORMED'));
+  });
 
   test('a refusal repeats nothing of the file', () => {
     const document = altered(keystore, 'crypto.cipher.function', 'hunter2secret');
