@@ -20,6 +20,8 @@ export interface Setup {
   readonly records: number;
   /** The number of banks, at most four, which is the default. */
   readonly banks?: number;
+  /** The number of further wrong rows in the first bank's export; none by default. */
+  readonly spoiled?: number;
   /** Whether the banks are `concordat node` on CSV exports, or programs that call `bank.apply`. */
   readonly input: 'export' | 'feed';
   /** Further members of `consortium.json`. */
@@ -59,7 +61,7 @@ export class Consortium {
     private readonly setup: Setup,
   ) {
     this.#banks = NAMES.slice(0, setup.banks);
-    this.payments = new Payments(setup.records, WRONG_ROWS);
+    this.payments = new Payments(setup.records, WRONG_ROWS, setup.spoiled);
   }
 
   /** The folder of each bank. */
@@ -198,7 +200,8 @@ export class Consortium {
       const { state, seal } = this.result(index, epoch)!;
       const { unanimous, settled } = seal.totals;
       const isWhole =
-        unanimous! + settled! === this.payments.size && settled! >= (this.#banks.length - 1) * WRONG_ROWS;
+        unanimous! + settled! === this.payments.size &&
+        settled! >= Math.max((this.#banks.length - 1) * WRONG_ROWS, (this.setup.spoiled ?? 0) - CHANGES);
       if (state !== 'complete' || !isWhole)
         throw new Error(
           `epoch ${epoch} is ${state} at ${this.#banks[index]}, with ${JSON.stringify(seal.totals)}`,

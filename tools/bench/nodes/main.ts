@@ -13,10 +13,10 @@ import { RESULTS, writeSection } from '../sections.js';
 import { duration, times } from '../table.js';
 import { Consortium, type Setup } from './consortium.js';
 import { CHANGES, WRONG_ROWS } from './payments.js';
-import { fourFiles, snapshots } from './reconcile.js';
+import { fourFiles, snapshots, wrongColumn } from './reconcile.js';
 import { soak } from './soak.js';
 import { seedElements } from './stand-in-elements.js';
-import { median, resetPeak } from './usage.js';
+import { bytesRead, median, resetPeak } from './usage.js';
 
 interface Flags {
   readonly build?: string;
@@ -36,6 +36,8 @@ const command = new Command('npm run bench -- nodes')
       'epochs',
       'large',
       'reconcile',
+      'differences',
+      'wrong-bank',
       'private',
       'profiles',
       'soak',
@@ -230,6 +232,58 @@ alternating runs. Concordat takes ${times(four.ours.ms / four.peer.ms)} the time
   ];
 }
 
+async function differencesSection(): Promise<string[]> {
+  const keys = Math.ceil(0.03 * records);
+  const table = [
+    line('files', 'time', 'memory', 'time for each differing key', 'memory for each differing key'),
+    line('---', '--:', '--:', '--:', '--:'),
+  ];
+  for (const [banks, name] of [
+    [2, 'two, so the keys are disputed'],
+    [4, 'four, so the keys are settled'],
+  ] as const) {
+    const { equal, wrong } = await wrongColumn(build, banks, keys, join(scratch, 'differences'));
+    const time = duration((wrong.ms - equal.ms) / keys);
+    const memory = byteSize(Math.round((wrong.peakBytes - equal.peakBytes) / keys));
+    table.push(line(name, duration(wrong.ms), byteSize(wrong.peakBytes), time, memory));
+  }
+  return [
+    `The processor time and peak memory of \`concordat reconcile\` on files of ${grouped(keys)} rows and eight columns, of which one has its amounts wrong.
+The cost of a key is the excess over a run with the right amounts, divided by the number of rows.`,
+    table.join('\n'),
+  ];
+}
+
+async function wrongBankSection(): Promise<string[]> {
+  const terms = { ...PATIENT, ...current.terms };
+  const setup = {
+    build,
+    records: Math.ceil(records / 4),
+    spoiled: Math.ceil(0.012 * records),
+    input: 'export',
+    terms,
+  } as const;
+  const table = [
+    line('epoch', 'processor time', 'bytes read', 'peak memory'),
+    line('---', '--:', '--:', '--:'),
+  ];
+  await withConsortium('wrong-bank', setup, async (consortium) => {
+    const pids = consortium.processes.map(({ pid }) => pid!);
+    for (const [epoch, name] of ['first', 'second'].entries()) {
+      const before = pids.map(bytesRead);
+      const { ms, peakBytes } = await consortium.measureEpoch(epoch);
+      const read = Math.max(...pids.map((pid, index) => bytesRead(pid) - before[index]!));
+      table.push(line(name, duration(ms), byteSize(read), byteSize(peakBytes)));
+      for (const pid of pids) resetPeak(pid);
+    }
+  });
+  return [
+    `Four nodes under \`shared\` read exports of ${grouped(setup.records)} rows, of which one bank has ${grouped(setup.spoiled)} wrong in both epochs. Processor
+time is the median over the nodes, and the other figures are the maxima.`,
+    table.join('\n'),
+  ];
+}
+
 async function soakSection(): Promise<string[]> {
   const terms = { profile: 'shared', delta: 5000, epochs: { cron: '* * * * *', gatherMs: 10_000 } };
   const { delays, resident, kills, peakBytes } = await withConsortium(
@@ -263,6 +317,8 @@ const PARTS = {
   epochs: epochsSection,
   large: largeSection,
   reconcile: reconcileSection,
+  differences: differencesSection,
+  'wrong-bank': wrongBankSection,
   private: privateSection,
   profiles: profilesSection,
   soak: soakSection,

@@ -5,6 +5,8 @@ export const WRONG_ROWS = 25;
 /** The number of rows that change between two epochs. */
 export const CHANGES = 1000;
 
+const MAX_BANKS = 4;
+
 /** Eight fields, which take about 135 bytes in a CSV file. */
 export const SCHEMA = {
   name: 'payments',
@@ -62,10 +64,14 @@ export class Payments {
   #end: number;
   #draws = 0;
 
-  /** @param wrong the number of rows that each bank has wrong */
+  /**
+   * @param wrong the number of rows that each bank has wrong
+   * @param spoiled the number of further wrong rows at bank 0, which are spread over the table
+   */
   constructor(
     private readonly records: number,
     wrong: number,
+    private readonly spoiled = 0,
   ) {
     this.#end = records;
     this.#wrongEvery = Math.floor(records / wrong);
@@ -127,7 +133,12 @@ export class Payments {
   }
 
   #isWrong(index: number, bank: number | null): boolean {
-    return index % this.#wrongEvery === bank;
+    // A row that is wrong at two banks would not be outvoted.
+    const isSpoiled =
+      bank === 0 &&
+      index % this.#wrongEvery >= MAX_BANKS &&
+      (index * this.spoiled) % this.records < this.spoiled;
+    return isSpoiled || index % this.#wrongEvery === bank;
   }
 
   #row(index: number, bank: number | null): Payment {

@@ -41,6 +41,25 @@ export async function fourFiles(build: Built, records: number, folder: string) {
   return { ours: ours!, peer: peer! };
 }
 
+/** Measures `concordat reconcile` on files that are almost equal, and on the same files with a wrong column in the first. */
+export async function wrongColumn(build: Built, banks: number, records: number, folder: string) {
+  mkdirSync(folder);
+  const files = Array.from({ length: banks }, (_, bank) => join(folder, `bank-${bank}.csv`));
+  const schema = join(folder, 'schema.json');
+  writeFileSync(schema, JSON.stringify(SCHEMA));
+  const measure = (spoiled: number): Promise<Cost> => {
+    new Payments(records, 1, spoiled).write(files);
+    return costOf(
+      reconcile(build, schema, join(folder, 'out'), '--disclosure-rate-limit', String(records), ...files),
+    );
+  };
+  const costs = { equal: await measure(0), wrong: await measure(records) };
+  if (readFileSync(join(folder, 'out/breaks.csv'), 'latin1').split(',amount,').length < 0.999 * records)
+    throw new Error('breaks.csv lacks wrong amounts');
+  rmSync(folder, { recursive: true });
+  return costs;
+}
+
 /** Measures `concordat reconcile` on the seven files of `npm start`, with and without `--baseline`. */
 export async function snapshots(build: Built, folder: string) {
   const example = resolve('examples/bank-branches');
