@@ -60,6 +60,19 @@ function writing() {
 }
 
 describe('a host', () => {
+  it('keeps inputs waiting while work holds the machine, and then handles them with its result', async () => {
+    const { host, environment, receive, batches } = hosted();
+    const work = pending<Input>();
+    host.hold(work.promise);
+    receive(2, BYTES);
+    environment.run();
+    expect(batches).toEqual([]);
+    work.resolve({ id: 'result' });
+    await new Promise(setImmediate);
+    environment.run();
+    expect(batches).toEqual([['result', 'from 2']]);
+  });
+
   it('steps, sends, sets and reports nothing until the write is durable', async () => {
     const { host, environment, batches, reported, write, call } = writing();
     host.flush();

@@ -1,5 +1,6 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdtempSync } from 'node:fs';
 import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -7,7 +8,9 @@ import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { genesisChain } from '../../src/consortium/manifest/chain.js';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
+import { openBaseStore } from '../../src/host/storage/base-store.js';
 import { decodeFrame } from '../../src/host/transport/channels.js';
+import { basesPath } from '../../src/node/storage/store.js';
 import { statementDetector } from '../../src/protocol/evidence/evidence.js';
 import { Random } from '../../src/virtual/random.js';
 import type { Fixture } from '../protocol/fixtures/network.js';
@@ -59,14 +62,19 @@ class Consortium {
   readonly #sealed = new Map<number, string>();
   #process: ChildProcess | null = null;
 
-  constructor(readonly apart: number) {}
+  readonly directory = mkdtempSync(join(folder, 'banks-'));
 
-  async open(): Promise<this> {
+  constructor(
+    readonly apart: number,
+    private readonly records?: number,
+  ) {}
+
+  async open(diesInPause = false): Promise<this> {
     const { manifest, secrets, suite } = fixture;
     for (const [bank, { id }] of manifest.banks.entries()) {
       if (bank === this.apart) continue;
       const node = await CalledNode.open({
-        directory: join(folder, id),
+        directory: join(this.directory, id),
         manifest,
         bank: id,
         secrets: secrets[bank]!,
@@ -85,13 +93,13 @@ class Consortium {
       });
       this.nodes.set(bank, node);
     }
-    await this.start('new');
+    await this.start('new', diesInPause);
     return this;
   }
 
   /** Starts the process, and waits until its node is open. */
-  async start(log: 'new' | 'existing'): Promise<void> {
-    const directory = join(folder, 'apart');
+  async start(log: 'new' | 'existing', diesInPause = false): Promise<void> {
+    const directory = join(this.directory, 'apart');
     const child = fork(join(folder, 'start.mjs'), [directory, `${this.apart}`, log], {
       serialization: 'advanced',
       execArgv: [],
@@ -107,7 +115,14 @@ class Consortium {
       });
       child.on('exit', (code, signal) => reject(new Error(`ended with ${code ?? signal}`)));
     });
-    this.#tell({ type: 'start' });
+    this.#tell({ type: 'start', records: this.records, diesInPause });
+  }
+
+  /** Waits until the process has ended by itself, and returns the signal that ended it. */
+  async ended(): Promise<string> {
+    const [, signal] = await once(this.#process!, 'exit');
+    this.#process = null;
+    return signal;
   }
 
   /**
@@ -131,7 +146,7 @@ class Consortium {
 
   /** How many statements it sent in this epoch that its log does not have. */
   async unlogged(): Promise<number> {
-    const log = await readFile(join(folder, 'apart', 'log'));
+    const log = await readFile(join(this.directory, 'apart', 'log'));
     return this.#signed.filter((body) => !log.includes(body)).length;
   }
 
@@ -139,7 +154,7 @@ class Consortium {
   begin(epoch: number): Promise<string[]> {
     this.#signed.length = 0;
     this.#epoch = epoch;
-    const runs = [...this.nodes].map(([bank, node]) => node.reconcile(booksOf(bank, epoch)));
+    const runs = [...this.nodes].map(([bank, node]) => node.reconcile(booksOf(bank, epoch, this.records)));
     return Promise.all(runs.map(async (run) => toHex((await run).seal.root)));
   }
 
@@ -187,6 +202,32 @@ class Consortium {
 }
 
 const pause = (milliseconds: number): Promise<void> => new Promise((done) => setTimeout(done, milliseconds));
+
+it('a node that is killed between two transactions of its first base seals after its restart', async () => {
+  const records = 17_000;
+  const all = await new Consortium(0, records).open(true);
+  const storedRows = (): number => {
+    const bases = openBaseStore(basesPath(join(all.directory, 'apart')), fixture.manifest, {
+      readOnly: true,
+    });
+    const { length } = [...bases.latest.rows()];
+    bases.close();
+    return length;
+  };
+  try {
+    // With one bank down, the others can neither leave the killed one out nor seal without it.
+    await all.nodes.get(3)!.close();
+    all.nodes.delete(3);
+    const roots = all.begin(0);
+    expect(await all.ended()).toBe('SIGKILL');
+    expect(storedRows()).toBe(0);
+    await all.start('existing');
+    expect(new Set([...(await roots), await all.sealedApart(0)]).size).toBe(1);
+    expect([storedRows(), all.failures, all.proven()]).toEqual([records, [], []]);
+  } finally {
+    await all.close();
+  }
+});
 
 describe('a process that is killed at any moment', () => {
   it(
