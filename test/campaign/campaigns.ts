@@ -30,6 +30,7 @@ import { withStoreLoss } from './replication/store-loss.js';
 import { resolutionCampaign } from './resolution/run.js';
 import { smallerConsensusScenarios, smallerScenarios } from './shrink.js';
 import { drawSize } from './sizes.js';
+import { VERDICT_CAMPAIGNS } from './verdicts/run.js';
 
 /**
  * Creates each campaign, by the name that `npm run campaign` takes. Only `epochs`, `nodes` and `barrier` take a number of
@@ -45,6 +46,7 @@ export const CAMPAIGNS: Readonly<
   decisions,
   barrier,
   budget: budgetCampaign,
+  ...VERDICT_CAMPAIGNS,
   ...Object.fromEntries(Object.entries(ENGINES).map(([name, engine]) => [name, () => replication(engine)])),
 };
 

@@ -1,0 +1,109 @@
+// Compares what a user was told with the oracle.
+import type { ReconciledTable } from '../../../src/index.js';
+import {
+  type Fate,
+  FIELDS,
+  type Files,
+  fateOf,
+  hasBreak,
+  isolatedBanks,
+  keysOf,
+  lineOf,
+  wrongCells,
+} from './oracle.js';
+import type { Scenario } from './scenario.js';
+
+/** A result as any surface gives it. */
+export interface Told {
+  /** The line of each whole or partial row, by key. */
+  readonly rows: ReadonlyMap<string, string>;
+  /** A key is null if it is hidden. The field is empty for a break about a whole record. */
+  readonly breaks: readonly { key: string | null; field: string; dissenters: readonly string[] }[];
+  readonly notCompared: readonly { bank: string; keys: 'all' | number; cause: string }[];
+}
+
+export const entryOf = (row: Record<string, unknown>): [string, string] => [
+  String(row.id),
+  FIELDS.map((field) => row[field] ?? '').join(),
+];
+
+export function toldBy({ rows, partialRows, breaks, notCompared }: ReconciledTable): Told {
+  return {
+    rows: new Map([...rows, ...partialRows].map(entryOf)),
+    breaks: breaks.map(({ key, field, dissenters }) => ({
+      key: key && String(key.id),
+      field: field ?? '',
+      dissenters,
+    })),
+    notCompared: notCompared ?? [],
+  };
+}
+
+export const banksWith = ({ notCompared }: Pick<Told, 'notCompared'>, cause: string): string[] =>
+  notCompared.flatMap((each) => (each.cause === cause ? each.bank : []));
+
+/** Returns the fate that a result gives a key. Without a row, the oracle says whether the key was voted out. */
+function toldFate(line: string | undefined, expected: Fate): Fate {
+  if (line === undefined) return expected === 'absent' ? 'absent' : 'undecided';
+  const [amount, currency, day] = line.split(',').map((cell) => cell || undefined);
+  return { amount, currency, day };
+}
+
+/**
+ * Yields the untruths and omissions in a result.
+ * @param reader the bank whose view this is, or null for a dry run, which shows all
+ * @param expectedOf returns the fate of a key if nothing is withheld
+ */
+export function* judge(
+  scenario: Scenario,
+  files: Files,
+  told: Told,
+  reader: string | null = null,
+  expectedOf = (key: string): Fate => fateOf(scenario, files, key),
+): Generator<string> {
+  const isWithheld = banksWith(told, 'withheld').length > 0;
+  if (isWithheld && scenario.rateLimit === undefined)
+    yield 'notCompared: records were withheld without a limit';
+  const unmatched = banksWith(told, 'no-common-keys');
+  for (const bank of isolatedBanks(scenario, files))
+    if (!unmatched.includes(bank)) yield `notCompared: no record of ${bank} met another, and nobody says so`;
+  const keys = keysOf(files);
+  if (unmatched.length > 0 && [...files.values()].every(({ size }) => size > 0.7 * keys.size))
+    yield `notCompared: ${unmatched} have most keys in common`;
+  for (const key of new Set([...keys, ...told.rows.keys()])) {
+    const expected = expectedOf(key);
+    const line = told.rows.get(key);
+    const expectedLine = typeof expected === 'string' ? undefined : lineOf(expected);
+    if (line !== expectedLine && !isWithheld) yield `rows: key ${key} has ${line}, and not ${expectedLine}`;
+    const fate = toldFate(line, expected);
+    const breaks = told.breaks.filter((each) => each.key === key);
+    const isVisible = reader === null || line !== undefined || files.get(reader)?.has(key);
+    const isBroken = hasBreak(scenario, files, key, fate);
+    if (isBroken && isVisible && breaks.length === 0) yield `breaks: key ${key} has none`;
+    // A bank cannot see that an undisclosed version is within the tolerance.
+    const isBlind = reader !== null && scenario.tolerance > 0;
+    if (!isBroken && !isBlind && breaks.length > 0) yield `breaks: key ${key} has a false one`;
+    for (const [bank, table] of files) {
+      const wrong = wrongCells(scenario, table.get(key), fate);
+      const accused = breaks.flatMap(({ field, dissenters }) => (dissenters.includes(bank) ? field : []));
+      const isRight =
+        reader === null || reader === bank
+          ? `${accused.sort().map(quoted)}` === `${wrong.map(quoted)}`
+          : accused.length === 0 || wrong.length > 0 || isBlind;
+      if (!isRight && isVisible)
+        yield `breaks: on key ${key}, ${bank} is wrong in [${wrong.map(quoted)}] and accused of [${accused.map(quoted)}]`;
+    }
+  }
+}
+
+const quoted = (field: string): string => `"${field}"`;
+
+/** Yields the phrases by which a summary or a page calls a result clean, although something was not compared. */
+export function* judgeWords(text: string, { notCompared }: Pick<Told, 'notCompared'>): Generator<string> {
+  if (notCompared.length === 0) return;
+  const words = text.replace(/<(script|style).*?<\/\1>|<[^>]*>/gs, ' ').replace(/ +/g, ' ');
+  for (const [phrase] of words.matchAll(
+    /✔ agreed|Breaks none$|Breaks \(0\)|you differ 0|everybody holds|Nothing: /gim,
+  ))
+    yield `words: "${phrase}" although ${notCompared[0]!.bank} was not compared`;
+}

@@ -1,0 +1,133 @@
+// Computes from raw files what the result must be. It follows docs/reference/schema.md and "Key classes and thresholds" of the
+// specification, and imports nothing from src/, so that it cannot share a mistake with the protocol.
+
+export const FIELDS = ['amount', 'currency', 'day'] as const;
+export type Field = (typeof FIELDS)[number];
+/** The texts of a record's fields. */
+export type Cells = Readonly<Record<Field, string>>;
+/** A file's records by key. */
+export type Table = ReadonlyMap<string, Cells>;
+/** Each bank's file. */
+export type Files = ReadonlyMap<string, Table>;
+
+/** The rules of the amount. Under `with`, a majority decides it together with the currency. */
+export const RULES = ['majority', 'median', 'trimmed-mean', 'latest', 'authority', 'with'] as const;
+export const AUTHORITY = 'bank-0';
+
+export interface Terms {
+  readonly faults: number;
+  readonly absence: 'vote' | 'abstain';
+  readonly profile: 'shared' | 'guarded' | 'private';
+  readonly rule: (typeof RULES)[number];
+  /** The tolerance of the amount. It is 0 unless the rule is `median`. */
+  readonly tolerance: number;
+}
+
+type DecidedCells = Readonly<Record<Field, string | undefined>>;
+/** The fate of a key: its row, in which undecided fields are undefined, or the reason why it has none. */
+export type Fate = DecidedCells | 'absent' | 'undecided';
+
+export const lineOf = (cells: Partial<DecidedCells> | undefined): string =>
+  cells ? FIELDS.map((field) => cells[field] ?? '').join() : 'none';
+
+const countOf = (votes: readonly string[], vote: string): number =>
+  votes.filter((each) => each === vote).length;
+const majorityOf = (votes: readonly string[], faults: number): string | undefined =>
+  votes.find((vote) => countOf(votes, vote) > Math.max(votes.length / 2, faults));
+
+function roundHalfEven(value: number): number {
+  return value % 1 === 0.5 ? 2 * Math.round(value / 2) : Math.round(value);
+}
+
+/** Returns the newest amount that f + 1 banks hold, with its date, unless two are equally new and supported. */
+function latestOf(held: readonly Cells[], faults: number) {
+  const [first, second] = [...new Set(held.map(({ amount }) => amount))]
+    .map((amount) => {
+      const days = held.flatMap((cells) => (cells.amount === amount ? cells.day : [])).sort();
+      return { amount, day: days.at(-1 - faults)!, support: days.length };
+    })
+    .filter(({ support }) => support > faults)
+    .sort((a, b) => b.day.localeCompare(a.day) || b.support - a.support);
+  const isDecided = first && (first.day !== second?.day || first.support !== second.support);
+  return isDecided ? { amount: first.amount, day: first.day } : { amount: undefined };
+}
+
+function decideFields({ rule, faults }: Terms, held: readonly Cells[], trusted?: Cells): DecidedCells {
+  const column = (field: Field) => held.map((cells) => cells[field]);
+  const voted = {
+    amount: majorityOf(column('amount'), faults),
+    currency: majorityOf(column('currency'), faults),
+    day: majorityOf(column('day'), faults),
+  };
+  if (rule === 'authority') return { ...voted, amount: trusted?.amount };
+  if (rule === 'latest') return { ...voted, ...latestOf(held, faults) };
+  if (rule === 'with') {
+    const pairs = held.map(({ amount, currency }) => `${amount} ${currency}`);
+    const alone = (field: Field) => (new Set(column(field)).size === 1 ? voted[field] : undefined);
+    const [amount, currency] = majorityOf(pairs, faults)?.split(' ') ?? [alone('amount'), alone('currency')];
+    return { ...voted, amount, currency };
+  }
+  if (rule === 'majority' || held.length <= 2 * faults) return voted;
+  const sorted = column('amount')
+    .map(Number)
+    .sort((a, b) => a - b);
+  if (rule === 'median') return { ...voted, amount: String(sorted[(sorted.length - 1) >> 1]) };
+  const kept = sorted.slice(faults, sorted.length - faults);
+  return { ...voted, amount: String(roundHalfEven(kept.reduce((a, b) => a + b) / kept.length)) };
+}
+
+/** @param presumed the number of absent banks that count towards the holder threshold */
+export function fateOf(terms: Terms, files: Files, key: string, presumed = 0): Fate {
+  const { faults, absence, profile, rule } = terms;
+  const all = [...files.values()].map((table) => table.get(key));
+  const held = all.filter((cells) => cells !== undefined);
+  if (new Set(all.map(lineOf)).size === 1) return held[0] ?? 'absent';
+  const mostAgainst = absence === 'vote' ? Math.max(all.length / 2, faults) : faults;
+  if (absence === 'vote' && all.length - held.length > mostAgainst) return 'absent';
+  if (held.length <= mostAgainst) return 'undecided';
+  if (profile !== 'shared' && held.length + presumed <= 2 * faults) return 'undecided';
+  const votes = (absence === 'vote' ? all : held).map(lineOf);
+  const needed = Math.max((votes.length + faults + 1) / 2, faults + 1);
+  const winner = held.find((cells) => countOf(votes, lineOf(cells)) >= needed);
+  const trusted = rule === 'authority' ? files.get(AUTHORITY)?.get(key) : undefined;
+  const isSettled = winner && (!trusted || lineOf(trusted) === lineOf(winner));
+  return isSettled ? winner : decideFields(terms, held, trusted);
+}
+
+export const keysOf = (files: Files): Set<string> =>
+  new Set([...files.values()].flatMap((table) => [...table.keys()]));
+
+/** Returns the fields in which a record differs from a decision, or the empty name if they differ on whether the key exists. */
+export function wrongCells(terms: Terms, cells: Cells | undefined, fate: Fate): string[] {
+  if (fate === 'undecided') return [];
+  if (fate === 'absent') return cells ? [''] : [];
+  if (!cells) return terms.absence === 'vote' ? [''] : [];
+  const isNear = Math.abs(Number(cells.amount) - Number(fate.amount)) <= terms.tolerance;
+  return FIELDS.filter(
+    (field) => fate[field] !== undefined && fate[field] !== cells[field] && !(field === 'amount' && isNear),
+  );
+}
+
+/** Returns whether a key is undecided, as a whole or in a field. */
+export const isOpen = (fate: Fate): boolean =>
+  fate === 'undecided' || (fate !== 'absent' && Object.values(fate).includes(undefined));
+
+/** Returns whether a key must have a break. */
+export function hasBreak(terms: Terms, files: Files, key: string, fate = fateOf(terms, files, key)): boolean {
+  const all = [...files.values()].map((table) => table.get(key));
+  const amounts = all.flatMap((cells) => (cells ? Number(cells.amount) : []));
+  const isApart = Math.max(...amounts) - Math.min(...amounts) > terms.tolerance;
+  return isOpen(fate) || isApart || all.some((cells) => wrongCells(terms, cells, fate).length > 0);
+}
+
+/** Returns the banks of which no record meets another bank's. Under `vote`, an empty file still votes. */
+export function isolatedBanks({ absence }: Terms, files: Files): string[] {
+  const meets = (bank: string, key: string) =>
+    [...files].some(([other, table]) => other !== bank && table.has(key));
+  return [...files]
+    .filter(
+      ([bank, table]) =>
+        (table.size > 0 || absence === 'abstain') && ![...table.keys()].some((key) => meets(bank, key)),
+    )
+    .map(([bank]) => bank);
+}

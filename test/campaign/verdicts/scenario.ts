@@ -1,0 +1,151 @@
+// Draws honest banks whose files have gross faults as well as slips.
+import { Random } from '../../../src/virtual/random.js';
+import { AUTHORITY, type Cells, type Files, RULES, type Terms } from './oracle.js';
+
+type Row = readonly [key: number, cells: Cells];
+
+const shifted = (cells: Cells, by: number): Cells => ({
+  ...cells,
+  amount: String(Number(cells.amount) + by),
+});
+
+/** The ways in which a bank's file can come from the right rows. */
+const FAULTS = {
+  none: (rows) => rows,
+  slips: (rows, random) =>
+    rows
+      .filter(() => !random.chance(0.05))
+      .map(([key, cells]) => [key, random.chance(0.1) ? shifted(cells, random.pick([-1, 1, 2, 50])) : cells]),
+  empty: () => [],
+  cut: (rows) => rows.slice(0, rows.length >> 1),
+  'wholly wrong': (rows, random) =>
+    rows.map(([key]) => [key, { amount: String(random.int(90)), currency: 'JPY', day: '2026-03-03' }]),
+  disjoint: (rows) => rows.map(([key, cells]) => [key + 10_000, cells]),
+  yesterday: (rows) => rows.map(([key, cells]) => [key - 2, { ...shifted(cells, -3), day: '2026-03-01' }]),
+  'wrong column': (rows) => rows.map(([key, cells]) => [key, shifted(cells, 9000)]),
+  rounding: (rows, random) => rows.map(([key, cells]) => [key, shifted(cells, random.int(2))]),
+} satisfies Record<string, (rows: Row[], random: Random) => Row[]>;
+
+type Fault = keyof typeof FAULTS;
+
+/** The events of one epoch. */
+export interface Day {
+  /** The fault of each bank's file. */
+  readonly faults: readonly Fault[];
+  /** The trouble of one bank's node. */
+  readonly trouble?: { readonly bank: number; readonly kind: 'down' | 'late' | 'too different' };
+}
+
+export interface Scenario extends Terms {
+  readonly seed: number;
+  readonly rows: number;
+  readonly days: readonly Day[];
+  /** An explicit disclosure rate limit. */
+  readonly rateLimit?: number;
+}
+
+export const nameOf = (bank: number): string => `bank-${bank}`;
+
+function drawFaults(random: Random, banks: number): Fault[] {
+  const draw = () => random.pick(Object.keys(FAULTS) as Fault[]);
+  const common = draw();
+  const kind = random.pick(['one', 'one', 'even split', 'mixed']);
+  const affected = kind === 'one' ? 1 : banks >> 1;
+  const faultOf = (bank: number): Fault => (bank < affected ? common : 'none');
+  return random.shuffle(
+    Array.from({ length: banks }, (_, bank) =>
+      kind === 'mixed' && random.chance(0.5) ? draw() : faultOf(bank),
+    ),
+  );
+}
+
+/** Draws a dry run. Among 3f + 3 banks a leader can leave one out without objection, so those sizes are more frequent. */
+export function drawDryRun(seed: number, sizes = [2, 3, 3, 3, 4, 4, 5, 6, 6, 7, 8, 9, 10]): Scenario {
+  const random = new Random(`verdicts ${seed}`);
+  const banks = random.pick(sizes);
+  const most = Math.floor((banks - 1) / 3);
+  const faults = random.chance(0.7) ? most : random.int(most + 1);
+  const profile =
+    faults > 0 ? random.pick(['shared', 'shared', 'guarded', 'guarded', 'private'] as const) : 'shared';
+  const rule = random.pick(RULES);
+  // The OPRF makes large tables slow.
+  const isLarge = random.chance(profile === 'private' ? 0.05 : 0.6);
+  return {
+    seed,
+    faults,
+    profile,
+    rule,
+    tolerance: rule === 'median' ? random.int(2) : 0,
+    absence: random.pick(['vote', 'abstain'] as const),
+    rows: isLarge ? 257 + random.int(344) : random.int(25),
+    days: [{ faults: drawFaults(random, banks) }],
+    ...(random.chance(0.15) && { rateLimit: 1 + random.int(10) }),
+  };
+}
+
+/** Draws several epochs of nodes. Faults often last, and on the last day all files are right. */
+export function drawNodes(seed: number): Scenario {
+  const scenario = drawDryRun(seed, [2, 3, 3, 4, 4, 4, 5, 6]);
+  const random = new Random(`days ${seed}`);
+  let { faults } = scenario.days[0]!;
+  const banks = faults.length;
+  const days: Day[] = [{ faults }];
+  while (days.length < 4) {
+    if (random.chance(0.5)) faults = drawFaults(random, banks);
+    const trouble = {
+      bank: random.int(banks),
+      kind: random.pick(['down', 'late', 'too different'] as const),
+    };
+    days.push({ faults, ...(banks > 2 && random.chance(0.6) && { trouble }) });
+  }
+  return { ...scenario, days: [...days, { faults: faults.map(() => 'none') }] };
+}
+
+export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {
+  if (scenario.rows > 0) yield { ...scenario, rows: scenario.rows >> 1 };
+  if (scenario.days.length > 1) yield { ...scenario, days: scenario.days.slice(0, -1) };
+}
+
+/** Returns a limit on differences that only the trouble `too different` exceeds. */
+export const differenceLimitOf = ({ rows }: Scenario): number => 2 * rows + 32;
+
+/** Returns the files of a day. Each day, the right table loses its last row and gains a first one. */
+export function filesOf(scenario: Scenario, day: number): Files {
+  const { faults, trouble } = scenario.days[day]!;
+  const rowsFrom = (first: number, length: number): Row[] =>
+    Array.from({ length }, (_, i) => [
+      first + i,
+      { amount: String(100 + first + i), currency: 'EUR', day: '2026-03-02' },
+    ]);
+  return new Map(
+    faults.map((fault, bank) => {
+      const rows: Row[] = FAULTS[fault](
+        rowsFrom(10 - day, scenario.rows),
+        new Random(`${scenario.seed} ${bank}`),
+      );
+      if (trouble?.bank === bank && trouble.kind === 'too different')
+        rows.push(...rowsFrom(20_000, differenceLimitOf(scenario) + 1));
+      return [nameOf(bank), new Map(rows.map(([key, cells]) => [String(key), cells]))];
+    }),
+  );
+}
+
+/** Returns the contents of `schema.json`. */
+export function schemaOf({ rule, absence, tolerance }: Terms): object {
+  const rules: Record<string, unknown> = {
+    latest: { latest: 'day' },
+    authority: { authority: [AUTHORITY] },
+    with: 'majority',
+  };
+  const fields = {
+    id: { type: 'integer' },
+    amount: {
+      type: 'integer',
+      resolve: rules[rule] ?? rule,
+      ...(tolerance > 0 && { tolerance: String(tolerance) }),
+    },
+    currency: { type: 'string', ...(rule === 'with' && { resolve: { with: 'amount' } }) },
+    day: { type: 'date' },
+  };
+  return { name: 'accounts', version: 1, absence, key: ['id'], fields };
+}
