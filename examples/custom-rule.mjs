@@ -27,7 +27,7 @@ const prudent = {
 
 const rowsOf = (...prices) =>
   prices.map((price, i) => ({ isin: `XS000000000${i + 1}`, issuer: `Issuer ${i + 1}`, price }));
-const { rows, explanations, breaks, agreement, seal } = await reconcile({
+const { rows, explanations, breaks, seal } = await reconcile({
   schema,
   reconcileFunction: prudent,
   datasets: {
@@ -44,4 +44,4 @@ for (const { key, field, rule, supporters } of explanations)
   if (rule === 'function')
     console.log(`${key.isin}: ${field} by the function, from ${supporters.join(', ')}`);
 for (const { key, state, reason } of breaks) console.log(`${key.isin} is ${state}: ${reason}`);
-console.log(`agreement: ${agreement}, certified: ${seal.resolution.isCertified}`);
+console.log(`certified: ${seal.resolution.isCertified}`);

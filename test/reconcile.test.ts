@@ -41,7 +41,7 @@ describe('the result of reconcile', async () => {
   const result = await reconcile(options);
 
   it('has rows by field name, and keeps those with an unresolved field apart', () => {
-    expect(result.agreement).toBe(true);
+    expect(result.notCompared).toEqual([]);
     expect(result.rows).toStrictEqual([
       { id: 1n, limit: 5n, balance: '1.00', seen },
       { id: 2n, limit: 5n, balance: '2.00', seen: null },

@@ -1,11 +1,21 @@
 // Lets a script import a TypeScript file that is not part of the package, such as a campaign or the playground's markup.
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { context } from 'esbuild';
 
 /** The bundle is written under `node_modules`, where its imports of packages resolve. */
 const CACHE = resolve(import.meta.dirname, '../node_modules/.cache');
+
+/** Lets the module that inlines a report's scripts find them beside its source. */
+const pageScripts = {
+  name: 'page-scripts',
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /report.html.scripts\.ts$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replaceAll('import.meta.url', JSON.stringify(pathToFileURL(path))),
+      loader: 'ts',
+    })),
+};
 
 /**
  * Returns a function that imports a module repeatedly. Each call bundles it with the project files that it imports, without
@@ -24,7 +34,7 @@ export async function typeScriptLoader(entry, plugins = []) {
     platform: 'node',
     target: 'es2023',
     packages: 'external',
-    plugins,
+    plugins: [...plugins, pageScripts],
   });
   async function load({ isLast = false } = {}) {
     const { outputFiles } = await bundler.rebuild().finally(() => isLast && bundler.dispose());

@@ -1,11 +1,8 @@
+import { lazily } from '../system/output.js';
 import { breaksCsv } from './files/breaks-csv.js';
 import { explainJsonl } from './files/result-texts.js';
 import { type BankResult, outcomePage } from './html/node-page.js';
 import { nameOutcome } from './model/outcome-details.js';
-
-function* lazily(render: () => string): Generator<string> {
-  yield render();
-}
 
 /**
  * Returns the reports of a sealed epoch by name: `breaks.csv`, `explain.jsonl` and `report.html`. They

@@ -31,10 +31,7 @@ describe('reconcile', () => {
     const keys = drawn.flatMap(({ manifest }) => keysOf(manifest));
     expect(new Set(keys).size).toBe(2 * 4 * 4);
     for (const key of keys) expect(known.has(key)).toBe(false);
-    for (const { agreement, rows, seal } of drawn) {
-      expect([agreement, rows]).toEqual([true, [{ account: 1n, balance: '12.50' }]]);
-      expect(seal).not.toBeNull();
-    }
+    for (const { rows } of drawn) expect(rows).toEqual([{ account: 1n, balance: '12.50' }]);
     const ofConsortium = [...seeded, ...drawn].map(({ manifest }) => manifest.consortiumId);
     expect(new Set(ofConsortium).size).toBe(4);
   });

@@ -10,6 +10,8 @@ type Person = Extract<JournalAction, { type: 'policy' }>['people'][number];
 /** The work that people have done on one break. */
 export interface BreakWork {
   readonly owner?: string;
+  /** The position in the journal of the entry that named the owner. */
+  readonly assignedAt?: number;
   readonly comment?: string;
   readonly proposal?:
     | (Extract<JournalAction, { type: 'propose' }> & { digest: string; key: string; approver?: string })
@@ -86,7 +88,7 @@ export class LedgerJournal {
   ): Partial<BreakWork> {
     if (action.type === 'assign')
       return this.people.some((each) => each.name === action.owner)
-        ? { owner: action.owner }
+        ? { owner: action.owner, assignedAt: this.length }
         : ledgerError(`${action.owner} is not in the bank’s policy`);
     if (action.type === 'comment') return {};
     const right = action.type === 'propose' ? 'propose' : 'approve';

@@ -39,8 +39,8 @@ export function metricsRenderer(
         else metric.inc(labels, Number(value));
       },
       labelled(name, help, label, values) {
-        const metric = create(name, help, [label]);
-        for (const [text, value] of values) metric.inc({ [label]: text }, Number(value));
+        const metric = create(name, help, [label].flat());
+        for (const [text, value] of values) metric.labels(...[text].flat()).inc(Number(value));
       },
       addEpochDurations: () => registry.registerMetric(durations),
     };

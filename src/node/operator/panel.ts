@@ -69,8 +69,13 @@ export type MetricValue = number | boolean;
 export interface Scrape {
   /** Adds a metric with one sample, or with none if the value is undefined. */
   single(name: string, help: string, value: MetricValue | undefined, labels?: Record<string, number>): void;
-  /** Adds a metric with one sample for each value of a label. */
-  labelled(name: string, help: string, label: string, values: Iterable<readonly [string, MetricValue]>): void;
+  /** Adds a metric with one sample for each value of a label, or for each combination of the values of several. */
+  labelled(
+    name: string,
+    help: string,
+    label: string | string[],
+    values: Iterable<readonly [string | string[], MetricValue]>,
+  ): void;
   /** Adds the histogram of the durations that the monitor has reported. */
   addEpochDurations(): void;
 }

@@ -1,6 +1,7 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import { notComparedIn } from '../../data/outcome/not-compared.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import { type ReconciledTable, reconciledTable } from '../../data/outcome/reconciled-table.js';
 import { resultRows } from '../../data/outcome/result.js';
@@ -46,5 +47,10 @@ export function sealedOutcome({ epoch, outcome, seal }: SealedOutput, bank = 'th
  */
 export function sealedTable(manifest: Manifest, sealed: SealedOutput): ReconciledTable {
   const outcome = sealedOutcome(sealed);
-  return reconciledTable(manifest.schema, outcome, resultRows(outcome));
+  return reconciledTable(
+    manifest.schema,
+    outcome,
+    resultRows(outcome),
+    notComparedIn(manifest, sealed.seal, outcome),
+  );
 }

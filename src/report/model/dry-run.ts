@@ -1,19 +1,20 @@
 import { expectKnownOptions } from '../../data/option-error.js';
 import { describeNetwork } from '../../virtual/network.js';
 import { DATASETS_OPTIONS, type DatasetsOptions, setUpReconcile } from '../../virtual/options.js';
+import { withRaisedLimits } from '../../virtual/raise-limits.js';
 import { LOCAL_NETWORK, type ReconcileProgress, runLocally } from '../../virtual/run-locally.js';
 import { dryRunOutcome, dryRunReport, type ReconcileOutcome, wallClock } from './dry-run-report.js';
 
 /**
  * Runs one epoch among honest banks, as `reconcile` does, and returns the full report that the command line prints.
- * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`
+ * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`, `TOO_MANY_DIFFERENCES`
  */
 export async function dryRun(
   options: DatasetsOptions,
   onError?: (error: Error) => void,
 ): Promise<ReconcileOutcome> {
   expectKnownOptions(options, DATASETS_OPTIONS);
-  const setup = await setUpReconcile(options);
+  const setup = withRaisedLimits(await setUpReconcile(options));
   const startedAt = wallClock();
   const { consortium, record } = await runLocally(setup, setup.banks, {
     clock: wallClock,

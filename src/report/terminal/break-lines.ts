@@ -1,4 +1,5 @@
 import { countOccurrences } from '../../data/maps.js';
+import type { ReconcileOutcome } from '../model/dry-run-report.js';
 import type { OutcomeDetails } from '../model/outcome-details.js';
 import { patternInWords } from '../text/bank-words.js';
 import { labelledLines, listed } from '../text/facts.js';
@@ -10,10 +11,12 @@ import type { Paint } from '../text/paint.js';
  * Returns the terminal lines on breaks: their counts, why keys stayed unresolved, which banks' records are
  * shown, and any patterns.
  */
-export function breakLines(outcome: OutcomeDetails, paint: Paint): string[] {
+export function breakLines(outcome: ReconcileOutcome, paint: Paint): string[] {
   const { breaks, patterns = [] } = outcome;
   const counts = countsByState(breaks).replace('divergent', '$& (decided against some bank)');
-  const texts = [counts || 'none', ...reasonsInWords(breaks)];
+  const none =
+    outcome.report.notCompared.length > 0 ? 'unknown, because not all records were compared' : 'none';
+  const texts = [counts || none, ...reasonsInWords(breaks)];
   if (breaks.length > 0) texts.push(whoseInWords(outcome));
   const shown = patterns.slice(0, MAX_REASONS).map(patternInWords);
   const rest = patterns.length - MAX_REASONS;

@@ -2,6 +2,7 @@
 import { bankIndexOf, expectKnownOptions, expectSchema, optionError } from '../../data/option-error.js';
 import { dryRunOutcome, type ReconcileOutcome } from '../../report/model/dry-run-report.js';
 import { DATASETS_OPTIONS, type DatasetsOptions, setUpReconcile } from '../../virtual/options.js';
+import { withRaisedLimits } from '../../virtual/raise-limits.js';
 import { resolveAdversary } from '../adversaries/adversaries.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import { shareRecords } from '../datasets/share-records.js';
@@ -24,9 +25,13 @@ export interface DatasetsPlanOptions extends DatasetsOptions, NetworkOptions {
 
 /**
  * Validates the options of a simulation on given datasets.
+ * @param raisesLimits whether the limits follow the datasets, as in `reconcile`, or are a real consortium's defaults
  * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`, `ADVERSARY_UNKNOWN`, `ADVERSARY_INVALID`
  */
-export async function planOnDatasets(options: DatasetsPlanOptions): Promise<SimulationPlan> {
+export async function planOnDatasets(
+  options: DatasetsPlanOptions,
+  raisesLimits = false,
+): Promise<SimulationPlan> {
   expectKnownOptions(options, {
     ...DATASETS_OPTIONS,
     ...NETWORK_OPTIONS,
@@ -37,7 +42,8 @@ export async function planOnDatasets(options: DatasetsPlanOptions): Promise<Simu
   if (options.datasets === undefined) optionError('datasets', 'is needed together with a schema');
   if (Array.isArray(options.adversaries) || typeof (options.adversaries ?? {}) !== 'object')
     optionError('adversaries', "must be given by bank together with datasets, as in { west: 'falsify' }");
-  const { banks, ...setup } = await setUpReconcile(options);
+  const given = await setUpReconcile(options);
+  const { banks, ...setup } = raisesLimits ? withRaisedLimits(given) : given;
   const adversaries = new Map<number, Adversary>();
   for (const [id, adversary] of Object.entries(options.adversaries ?? {})) {
     adversaries.set(bankIndexOf(banks, id, 'adversaries'), resolveAdversary(adversary));
@@ -64,6 +70,6 @@ export async function planOnDatasets(options: DatasetsPlanOptions): Promise<Simu
 
 /** Simulates one epoch on given datasets, and returns all that the files of `concordat reconcile` need. */
 export async function datasetsOutcome(options: DatasetsPlanOptions): Promise<ReconcileOutcome> {
-  const finished = await runConsortium(await planOnDatasets(options));
+  const finished = await runConsortium(await planOnDatasets(options, true));
   return dryRunOutcome(finished, finished.report, finished.timeline);
 }

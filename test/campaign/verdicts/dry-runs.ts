@@ -78,7 +78,7 @@ export async function throughCommand(scenario: Scenario, run = spawnCommand): Pr
         field: each.field!,
         dissenters: each.dissenters!.match(/bank-\d/g) ?? [],
       })),
-      notCompared: JSON.parse(json.stdout).notCompared ?? [],
+      notCompared: JSON.parse(json.stdout).notCompared,
     };
     const isPartial = told.notCompared.length > 0;
     const isBroken = [...keysOf(files)].some((key) => hasBreak(scenario, files, key));

@@ -35,7 +35,7 @@ export function toldBy({ rows, partialRows, breaks, notCompared }: ReconciledTab
       field: field ?? '',
       dissenters,
     })),
-    notCompared: notCompared ?? [],
+    notCompared,
   };
 }
 

@@ -63,7 +63,7 @@ function run(
   const rows = sortedRows(outcome);
   const truth = new GroundTruth(facts, { datasets, inputs, requests: new Map([[self ?? 0, request]]) });
   return {
-    ...reconciledTable(schema, outcome, rows),
+    ...reconciledTable(schema, outcome, rows, []),
     request,
     values: rows[0]?.values.slice(1),
     /** Returns what the simulator's invariants find if these values were decided. */

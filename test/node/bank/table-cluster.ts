@@ -14,13 +14,13 @@ export const SIZE = 40;
 export const BASES = 'state/from-0/bases';
 
 const fields = { k: { type: 'integer' }, v: { type: 'string' } } as const;
-const schema = defineSchema({ name: 'x', version: 1, absence: 'vote', key: ['k'], fields });
+const SCHEMA = defineSchema({ name: 'x', version: 1, absence: 'vote', key: ['k'], fields });
 const simulatedSignatures = await loadCryptography();
 const POLL_MS = 20;
 const PATIENCE_MS = 60_000;
 
 interface Options
-  extends Pick<ClusterOptions['terms'], 'profile' | 'oprf'>,
+  extends Pick<ClusterOptions['terms'], 'profile' | 'oprf' | 'schema' | 'parameters'>,
     Partial<Pick<ClusterOptions, 'suite' | 'deal' | 'machine' | 'onLog' | 'onError'>> {
   readonly banks?: string;
   readonly delta?: number;
@@ -36,6 +36,8 @@ export class TableCluster extends Cluster {
   constructor({
     banks = BANKS,
     delta = 200,
+    schema = SCHEMA,
+    parameters,
     config,
     profile,
     oprf,
@@ -50,7 +52,7 @@ export class TableCluster extends Cluster {
       banks: [...banks],
       deal,
       machine,
-      terms: { schema, profile, oprf, parameters: { delta, statistics: 'none' } },
+      terms: { schema, profile, oprf, parameters: { delta, statistics: 'none', ...parameters } },
       random: new Random(1),
       startTime: Date.UTC(2026, 0, 1),
       configOf: () => ({ data: { source: 'data.csv' }, epochs: { gatherMs: 5000 }, ...config }),

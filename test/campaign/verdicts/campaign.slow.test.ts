@@ -1,0 +1,84 @@
+import { describe, expect, it } from 'vitest';
+import { concordat } from '../../cli/built.js';
+import { throughCommand, throughLibrary } from './dry-runs.js';
+import { throughNodes } from './nodes.js';
+import { type Day, drawDryRun, type Scenario } from './scenario.js';
+
+const PLAIN = {
+  seed: 1,
+  rows: 12,
+  faults: 0,
+  absence: 'vote',
+  profile: 'shared',
+  rule: 'majority',
+  tolerance: 0,
+} as const;
+const dayOf = (...faults: Day['faults']): Day => ({ faults });
+const without = (bank: number, kind: NonNullable<Day['trouble']>['kind'], day: Day): Day => ({
+  ...day,
+  trouble: { bank, kind },
+});
+
+const THREE = dayOf('none', 'none', 'none');
+const FOUR = dayOf('none', 'none', 'none', 'none');
+const ONE_WRONG = dayOf('none', 'none', 'none', 'wrong column');
+
+describe.each<[string, Scenario]>([
+  [
+    'one of three large files is wrong',
+    { ...PLAIN, rows: 300, days: [dayOf('none', 'none', 'wrong column')] },
+  ],
+  [
+    'one of six large files is wrong',
+    { ...PLAIN, rows: 300, faults: 1, days: [dayOf('none', 'none', ...ONE_WRONG.faults)] },
+  ],
+  ['an empty file abstains', { ...PLAIN, absence: 'abstain', days: [dayOf('none', 'empty', 'none')] }],
+  ['two files have no common key', { ...PLAIN, absence: 'abstain', days: [dayOf('none', 'disjoint')] }],
+  ['a rate limit is given', { ...PLAIN, rule: 'median', rateLimit: 3, days: [dayOf('none', 'yesterday')] }],
+  ['the files are equal', { ...PLAIN, days: [THREE] }],
+  ['the files are drawn from a seed', drawDryRun(10)],
+])('if %s', (_, scenario) => {
+  it('the library tells the truth', async () => expect(await throughLibrary(scenario)).toEqual([]));
+  it('the command tells the truth', async () =>
+    expect(await throughCommand(scenario, concordat)).toEqual([]));
+});
+
+it.each<[string, Partial<Scenario>, Day[]]>([
+  [
+    'a wrong bank is late, and then too different',
+    { faults: 1 },
+    [ONE_WRONG, without(3, 'late', ONE_WRONG), without(3, 'too different', FOUR), FOUR],
+  ],
+  [
+    'a right bank is down while another stays wrong',
+    { faults: 1 },
+    [ONE_WRONG, without(1, 'down', ONE_WRONG), FOUR],
+  ],
+  [
+    'the authority is down',
+    { rule: 'authority' },
+    [dayOf('wrong column', 'none', 'none'), without(0, 'down', dayOf('wrong column', 'none', 'none'))],
+  ],
+  [
+    'each epoch opens other keys',
+    { rateLimit: 3 },
+    [dayOf('none', 'wrong column'), dayOf('none', 'wrong column'), dayOf('none', 'none')],
+  ],
+  [
+    'keys become undecided and hidden',
+    {},
+    [dayOf('none', 'wrong column'), dayOf('none', 'cut'), dayOf('none', 'cut'), dayOf('none', 'none')],
+  ],
+  [
+    'the only holder of some keys is down',
+    { absence: 'abstain' },
+    [dayOf('none', 'cut', 'cut'), without(0, 'down', dayOf('none', 'cut', 'cut')), THREE],
+  ],
+  [
+    'keys lose their holders under private',
+    { faults: 1, profile: 'private', absence: 'abstain' },
+    [FOUR, dayOf('none', 'cut', 'cut', 'cut'), without(1, 'down', dayOf('none', 'cut', 'cut', 'cut')), FOUR],
+  ],
+])('nodes tell the truth if %s', async (_, terms, days) => {
+  expect(await throughNodes({ ...PLAIN, ...terms, days })).toEqual([]);
+});
