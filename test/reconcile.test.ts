@@ -99,11 +99,9 @@ describe('the result of reconcile', async () => {
     expect(breaks[0]!.sides.at(-1)).toEqual({ banks: ['west'], holds: 'other' });
   });
 
-  it('is empty if the banks seal nothing', async () => {
+  it('is refused if the banks seal nothing', async () => {
     alterResults((computation) => computation);
-    const failed = await reconcile(options);
-    expect(failed).toMatchObject({ agreement: false, seal: null, rows: [], breaks: [] });
-    await expect(failed.receipt({ key: { id: 1 } })).rejects.toMatchObject({ code: 'RESULT_NOT_SEALED' });
+    await expect(reconcile(options)).rejects.toMatchObject({ code: 'BANKS_LEFT_OUT' });
   });
 });
 

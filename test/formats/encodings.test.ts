@@ -43,6 +43,9 @@ const IN_EVERY_MANIFEST = [
   'src/data/schema/schema.ts schemaCodec',
 ];
 
+/** This codec is the first member of `resultListCodec`, whose hash covers it. */
+const IN_THE_RESULT_LIST = 'src/data/outcome/result.ts rowsCodec';
+
 /** Returns the file that declares a name that another file uses, with the name that it has there. */
 function declarationOf(file: string, source: string, name: string): string {
   const imported = new RegExp(
@@ -60,6 +63,7 @@ it('every named codec that src decodes has a hash', () => {
   const hashed = new Set([
     ...namesIn(join(import.meta.dirname, 'codecs.ts'), /: (\w+Codec)\b/g),
     ...IN_EVERY_MANIFEST.map((each) => resolve(ROOT, each)),
+    resolve(ROOT, IN_THE_RESULT_LIST),
   ]);
   const decoded = readdirSync(join(ROOT, 'src'), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ts') && !/^(sim|replication.sim|crypto.public)\b/.test(name))

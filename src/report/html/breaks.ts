@@ -88,6 +88,7 @@ export interface BreaksContext {
 export function breaksTable(breaks: readonly ShownBreak[], context: BreaksContext): Html {
   const { banks, rest, keys, reportOf } = context;
   const whose = html`<p class="soft">${whoseReport(reportOf)}</p>`;
+  if (breaks.length === 0 && keys.total === 0) return html`<p>None: no bank has a record.</p>`;
   if (breaks.length === 0)
     return keys.unanimous === keys.total
       ? html`<p>None: every key has one agreed record, and everybody holds it.</p>`

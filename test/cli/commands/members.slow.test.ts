@@ -144,7 +144,7 @@ describe('the guide to changing members and terms, under the private profile', (
     await seal(banks, 3);
     await expectDone(changing);
     expect(folder.text('north/results/000003/changes.csv')).toBe(
-      'change,account,balance,branch\nchanged,2,20,Leeds\n',
+      '#change,account,balance,branch\nchanged,2,20,Leeds\n',
     );
     expect(changing[0]!.output).toContain('version 3');
     // A repeated command finds its terms in force.

@@ -133,7 +133,7 @@ it('seals the next epoch whatever the function does in its process, and tells ev
   for (const bank of BANKS) {
     expect(world.table(bank, 0)).toBe('k,price,#unresolved\n1,1000,\n2,,price\n');
     expect(world.table(bank, 1)).toBe('k,price\n1,1000\n2,20\n');
-    expect(world.text(`${bank}/results/000001/changes.csv`)).toBe('change,k,price\nchanged,2,20\n');
+    expect(world.text(`${bank}/results/000001/changes.csv`)).toBe('#change,k,price\nchanged,2,20\n');
     expect(linesOf(bank, 'disputed keys unresolved')).toMatchObject([
       {
         epoch: 0,

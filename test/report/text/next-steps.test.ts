@@ -40,9 +40,9 @@ describe('the advice on next steps', () => {
     const away = ['b1', 'b2', 'b3', 'b4', 'b5', 'b6'].map((id, i) =>
       sampleBank(id, { state: i % 2 === 0 ? 'silent' : 'behind' }),
     );
-    const tooDifferent = [{ bank: 'b6', from: ['a'], keys: 200, limit: 128 }];
-    expect(nextSteps(report({ perBank: away, tooDifferent }), found())).toEqual([
-      'Check whether b6 gave the wrong file: it could not be compared',
+    const notCompared = [{ bank: 'b6', keys: 'all', cause: 'left-out' }] as const;
+    expect(nextSteps(report({ perBank: away, notCompared }), found())).toEqual([
+      expect.stringMatching(/^Find out why the records of b6 were not compared: /),
       'Find out why b1, b2, b3, b4 and 1 more did not take part to the end',
     ]);
   });

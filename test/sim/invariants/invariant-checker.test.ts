@@ -174,10 +174,13 @@ describe('inclusion', () => {
     expect(judge({ all: { inputs: [0, 1, 2], rows: [entry(TRUTH, 1)] } })).toEqual([]);
   });
 
-  it('is not broken while more than 2f + 1 banks are inputs', () => {
+  it('allows one of more than 2f + 1 honest banks to be left out only if a limit is reached', () => {
     const facts = { faults: 0, honest: [0, 1, 2, 3] };
-    const rows = [entry(TRUTH, 1), entry(TRUTH, 2), entry(TRUTH, 3)];
-    expect(judge({ facts, all: { inputs: [0, 2, 3], rows } })).toEqual([]);
+    const all = { inputs: [0, 2, 3], rows: [entry(TRUTH, 1), entry(TRUTH, 2), entry(TRUTH, 3)] };
+    expect(judge({ facts, all })).toEqual([
+      'inclusion: epoch 0: east left out without an attacker, a delay or a limit',
+    ]);
+    expect(judge({ facts: { ...facts, maxDifferences: 1 }, all })).toEqual([]);
   });
 });
 
