@@ -61,8 +61,8 @@ export class NodeLog {
   }
 
   /** Logs a throttled event that needs the operator's attention, and passes it to {@link onAlert}. */
-  alert(level: 'warn' | 'error', event: string, fields: LogFields): void {
-    this.throttled(level, event, fields);
+  alert(level: 'warn' | 'error', event: string, fields: LogFields, times = 1): void {
+    this.throttled(level, event, fields, times);
     this.onAlert(level, `${event}: ${fields.reason ?? Object.entries(fields).flat().join(' ')}`);
   }
 
