@@ -25,18 +25,19 @@ export function plainNumber(dialect: Dialect, text: string): string | null {
   const enclosed = dialect.negative.includes('parentheses') ? /^\((.*)\)$/s.exec(digits) : null;
   const suffix =
     dialect.negative.includes('DR') || dialect.negative.includes('CR') ? directionSuffix(text) : null;
+  const hasTrailingSign = dialect.negative.includes('trailing') && /[^+-][+-]$/.test(text);
   if (suffix !== null) {
     digits = digits.replace(DIRECTION_SUFFIX, '').trimEnd();
     sign = dialect.negative.includes(suffix) ? '-' : '';
   } else if (enclosed) {
     digits = enclosed[1]!.trim();
     sign = '-';
-  } else if (dialect.negative.includes('trailing') && /[^+-]-$/.test(digits)) {
+  } else if (hasTrailingSign) {
     digits = digits.slice(0, -1).trimEnd();
-    sign = '-';
+    sign = text.endsWith('-') ? '-' : '';
   }
   if (/^[-+\u2212]/.test(digits)) {
-    if (sign !== '' || suffix !== null) return null; // -(12), (-12), -12- and -12 CR have two signs
+    if (digits !== text) return null; // -(12), (-12), -12- and -12 CR have two signs
     sign = digits.startsWith('+') ? '' : '-';
     digits = digits.slice(1);
   }

@@ -1,5 +1,6 @@
 import { isAscii } from 'node:buffer';
 import { unlessRefused } from '../../crypto/encoding/error.js';
+import { getOrInsert } from '../../data/maps.js';
 import { MAX_SCALE } from '../../data/schema/field.js';
 import { parseDecimal } from '../../data/schema/value.js';
 import type { Dialect } from '../dialects/dialect.js';
@@ -70,6 +71,9 @@ class RecordReader {
   /** The sum of the amounts since the last trailer, times 10^`MAX_SCALE`. */
   #total = 0n;
   #skipped = 0;
+  readonly #unpadded: ReadonlySet<number>;
+  /** The first negative record of each binary column that is not declared to be signed. */
+  readonly #negatives = new Map<string, number>();
   /** Whether a line has ended early. Then a line of full length need not be padded by bytes. */
   #isTrimmed = false;
   /** The latest line with a column after a letter of several bytes, or 0. */
@@ -80,12 +84,13 @@ class RecordReader {
     private readonly dialect: Dialect,
     private readonly layout: Layout,
   ) {
-    const { positions, trailer } = layout;
+    const { positions, trailer, packed = [], binary = [] } = layout;
     if (isUtf16(dialect.encoding))
       sourceError('SOURCE_INVALID', file.name, '"fixedWidth" does not apply to UTF-16: convert the file');
     this.#encoding = dialect.encoding ?? 'utf-8';
     const ofTrailer = [trailer?.count, trailer?.total];
     this.names = Object.keys(positions).filter((name) => name === trailer?.of || !ofTrailer.includes(name));
+    this.#unpadded = new Set([...packed, ...binary].map((name) => this.names.indexOf(name)));
     this.#width = Math.max(...Object.values(positions).map(([, last]) => last));
   }
 
@@ -118,6 +123,10 @@ class RecordReader {
       sourceError('SOURCE_UNREADABLE', this.file.name, 'it ends without its trailer: fetch the file again');
     const notices = this.#skipped > 0 ? [`records left out because of their type: ${this.#skipped}`] : [];
     if (types && !trailer) notices.push('no count or total is checked: if there is a "trailer", declare it');
+    for (const [name, line] of this.#negatives)
+      notices.push(
+        `the binary "${name}" reads as negative, first in record ${line}: if it is unsigned (PIC 9 without S), that is wrong, so export it packed; otherwise list it under "signed" too`,
+      );
     return notices;
   }
 
@@ -177,6 +186,8 @@ class RecordReader {
         refuse(this.file, line, 'it is cut short: fetch the file again');
       return this.#cell(from, name);
     });
+    // A record with such numbers has a fixed length, so it is never cut short.
+    if (this.#unpadded.size > 0) return { line, cells, unpadded: this.#unpadded };
     return cutShort.size > 0 ? { line, cells, cutShort } : { line, cells };
   }
 
@@ -192,11 +203,13 @@ class RecordReader {
     const { positions, signed, packed, binary, ebcdic } = this.layout;
     const [first, last] = positions[name]!;
     const cell = bytes.subarray(first - 1, last);
-    if (binary?.includes(name))
+    const isSigned = signed?.includes(name);
+    if (binary?.includes(name)) {
+      if (cell[0]! >= 0x80 && !isSigned) getOrInsert(this.#negatives, name, () => line);
       return String(BigInt.asIntN(8 * cell.length, BigInt(`0x${cell.toString('hex')}`)));
+    }
     if (packed?.includes(name))
       return unpacked(cell) ?? refuse(this.file, line, `"${name}" is not packed: check its "positions"`);
-    const isSigned = signed?.includes(name);
     // The bytes of signed digits are the same in all code pages, but their characters are not.
     const page = ebcdic && EBCDIC[isSigned ? '037' : ebcdic];
     const text = page
