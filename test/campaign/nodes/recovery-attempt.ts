@@ -131,7 +131,9 @@ export class RecoveryAttempt {
     const own = cluster.nodes.get(bank) ?? new SimulatedNode(cluster, bank, bank);
     cluster.nodes.set(bank, own);
     const folder = { path: own.path(''), options: { bank } };
-    await this.run(bank, (node) => acceptInvitation(folder, newcomerOf(cluster, bank, node)));
+    await this.run(bank, (node) =>
+      acceptInvitation({ ...folder, dialect: null }, newcomerOf(cluster, bank, node)),
+    );
   }
 
   /** Adds the manifest that a bank has installed to the cluster's generations, and gives the links to the newcomers. */
