@@ -316,6 +316,22 @@ describe.skipIf(!POSTGRES_BIN)('PostgreSQL', () => {
     expect(entry ? formatValue(book.fields[0]!, entry.values[0]!) : badRows[0]!.reason).toContain(expected);
   });
 
+  it('says that a standby may be out of date, and how old its last transaction is', async () => {
+    const standby = await startPostgres();
+    onTestFinished(() => standby.stop());
+    const noticesOf = async () => {
+      const source = await openSource(standby.url, { query: 'TABLE t', password });
+      await source.close();
+      return source.notices;
+    };
+    await standby.client.query('CREATE TABLE t (n int)');
+    expect(await noticesOf()).toEqual([]);
+    const { rows } = await standby.client.query('SHOW data_directory');
+    await standby.client.query(`COPY t TO '${rows[0].data_directory}/standby.signal'`);
+    await standby.restart();
+    expect(await noticesOf()).toEqual([expect.stringMatching(/^it is a standby.* \d+ seconds old$/)]);
+  });
+
   describe('during a reload', () => {
     const fill = (table: string) => `INSERT INTO ${table} VALUES (2), (3)`;
     const RELOAD = `TRUNCATE t; ${fill('t')}`;
@@ -339,10 +355,19 @@ describe.skipIf(!POSTGRES_BIN)('PostgreSQL', () => {
         CREATE FUNCTION hidden() ${body} STABLE SECURITY DEFINER;
         CREATE TABLE parent (n int) PARTITION BY LIST (n); CREATE TABLE part PARTITION OF parent DEFAULT;
         INSERT INTO parent VALUES (1); GRANT USAGE ON SCHEMA r TO guest; GRANT SELECT ON "A view" TO guest;
-        GRANT SELECT (n) ON t TO guest; CREATE VIEW own AS TABLE t; ALTER VIEW own OWNER TO guest`);
+        GRANT SELECT (n) ON t TO owner; CREATE VIEW own AS TABLE t; ALTER VIEW own OWNER TO owner;
+        CREATE VIEW of_parent AS SELECT n FROM parent; GRANT SELECT ON own, of_parent TO guest`);
       return loader;
     }
-    beforeAll(async () => void (await server.client.query(`CREATE USER guest PASSWORD '${password}'`)));
+    beforeAll(
+      async () =>
+        void (await server.client.query(`CREATE ROLE owner; CREATE USER guest PASSWORD '${password}'`)),
+    );
+
+    it('refuses grants on columns, which allow no lock', async () => {
+      await (await createTables()).query('GRANT SELECT (n) ON parent TO guest');
+      await expect(valuesOf('SELECT n FROM r.parent', 'guest')).rejects.toThrow('grant SELECT on a view');
+    });
 
     it.each([
       ['a truncated table', 'TABLE r.t', RELOAD, 'bank'],
@@ -370,7 +395,12 @@ describe.skipIf(!POSTGRES_BIN)('PostgreSQL', () => {
         `${fill('spare')}; DROP TABLE part; ALTER TABLE parent ATTACH PARTITION spare DEFAULT`,
         'bank',
       ],
-      ['a granted column', 'SELECT n FROM r.t', RELOAD, 'guest'],
+      [
+        'an exchanged partition behind a view',
+        'TABLE r.of_parent',
+        `${fill('spare')}; ALTER TABLE parent DETACH PARTITION part; ALTER TABLE parent ATTACH PARTITION spare DEFAULT`,
+        'guest',
+      ],
       ['a function', 'SELECT r.f()', RELOAD, 'bank'],
       ['a truncated table that only a function may read', 'SELECT r.hidden()', RELOAD, 'guest'],
       ['a renamed table that only a function may read', 'SELECT r.hidden()', SWAP, 'guest'],

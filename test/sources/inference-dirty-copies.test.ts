@@ -110,3 +110,46 @@ it.each([
   const { fields, asked } = await infer([`${name} ${cells}`]);
   expect([fields[name]!.type, asked.includes('a code')]).toEqual([type, asks]);
 });
+
+describe('files of different publishers', () => {
+  it.each([
+    ['bank_name', 'Bank-Name', 2, false],
+    ['fee($)', 'fee(€)', 2, true],
+    ['名前', '住所', 3, false],
+  ])('with the headers %s and %s have %i fields', async (one, other, count, isAsked) => {
+    const { fields, asked } = await infer([`id,${one} 1,Ash 2,Elm`, `id,${other} 1,Ash 2,Elm`]);
+    expect(Object.keys(fields)).toHaveLength(count);
+    expect(asked.includes('Do they mean the same')).toBe(isAsked);
+  });
+
+  it('keep two columns apart that one file has under like headers', async () => {
+    expect(Object.keys((await infer(['id,a_b,a-b 1,x,y 2,x,y'])).fields)).toEqual(['id', 'a_b', 'a_b_2']);
+  });
+
+  it.each(['kind = head', 'kind != branch', 'size > 5', 'day >= 2026-01-02', 'open = true'])(
+    'are sampled where %s',
+    async (condition) => {
+      const table =
+        'code,kind,size,day,open 1,head,10,2026-01-02,Y 1,branch,2,2026-01-01,N 2,head,10,2026-01-02,Y';
+      expect((await infer([table], { where: [condition] })).key).toEqual(['code']);
+    },
+  );
+
+  it('raise a question if a condition needs the schema', async () => {
+    expect((await infer(['id,name 1,Ash'], { where: ['kind = head'] })).asked).toContain(
+      '"where" may exclude',
+    );
+  });
+
+  it('keep their types below an underlined header', async () => {
+    expect((await infer(['id,balance ---,--- 1,5.25'])).fields.balance).toMatchObject({ type: 'decimal' });
+  });
+
+  it.each([
+    ['Created\ton\tMonday,,', true],
+    ['W3,,', false],
+  ])('that end in %j raise a question about a footer: %s', async (last, isAsked) => {
+    const { asked } = await infer([`code,name,seats N1,North,4 S2,South,7 ${last}`]);
+    expect(asked.includes('footerRows')).toBe(isAsked);
+  });
+});

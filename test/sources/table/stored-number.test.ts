@@ -90,3 +90,11 @@ it('the fast path to disk leaves a stored 21.00 in a string field to the general
   expect(input.tryAddUnparsed({ line: 1, cells: ['21.00'], typed: [true] })).toBe(false);
   expect(input.tryAddUnparsed({ line: 2, cells: ['21.00'], typed: [false] })).toBe(true);
 });
+
+it.each([
+  ['9.876e-321', '2.3e-308', 'double'],
+  ['-2.801e-42', '1.2e-38', 'single'],
+] as const)('the subnormal %s is refused, whereas %s is rounded', (subnormal, normal, kind) => {
+  expect(() => read('whole', subnormal, kind)).toThrow('subnormal');
+  expect(read('whole', normal, kind)).toBe(0n);
+});

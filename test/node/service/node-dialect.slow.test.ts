@@ -1,0 +1,147 @@
+import { copyFileSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { openBank } from '../../../src/node/index.js';
+import { concordat, ROOT } from '../../cli/built.js';
+import { Folder } from '../../cli/folder.js';
+import { reservePort } from '../../ports.js';
+import { ServedCluster } from '../bank/served-cluster.js';
+
+const SAMPLES = join(ROOT, 'examples/exports');
+const sample = (name: string) => JSON.parse(readFileSync(join(SAMPLES, name), 'utf8'));
+const INIT = 'node init terms.json --bank a --kdf-cost 10 --password-file password';
+
+let folder: Folder;
+beforeEach(async () => {
+  folder = new Folder();
+  const banks = { a: `127.0.0.1:${await reservePort()}` };
+  folder.write('terms.json', { schema: 'schema.json', profile: 'shared', statistics: 'none', banks });
+  writeFileSync(folder.at('password'), 'only for this test', { mode: 0o600 });
+});
+afterEach(() => folder.remove());
+
+/** Runs a command, checks its exit code, and returns all that it prints, on one line. */
+async function run(command: string, code = 0): Promise<string> {
+  const result = await concordat(folder.path, ...command.split(' '));
+  expect(result.code, result.stderr).toBe(code);
+  return `${result.stdout} ${result.stderr}`.replace(/\s+/g, ' ');
+}
+
+async function sealedTable(node: string, epoch: number): Promise<string> {
+  const bank = await openBank({ config: folder.at(`${node}/node.json`) });
+  try {
+    await bank.requestEpoch();
+    for await (const result of bank.results()) if (result.epoch === epoch) break;
+  } finally {
+    await bank.close();
+  }
+  await run(`export --config ${node}/node.json --epoch ${epoch} --out sealed`);
+  return folder.text('sealed/reconciled.csv');
+}
+
+it.each(readdirSync(SAMPLES).filter((name) => name.endsWith('.csv')))(
+  '%s has the rows of its dry run on a node, and after a restore',
+  async (name) => {
+    const dialects = { 'day-0': sample(name.replace('.csv', '.dialect.json')) };
+    folder.write('schema.json', { ...sample('schema.json'), dialects });
+    for (const epoch of [0, 1]) copyFileSync(join(SAMPLES, name), folder.at(`day-${epoch}.csv`));
+    await run('reconcile --schema schema.json --statistics none day-0.csv');
+    const table = folder.text('out/reconciled.csv');
+    expect(table).toContain('R-1001,2024-12-30,1234.50');
+    await run(`${INIT} --data day-{epoch}.csv`);
+    rmSync(folder.at('schema.json'));
+    expect(await sealedTable('a', 0)).toBe(table);
+    await run('node backup a.tgz --config a/node.json');
+    await run('node restore a.tgz --out restored');
+    // A single bank has no peers that could make up for its log.
+    rmSync(folder.at('restored/state'), { recursive: true });
+    renameSync(folder.at('a/state'), folder.at('restored/state'));
+    expect(await sealedTable('restored', 1)).toBe(table);
+  },
+);
+
+const CENTS = { impliedDecimals: { balance: 2 } };
+const fields = {
+  id: { type: 'string', sensitive: true },
+  balance: { type: 'decimal', scale: 2 },
+  fee: { type: 'integer', optional: true },
+};
+const SCHEMA = { name: 'accounts', version: 1, absence: 'vote', key: ['id'], fields };
+const CHECK = 'node check --config a/node.json';
+
+describe('a node whose export has cents', () => {
+  beforeEach(() => {
+    folder.write('schema.json', SCHEMA);
+    folder.write('cents.json', CENTS);
+    for (const epoch of [0, 1]) folder.write(`day-${epoch}.csv`, 'id,balance,fees\nsecret,1250,3\n');
+  });
+
+  it('shows its dialect, its notices and its first rows, without sensitive values', async () => {
+    expect(await run(`${INIT} --data day-0.csv --dialect cents.json`)).toContain('from cents.json');
+    const said = await run(CHECK);
+    expect(said).toContain('{"id":"***","balance":"12.50","fee":""}');
+    expect(said).toContain('the column most like it is "fees"');
+  });
+
+  it('is not set up while its dialect is in doubt', async () => {
+    expect(await run(`${INIT} --dialect cents.json`, 2)).toContain('--dialect needs --data');
+    folder.alter('schema.json', { dialects: { b: CENTS } });
+    expect(await run(`${INIT} --data day-0.csv`, 2)).toContain('has no entry for a');
+    folder.write('day-0.dialect.json', {});
+    expect(await run(`${INIT} --data day-0.csv --dialect cents.json`, 2)).toContain('--dialect differs');
+  });
+
+  it.each(['0', '{epoch}'])('neither reads nor backs up if day-%s.dialect.json differs', async (name) => {
+    await run(`${INIT} --data day-{epoch}.csv --dialect cents.json`);
+    folder.write(`day-${name}.dialect.json`, { delimiter: ',', ...CENTS });
+    await run(CHECK);
+    folder.write(`day-${name}.dialect.json`, {});
+    for (const command of [CHECK, 'node backup a.tgz --config a/node.json'])
+      expect(await run(command, 2)).toContain('it differs from the dialect in node.json');
+  });
+
+  it('uses a dialect file without the setting, misses it in a later epoch, and backs it up', async () => {
+    await run(`${INIT} --data day-{epoch}.csv`);
+    folder.alter('a/node.json', { data: { source: folder.at('day-{epoch}.csv') } });
+    folder.write('day-0.dialect.json', CENTS);
+    expect(await run(CHECK)).toContain('move its contents into node.json');
+    expect(await sealedTable('a', 0)).toContain('12.50');
+    expect(await run(CHECK, 2)).toContain('epoch 1 has no such file');
+    await run('node backup a.tgz --config a/node.json');
+    await run('node restore a.tgz --out restored');
+    expect(folder.json('restored/node.json').data).toMatchObject({ dialect: CENTS });
+  });
+
+  it.each(['change', 'recover --from 1'])('refuses `%s` to a schema with another dialect', async (step) => {
+    await run(`${INIT} --data day-0.csv --dialect cents.json`);
+    const command = `node ${step} --schema schema.json --config a/node.json`;
+    folder.alter('schema.json', { version: 2, dialects: { '*': {} } });
+    expect(await run(command, 2)).toContain('its dialect is not this node’s');
+    folder.alter('schema.json', { fields: { id: fields.id, amount: fields.balance } });
+    expect(await run(command, 2)).toContain('first adapt "data.dialect"');
+  });
+});
+
+it('a node logs and shows a notice when it is new, without the cell', async () => {
+  const cluster = new ServedCluster({ banks: 'a' });
+  await cluster.start('a');
+  const exports = ['k,v\n1,NULL\n', 'k,v\n0,x\n1,NULL\n', 'k,v,w\n1,NULL,\n'];
+  const counts: number[] = [];
+  for (const [epoch, text] of exports.entries()) {
+    cluster.node('a').write('data.csv', text);
+    await cluster.node('a').handle!.requestEpoch();
+    await cluster.until('a', () => cluster.about('a', epoch));
+    counts.push(cluster.events.filter((event) => event === 'export notice').length);
+    if (epoch === 0)
+      expect(cluster.lastLine('a', 'export notice')!.reason).toMatch(/^column "v": "\*\*\*" in line 2/);
+  }
+  expect(counts).toEqual([1, 1, 2]);
+  let page = '';
+  void cluster.get('a', '/view').then(({ body }) => {
+    page = body;
+  });
+  await vi.waitFor(async () => {
+    await cluster.scheduler.advance(20);
+    expect(page).toContain('export notice: ignored column');
+  }, 30_000);
+});
