@@ -44,6 +44,9 @@ const payments = (factor: number): string =>
 /** Returns a cut that follows all exports written so far. */
 const newCut = (): Date => new Date(1000 * Math.ceil(Date.now() / 1000));
 
+const pathsOf = (partition: number): string =>
+  `--manifest partitions/${partition}/manifest.json --successors partitions/${partition}/successors`;
+
 const missing = TEMPORAL_BIN ? missingInstall('@temporalio/worker') : 'TEMPORAL_BIN';
 const title = `partitions on Temporal${missing ? ` (needs ${missing})` : ''}`;
 
@@ -242,6 +245,39 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
     expect(epochs.map(({ root }) => root)).toEqual(live.map(() => verified.root));
     await expect(request('south', 1, second)).rejects.toThrow(/PARTITION_CUT.*partition 1 has the cut/);
     expect(existsSync(folder.at('south/seals/000001.json'))).toBe(false);
+  });
+
+  it('combined seals go on after a removal with a new schema, and after a key rotation', async () => {
+    const live = BANKS.slice(0, 3);
+    const at = async (bank: string, command: string) =>
+      JSON.parse((await concurrently(folder.at(bank), ...`${command} --json`.split(' '))).stdout);
+    async function expectSealUnderSuccessor(epoch: number, since: number): Promise<void> {
+      const consent = (bank: string) => `${bank}/partitions/0/successors/after-${since}.manifest.json`;
+      await until(() => live.every((bank) => existsSync(folder.at(consent(bank)))));
+      const { consortiumId } = folder.json(consent('south'));
+      const cut = newCut();
+      await Promise.all(live.map((bank) => runEpoch({ folder: folder.at(bank), address, epoch, cut })));
+      const seal = `seals/00000${epoch}.json`;
+      expect(folder.json(`south/${seal}`).partitions![0]).toMatchObject({ manifest: { consortiumId } });
+      await at('south', `verify --partitions ${pathsOf(1)} ${seal}`);
+    }
+
+    folder.alter('schema.json', { version: 2 });
+    const removal =
+      'node remove-bank west --schema ../schema.json --exchange ../exchange --config partitions/0/node.json';
+    await Promise.all([...live.map((bank) => at(bank, removal)), expectSealUnderSuccessor(3, 0)]);
+
+    const unlock = '--password-file ../password';
+    const rotate = (bank: string, step: string) =>
+      at(
+        bank,
+        `rotate ${step} ../rotation ${pathsOf(0)} ${unlock} --keystore ${bank === 'east' ? 'new' : bank}.keystore.json`,
+      );
+    await at('east', `keygen --id east --out new.keystore.json --profile shared --kdf-cost 10 ${unlock}`);
+    const { fingerprint } = await rotate('east', 'start --bank east --old east.keystore.json');
+    for (const bank of ['north', 'south']) await rotate(bank, `approve --fingerprint ${fingerprint}`);
+    for (const step of ['sign', 'install']) for (const bank of live) await rotate(bank, step);
+    await expectSealUnderSuccessor(4, 3);
   });
 
   it('a worker with an old copy of the folder starts no node', async () => {
