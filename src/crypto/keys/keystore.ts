@@ -294,8 +294,8 @@ export interface OpenedKeystore {
   readonly pubkey: Uint8Array | null;
 }
 
-/** Parses a keystore and checks that its cost is within the limits. */
-function expectOpenable(document: unknown, limits: OpeningLimits): Keystore {
+/** @internal Parses a keystore and checks that its cost is within the limits. */
+export function expectOpenable(document: unknown, limits: OpeningLimits): Keystore {
   const { maxCost = DEFAULT_KEYSTORE_COST } = expectObject(limits, 'limits');
   if (!Number.isInteger(maxCost) || maxCost < MIN_KEYSTORE_COST || maxCost > MAX_OPENING_COST)
     refuse(

@@ -1,11 +1,16 @@
 /** Notices an export that has collapsed. Agreement cannot, if the exports of most banks fail in the same way. */
 
+import { join } from 'node:path';
 import { struct, u53 } from '../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { StateFile } from '../../host/storage/state-file.js';
 import { counted, grouped } from '../../report/text/numbers.js';
+import { readJson } from '../../system/input.js';
 import { wallTime } from '../../system/time.js';
 import { bankError } from '../service/bank-error.js';
 import { errorFields, type NodeLog } from '../service/logger.js';
+import { epochFolders } from '../storage/result-folders.js';
+import type { EpochInfo } from './result-writer.js';
 
 /** A read that had lost more than half of the rows of the previous one, with its time in Unix milliseconds. */
 export interface Collapse {
@@ -29,6 +34,15 @@ export function expectMinRows(rows: number, minRows = 0): void {
   );
 }
 
+/** Returns the number of rows of the last export that the results mention. Unlike the state folder, they are part of a backup. */
+function lastOfferedRows(results: string): number {
+  for (const folder of epochFolders(results).reverse()) {
+    const info = unlessRefused(() => readJson(join(folder, 'epoch.json')) as EpochInfo | null);
+    if (Number.isSafeInteger(info?.records)) return info!.records! + (info!.otherPartitionRows ?? 0);
+  }
+  return 0;
+}
+
 /** Compares the number of rows of each read with that of the previous one, which it keeps across restarts. */
 export class RowWatch {
   /** The latest collapse, or null if there was none. */
@@ -39,9 +53,10 @@ export class RowWatch {
   constructor(
     private readonly state: StateFile,
     private readonly log: NodeLog,
+    results: string,
     private readonly minRows = 0,
   ) {
-    this.#previous = state.get('export-rows', u53) ?? 0;
+    this.#previous = state.get('export-rows', u53) ?? lastOfferedRows(results);
     this.collapse = state.get('export-collapse', collapseCodec);
   }
 

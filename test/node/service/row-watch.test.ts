@@ -1,3 +1,4 @@
+import { mkdirSync } from 'node:fs';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
@@ -39,7 +40,7 @@ function bankWith(kind: string, minRows?: number) {
     const started = new RecordReader(
       manifest,
       { config, log, records } as never,
-      new RowWatch(state, log, minRows),
+      new RowWatch(state, log, folder.path, minRows),
     );
     if (kind.includes('feed'))
       started.follow({
@@ -58,6 +59,7 @@ function bankWith(kind: string, minRows?: number) {
   });
   return {
     alerts,
+    folder,
     state,
     async restart() {
       await reader.close();
@@ -104,6 +106,17 @@ it('the previous count and the collapse survive a restart', async () => {
   await bank.restart();
   await bank.read(0);
   expect((await bank.restart()).rowWatch.collapse).toMatchObject({ rows: 0, previous: 5 });
+});
+
+it('a bank that has lost its state compares its export with the last one in its results', async () => {
+  const bank = bankWith('a file');
+  for (const [epoch, info] of [{ records: 5 }, { records: 10, otherPartitionRows: 30 }, {}].entries()) {
+    mkdirSync(bank.folder.at(`00000${epoch}`));
+    bank.folder.write(`00000${epoch}/epoch.json`, info);
+  }
+  await bank.restart();
+  await bank.read(19);
+  expect(bank.alerts).toEqual(['export collapsed: epoch 0 rows 19 previous 40']);
 });
 
 it('a count that cannot be saved neither fails the read nor hides a collapse', async () => {
