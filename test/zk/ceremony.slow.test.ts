@@ -44,9 +44,8 @@ beforeAll(async () => {
     await concordat(complete.path, 'keygen', '--id', id, '--kdf-cost', '10');
   const guide = blocksOf(textOf('docs/guides/ceremony.md')).flatMap(({ code }) => code.split('\n'));
   for (const line of guide.filter((each) => each.startsWith('npx concordat ceremony'))) {
-    const words = [...line.replace('*.pub.json', KEYS.join(' ')).matchAll(/'([^']*)'|\S+/g)].map(
-      ([bare, quoted]) => quoted ?? bare,
-    );
+    const inOneFolder = line.replace('exchange/*.pub.json', KEYS.join(' ')).replace(/bank-.\//, '');
+    const words = [...inOneFolder.matchAll(/'([^']*)'|\S+/g)].map(([bare, quoted]) => quoted ?? bare);
     const ran = await concordat(complete.path, ...words.slice(2));
     expect(ran.code, `${line}\n${ran.stderr}`).toBe(0);
     lastSaid = ran.stdout;

@@ -7,7 +7,8 @@ import { formatDecimal } from '../schema/value.js';
 export const AS_DECLARED = 'as declared by the banks';
 
 /**
- * The totals of the integer and decimal fields outside the key, as declared by the banks. A Byzantine bank can falsify
+ * The totals of the integer and decimal fields outside the key, as declared by the banks. They sum all banks' copies,
+ * and not the agreed table, so a record that four banks hold counts four times. A Byzantine bank can falsify
  * them, as long as some data could have them.
  *
  * @category Reconciling
