@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 
 /**
  * Returns V8's settings for the processes of tests, which affect only their cost. By default V8 counts on idle cores for collecting and
@@ -19,3 +19,7 @@ export const V8_FLAGS = flagsFor(process.version);
 /** Returns the settings for the processes that a test starts, to which setup.ts may give another Node.js. */
 export const childV8Flags = (): readonly string[] =>
   flagsFor(execFileSync(process.execPath, ['--version'], { encoding: 'utf8' }));
+
+/** Runs a program that only computes, and returns its output. The Node.js and the settings of the tests are the cheapest for that. */
+export const computeInChild = (args: readonly string[], cwd?: string) =>
+  spawnSync(process.argv[0]!, [...V8_FLAGS, '--max-semi-space-size=64', ...args], { cwd, encoding: 'utf8' });

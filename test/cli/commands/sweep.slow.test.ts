@@ -3,7 +3,8 @@ import { defaultThreads } from '../../../src/cli/sweep/threads.js';
 import { sweep } from '../../../src/sim/index.js';
 import { planGrid } from '../../../src/sim/sweep/grid.js';
 import { blocksOf, textOf } from '../../package/documents.js';
-import { build, concordat, refusal, spawned } from '../built.js';
+import { computeInChild } from '../../runner/v8-flags.js';
+import { build, concordat, ROOT, refusal } from '../built.js';
 import { Folder } from '../folder.js';
 
 let folder: Folder;
@@ -23,15 +24,22 @@ describe('concordat sweep', () => {
 
   it('gives in two threads what the library gives in one, and writes its files', async () => {
     const files = ['--csv', 'rows.csv', '--report', 'page.html'];
-    const { code, stdout, stderr } = spawned(
+    const {
+      status: code,
+      stdout,
+      stderr,
+    } = computeInChild(
+      [
+        `${ROOT}/dist/cli/main.js`,
+        'sweep',
+        ...GRID,
+        ...files,
+        ...'--adversary silent --network lossy --latency 20'.split(' '),
+        '--threads',
+        '2',
+        '--json',
+      ],
       folder.path,
-      'sweep',
-      ...GRID,
-      ...files,
-      ...'--adversary silent --network lossy --latency 20'.split(' '),
-      '--threads',
-      '2',
-      '--json',
     );
     expect([code, stderr]).toEqual([0, '']);
     const expected = await sweep({
