@@ -3,18 +3,16 @@
  * export's name and is part of every backup. Without that setting, a dialect file beside the export applies.
  */
 
-import { basename } from 'node:path';
+import { basename, dirname, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { dialectFileOf, parseDialect } from '../../sources/bank-tables.js';
 import { stemOf } from '../../sources/locate.js';
 import type { SchemaFile } from '../../sources/schema-file.js';
 import { inputError, usageError } from '../../system/errors.js';
-import { readJson } from '../../system/input.js';
+import { pathsIn, readJson } from '../../system/input.js';
 import type { NodeConfig } from './config.js';
-
-/** The number of earlier epochs beside whose exports a dialect file is looked for. */
-const EARLIER_EPOCHS = 1000;
 
 type DataSettings = Pick<NonNullable<NodeConfig['data']>, 'source' | 'dialect'>;
 
@@ -32,11 +30,19 @@ const declaredIn = (file: string | undefined): DeclaredDialect =>
 const filesBeside = (source: string, epoch: number): string[] =>
   [source.replaceAll('{epoch}', String(epoch)), source].flatMap((name) => dialectFileOf(name) ?? []);
 
-/** Returns the dialect file of an epoch or, if it has none, that of the latest epoch that has one. */
-export function latestDialectFile(source: string, epoch: number): DeclaredDialect {
-  const first = source.includes('{epoch}') ? Math.max(0, epoch - EARLIER_EPOCHS) : epoch;
-  while (epoch > first && filesBeside(source, epoch).length === 0) epoch--;
-  return declaredIn(filesBeside(source, epoch)[0]);
+/** Returns the numbers that existing files have in the place of `{epoch}`, highest first. */
+function epochsOnDisk(source: string): number[] {
+  if (!source.includes('{epoch}')) return [];
+  const first = resolve(`${source.split('{epoch}')[0]}0`);
+  const paths = unlessRefused(() => pathsIn(dirname(first), /\d/)) ?? [];
+  const numbers = paths.map((path) => Number.parseInt(path.slice(first.length - 1), 10));
+  return numbers.filter((each) => each >= 0).sort((a, b) => b - a);
+}
+
+/** Returns the dialect file of an epoch or, if it has none, that of the latest export that has one. */
+export function latestDialectFile(source: string, epoch = Number.MAX_SAFE_INTEGER): DeclaredDialect {
+  const found = [epoch, ...epochsOnDisk(source)].find((each) => filesBeside(source, each).length > 0);
+  return declaredIn(filesBeside(source, found ?? epoch)[0]);
 }
 
 /**
@@ -74,7 +80,7 @@ export function chooseDialect(
   schemaFile: SchemaFile | null,
 ): DeclaredDialect {
   const first = data.replaceAll('{partition}', '0');
-  const [beside] = [...filesBeside(first, 0), ...filesBeside(data, 0)];
+  const beside = latestDialectFile(first).file ?? dialectFileOf(data);
   const chosen = declaredIn(dialect ?? beside);
   if (beside && !isDeepStrictEqual(chosen.json, readJson(beside)))
     usageError(`--dialect differs from ${beside}: remove the one that is wrong`);
@@ -93,7 +99,7 @@ export function chooseDialect(
 export function expectDialectKept({ bank, data }: NodeConfig, schemaFile: SchemaFile): void {
   if (!data) return;
   const { schema, file } = schemaFile;
-  const json = data.dialect ?? latestDialectFile(data.source, 0).json;
+  const json = data.dialect ?? latestDialectFile(data.source).json;
   const own = parseDialect(schema, 'node.json', `first adapt "data.dialect" to ${file}: `, json);
   const entry = entryOfBank(schemaFile, bank, data.source);
   if (entry && !isDeepStrictEqual(parseDialect(schema, file, 'dialects: ', entry), own))

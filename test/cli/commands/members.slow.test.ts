@@ -95,6 +95,7 @@ describe('the guide to changing members and terms, under the private profile', (
     await said(adding, 'for the node to switch');
     const nodes = FOUNDERS.map((bank) => start('node --config $BANK/node.json --until 1', bank));
     await expectDone([...adding, joining]);
+    expect(joining.output).toMatch(/unsigned in the invitation.*epochs \{.*"timezone":"UTC"/);
     expect(joining.output).toContain(folder.json('north/successors/after-0.manifest.json').consortiumId);
     expect(folder.json('north/successors/after-0.manifest.json').oprf).toMatchObject({ version: 1 });
     nodes.push(start('node --config central/node.json --until 1'));

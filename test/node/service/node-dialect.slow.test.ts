@@ -83,6 +83,12 @@ describe('a node whose export has cents', () => {
     expect(said).toContain('the column most like it is "fees"');
   });
 
+  it('takes the dialect of the latest numbered export', async () => {
+    folder.write('day-9.dialect.json', {});
+    folder.write('day-57.dialect.json', CENTS);
+    expect(await run(`${INIT} --data day-{epoch}.csv`)).toContain('from day-57.dialect.json');
+  });
+
   it('is not set up while its dialect is in doubt', async () => {
     expect(await run(`${INIT} --dialect cents.json`, 2)).toContain('--dialect needs --data');
     folder.alter('schema.json', { dialects: { b: CENTS } });
@@ -125,17 +131,22 @@ describe('a node whose export has cents', () => {
 it('a node logs and shows a notice when it is new, without the cell', async () => {
   const cluster = new ServedCluster({ banks: 'a' });
   await cluster.start('a');
-  const exports = ['k,v\n1,NULL\n', 'k,v\n0,x\n1,NULL\n', 'k,v,w\n1,NULL,\n'];
+  // These rows let the node compare an export with the previous one, instead of reading it whole.
+  const unchanged = Array.from({ length: 200 }, (_, i) => `${i + 2},x\n`).join('');
+  const exports = [
+    ...['', '1,NULL\n', '0,x\n1,NULL\n'].map((rows) => `k,v\n${rows}${unchanged}`),
+    'k,v,w\n0,x,\n1,NULL,\n',
+  ];
   const counts: number[] = [];
   for (const [epoch, text] of exports.entries()) {
     cluster.node('a').write('data.csv', text);
     await cluster.node('a').handle!.requestEpoch();
     await cluster.until('a', () => cluster.about('a', epoch));
     counts.push(cluster.events.filter((event) => event === 'export notice').length);
-    if (epoch === 0)
+    if (epoch === 1)
       expect(cluster.lastLine('a', 'export notice')!.reason).toMatch(/^column "v": "\*\*\*" in line 2/);
   }
-  expect(counts).toEqual([1, 1, 2]);
+  expect(counts).toEqual([0, 1, 1, 2]);
   let page = '';
   void cluster.get('a', '/view').then(({ body }) => {
     page = body;

@@ -22,7 +22,7 @@ export function bankFiles(
 ) {
   const { seal } = sealed;
   const own = sealedOutcome(sealed, bank);
-  const outcome = { ...own, contested: contestedRows(own) };
+  const outcome = { ...own, contested: contestedRows(own), proofs: sealed.proofs };
   return new Map<string, FileContent>([
     ...outcomeFiles({ manifest, bank, seal, outcome }),
     [
