@@ -85,7 +85,8 @@ export async function throughCommand(scenario: Scenario, run = spawnCommand): Pr
     const codes = [json.code, summary.code];
     return [
       ...judgeDryRun(scenario, files, told),
-      ...judgeWords(summary.stdout + folder.text('out/report.html'), told),
+      ...judgeWords(summary.stdout, told),
+      ...judgeWords(folder.text('out/report.html'), told),
       ...(isBroken && /Breaks +none/.test(summary.stdout) ? ['words: the summary has no breaks'] : []),
       ...(isDeepStrictEqual(codes, [isBroken || isPartial, isPartial].map(Number))
         ? []

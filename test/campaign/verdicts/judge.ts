@@ -98,10 +98,12 @@ export function* judge(
 
 const quoted = (field: string): string => `"${field}"`;
 
-/** Yields the phrases by which a summary or a page calls a result clean, although something was not compared. */
+/** Checks that a summary or a page names what was not compared, and has no phrase that calls such a result clean. */
 export function* judgeWords(text: string, { notCompared }: Pick<Told, 'notCompared'>): Generator<string> {
   if (notCompared.length === 0) return;
   const words = text.replace(/<(script|style).*?<\/\1>|<[^>]*>/gs, ' ').replace(/ +/g, ' ');
+  if (!new RegExp(`keys?\\s+of\\s+${notCompared[0]!.bank}\\s+\\(`).test(words))
+    yield `words: nothing says that ${notCompared[0]!.bank} was not compared`;
   for (const [phrase] of words.matchAll(
     /✔ agreed|Breaks none$|Breaks \(0\)|you differ 0|everybody holds|Nothing: /gim,
   ))

@@ -1,7 +1,9 @@
 // Crosses the limits of docs/reference/limits.md among nodes, and follows the advice of each halt.
 import { describe, expect, it, vi } from 'vitest';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { StoredResults } from '../../../src/node/reconciliation/stored-result.js';
 import { createConsortium } from '../../../src/virtual/consortium.js';
+import { Random } from '../../../src/virtual/random.js';
 import { SHARED } from '../../data/base/base-fixture.js';
 import { ServedCluster } from './served-cluster.js';
 
@@ -88,6 +90,18 @@ it('the disclosure rate limit withholds exactly the versions beyond it', async (
   expect(await notCompared(0)).toEqual([]);
   await request(6, String);
   expect(await notCompared(1)).toEqual([...'ab'].map((bank) => ({ bank, keys: 1, cause: 'withheld' })));
+});
+
+it('a bank whose disputed records are late is named', async () => {
+  const { cluster, request, notCompared } = await started('abcd', { delta: 1000 });
+  const random = new Random(1);
+  const disputed = () => toHex(random.bytes(120));
+  await request(30, disputed);
+  expect(await notCompared(0)).toEqual([]);
+  cluster.network.setRate('d', { up: 1500, down: 1e9 });
+  await request(30, disputed);
+  expect(await notCompared(1)).toEqual([{ bank: 'd', keys: 30, cause: 'withheld' }]);
+  expect(cluster.lastLine('a', 'not compared')).toMatchObject({ peer: 'd', cause: 'withheld' });
 });
 
 it('an undecided key is followed to its removal across a restart and an empty start under a new OPRF key', async () => {

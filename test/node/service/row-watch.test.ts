@@ -29,7 +29,7 @@ function bankWith(kind: string, minRows?: number) {
   const state = new StateFile(folder.path);
   const log = new NodeLog();
   const alerts: string[] = [];
-  log.onAlert = (_, sentence) => alerts.push(sentence);
+  log.onAlert = (_, sentence) => sentence.startsWith('export notice') || alerts.push(sentence);
   let base = memoryBases({ schema, oprf: null }).empty;
   let keys: number[] = [];
   let sink: FeedSink | undefined;

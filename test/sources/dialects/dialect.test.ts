@@ -149,7 +149,7 @@ describe('times', () => {
     [defineDialect({ zone: 'Z' }), '12/15/2017 8:30'],
     [defineDialect({ zone: 'Z', dateFormats: ['M/d/yyyy', 'd/M/yyyy'] }), '11/12/2017 8:30'],
     [sheet, '15/12/2017 8:30'],
-    [sheet, '12/15/2017'],
+    [{ ...sheet, dateFromMidnight: false }, '12/15/2017'],
     [sheet, '12/15/2017 13:30 PM'],
     [oracle, '15-DEC-17 08.30.00.000001 AM'],
     [oracle, '15-DEC-17 08.30.00 AM EUROPE/ZURICH'],

@@ -53,7 +53,11 @@ describe('a refused cell', () => {
     ],
     ['date', '31.12.2024', '"dateFormats": ["d.M.yyyy"] makes it 2024-12-31'],
     ['date', '2024-12-31 00:00:00', '"dateFromMidnight": true reads the day of a moment at midnight'],
-    ['date', '45657', '"serialDates": true makes it 2024-12-31, as spreadsheets count days'],
+    [
+      'date',
+      '45657',
+      '"serialDates": true makes it 2024-12-31, as spreadsheets count days; if it counts from 1970, as Debezium does, it is 2095-01-02 and must be exported as a date',
+    ],
     ['date', '31DEC2024', '"dateFormats": ["dMMMyyyy"] makes it 2024-12-31'],
     ['date', '2-Sept-2024', 'a "replace" under "normalise" can make its month one of Jan to Dec'],
     [
@@ -109,7 +113,7 @@ describe('a refused cell', () => {
     ['decimal', '1.2.3'],
     ['date', '2024-02-30'],
     ['date', '31-Feb-24'],
-    ['timestamp', '2024-12-31'],
+    ['timestamp', '2024-12'],
     ['timestamp', '2024-12-31T23:59:60Z'],
     ['string', 'long'],
   ])('of type %s, %j, has no advice where none is known', (type, text) =>
