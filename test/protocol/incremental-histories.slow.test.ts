@@ -82,7 +82,7 @@ const asSortedText = (items: readonly unknown[]): string[] =>
 /** Returns what a bank learns from an epoch, without the ids and salts that differ from view to view. */
 function learnt({ outcome, seal, inputs }: SealedOutput) {
   expect(outcome!.root).toEqual(seal.root);
-  const breaks = outcome!.breaks.map(({ id: _, entry, sides, ...rest }) => ({
+  const breaks = outcome!.breaks.map(({ id: _, baseKey: _ofBase, entry, sides, ...rest }) => ({
     ...rest,
     record: entry?.values,
     sides: sides.map((side) => ({ ...side, entry: side.entry?.values })),

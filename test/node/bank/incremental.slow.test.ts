@@ -78,7 +78,7 @@ async function expectTwoEpochs(): Promise<void> {
     changesSince: 0,
   });
   expect(world.text('a/results/000001/changes.csv')).toBe(
-    `change,k,v\nchanged,1,new\nremoved,2,old\nadded,${SIZE},more\n`,
+    `#change,k,v\nchanged,1,new\nremoved,2,old\nadded,${SIZE},more\n`,
   );
   expect(readdirSync(world.at('a/results/000001'))).not.toContain('reconciled.csv');
   expect([world.table('a', 0), world.table('a', 1)]).toEqual([firstText, tableText()]);
