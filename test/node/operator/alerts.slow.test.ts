@@ -51,14 +51,15 @@ async function start(options: Pick<ClusterOptions, 'terms' | 'records' | 'functi
   return { banks, clock: cluster.scheduler, scrape };
 }
 
-/** Scrapes a node with a table, a feed and a replica, in a halt after a failed function and a collapsed export. */
+/** Scrapes a node with a table, a feed and a replica, in a halt after a failed function, a collapsed export and a wrong table. */
 async function scrapeReconciliation(): Promise<string[]> {
   const fields = { k: { type: 'string' }, v: { type: 'string' } } as const;
   const schema = defineSchema({ name: 'x', version: 1, absence: 'vote', key: ['k'], fields });
   const failing = { name: 'failing', version: 1, run: () => Promise.reject(new Error('it fails')) };
   const { banks, clock, scrape } = await start({
     terms: { schema, oprf: {}, parameters: { delta: 200, reconcileFunction: termsOfFunction(failing) } },
-    records: (bank, { epoch }) => [...(epoch === 0 ? 'xyz' : 'x')].map((k) => ({ k, v: bank })),
+    records: (bank, { epoch }) =>
+      [...(epoch === 0 ? 'xyz' : bank === 'd' ? 'w' : 'x')].map((k) => ({ k, v: bank })),
     functionOf: () => failing,
     machine: { kinds: { note: [1] }, execute: () => undefined },
   });

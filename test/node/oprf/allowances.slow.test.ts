@@ -98,6 +98,6 @@ describe('nodes with the proposed allowances', () => {
       ...Array(3).fill('OPRF top-up'),
       'OPRF top-up failed',
     ]);
-    expect(cluster.errors).toMatchObject([{ code: 'OPRF_UNAVAILABLE' }]);
+    expect(cluster.errors).toMatchObject([{ code: 'OPRF_UNAVAILABLE' }, { code: 'RECORDS_LEFT_OUT' }]);
   });
 });

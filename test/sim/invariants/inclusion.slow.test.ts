@@ -129,10 +129,10 @@ describe('a dataset that shares nothing with the others', () => {
   /** The draft's leader must not be the stranger. */
   const seed = [1, 2, 3, 4].find((each) => schedule(6, each)[0] !== 0)!;
 
-  it('is not an input where enough others are, and its bank gets the result nevertheless', () => {
+  it('is an input even where enough others are', () => {
     const { record, simulation } = run(strange(6), { seed, parameters: { statistics: 'none' } });
     expect(simulation.checker.violations).toEqual([]);
-    expect(record.sealed[1]!.inputs).toEqual([1, 2, 3, 4, 5]);
+    expect(record.sealed[1]!.inputs).toEqual([0, 1, 2, 3, 4, 5]);
     expect((record.sealed[0]!.outcome ? sortedRows(record.sealed[0]!.outcome) : undefined)?.length).toBe(200);
   });
 
