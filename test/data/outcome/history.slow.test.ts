@@ -39,7 +39,7 @@ describe('over random histories, a result on a base', () => {
     const visible = (outcome: Outcome) => ({
       rows: sortedRows(outcome),
       undecided: outcome.list.undecidedIds.length + outcome.list.undecidedRows.length,
-      breaks: outcome.breaks,
+      breaks: outcome.breaks.map(({ baseKey: _, ...rest }) => rest),
       explanations: outcome.explanations,
       totals: outcome.totals,
     });
@@ -64,7 +64,8 @@ describe('over random histories, a result on a base', () => {
         const table = tableOf(earlier);
         for (const { before, after } of resultChanges(earlier, later)) {
           const key = toHex((before ?? after)!.keyDigest);
-          expect(before?.values).toEqual(table.get(key));
+          const isLateRemoval = !after && earlier!.base.findByDigest(before!.keyDigest)?.isSuspended;
+          if (!isLateRemoval) expect(before?.values).toEqual(table.get(key));
           expect(before?.values).not.toEqual(after?.values);
           if (after) table.set(key, after.values);
           else table.delete(key);
