@@ -110,7 +110,7 @@ describe('the command', () => {
     const [gated] = await run('id,price,notes', (price) => [`1,1,${price}`], RECONCILE);
     expect(gated).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining('no file has a column for note'),
+      stderr: expect.stringContaining('a column is missing for note'),
     });
   });
 

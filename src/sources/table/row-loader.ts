@@ -105,7 +105,8 @@ export class RowLoader {
   }
 
   get columns(): ColumnSummary[] {
-    const columns = this.#columns.map((column, i) => column.summary(this.#columnName(i)));
+    const ignoresColumns = this.header.unknown.some((name) => name.trim() !== '');
+    const columns = this.#columns.map((column, i) => column.summary(this.#columnName(i), ignoresColumns));
     if (!hasSensitive(this.schema)) return columns;
     const bad = new Set(this.#bad.map(({ line }) => line));
     return columns.map((each) => ({ ...each, samples: each.samples.filter(({ line }) => !bad.has(line)) }));

@@ -7,7 +7,7 @@ import { parseCsv } from '../../../src/sources/dialects/csv-parser.js';
 import { Folder } from '../../cli/folder.js';
 import { banksWith, entryOf, judge, judgeWords, type Told, toldBy } from './judge.js';
 import { FIELDS, type Files, hasBreak, keysOf, lineOf, type Table } from './oracle.js';
-import { filesOf, type Scenario, schemaOf } from './scenario.js';
+import { filesOf, nameOf, type Scenario, schemaOf } from './scenario.js';
 
 export const objectsOf = (table: Table) => [...table].map(([id, cells]) => ({ id, ...cells }));
 
@@ -50,9 +50,20 @@ const spawnCommand = async (cwd: string, ...args: string[]) => {
   return { code: status, stdout, stderr };
 };
 
+/** Changes a header in one of the folder's files. That column is then not read, so no gate may pass. */
+async function judgeRenaming(folder: Folder, bank: string, run: () => ReturnType<typeof spawnCommand>) {
+  const schema = JSON.parse(folder.text('schema.json'));
+  schema.fields.currency = { type: 'string', optional: true, empty: 'abstain' };
+  folder.write('schema.json', schema);
+  folder.write(`${bank}.csv`, folder.text(`${bank}.csv`).replace('currency', 'ccy'));
+  const { code, stdout } = await run();
+  const isTold = code === 1 && !stdout.includes('✔ agreed') && /whether\s+currency\s+has/.test(stdout);
+  return isTold ? [] : [`gates: the currencies of ${bank} were not read, and the exit code is ${code}`];
+}
+
 /** Runs the command with a gate, for its JSON and for its summary. */
 export async function throughCommand(scenario: Scenario, run = spawnCommand): Promise<string[]> {
-  const { faults, profile, rateLimit, seed } = scenario;
+  const { faults, profile, rateLimit, seed, renamingBank } = scenario;
   const files = filesOf(scenario, 0);
   const folder = new Folder();
   try {
@@ -69,7 +80,8 @@ export async function throughCommand(scenario: Scenario, run = spawnCommand): Pr
       ...paths,
     ];
     const json = await run(folder.path, ...args, '--json', '--max-breaks', '0');
-    const summary = await run(folder.path, ...args, '--fail-on', 'not-compared');
+    const summarise = () => run(folder.path, ...args, '--fail-on', 'not-compared');
+    const summary = await summarise();
     if (!json.stdout) return [`command: ${json.stderr}`];
     const told = {
       rows: new Map(recordsOf(folder.text('out/reconciled.csv')).map(entryOf)),
@@ -91,6 +103,7 @@ export async function throughCommand(scenario: Scenario, run = spawnCommand): Pr
       ...(isDeepStrictEqual(codes, [isBroken || isPartial, isPartial].map(Number))
         ? []
         : [`gates: the exit codes are ${codes}`]),
+      ...(renamingBank === undefined ? [] : await judgeRenaming(folder, nameOf(renamingBank), summarise)),
     ];
   } finally {
     folder.remove();

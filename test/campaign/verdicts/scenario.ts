@@ -42,6 +42,8 @@ export interface Scenario extends Terms {
   readonly days: readonly Day[];
   /** An explicit disclosure rate limit. */
   readonly rateLimit?: number;
+  /** The bank whose file has another header for the currency, which is then a field that abstains if it is empty. */
+  readonly renamingBank?: number;
 }
 
 export const nameOf = (bank: number): string => `bank-${bank}`;
@@ -80,6 +82,7 @@ export function drawDryRun(seed: number, sizes = [2, 3, 3, 3, 4, 4, 5, 6, 6, 7, 
     rows: isLarge ? 257 + random.int(344) : random.int(25),
     days: [{ faults: drawFaults(random, banks) }],
     ...(random.chance(0.15) && { rateLimit: 1 + random.int(10) }),
+    ...(random.chance(0.3) && { renamingBank: random.int(banks) }),
   };
 }
 
