@@ -20,7 +20,7 @@ export interface BadRowPolicy {
 
 /**
  * Combines the results of reading all files into the tables of a run.
- * @param check the command that lists all errors in these files, or null if that command is running
+ * @param check the command that lists all errors in these files, or null if there is none to suggest
  * @throws the first error, with a count of the others: an unreadable file, or a bad row that may not be
  * skipped. Under `"absence": "vote"` no row may be skipped, because that would vote against the existence of
  * its key.
@@ -55,7 +55,7 @@ export function collectTables(
 
 /**
  * Throws the first error of reading, with a count of the others: an unreadable file, or a bad row.
- * @param check the command that lists all errors in these files, or null if that command is running
+ * @param check the command that lists all errors in these files, or null if there is none to suggest
  * @param badRows whether bad rows are accepted, and the advice that follows the error of one
  */
 function expectReadable(

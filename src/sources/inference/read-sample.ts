@@ -1,8 +1,7 @@
-import { existsSync } from 'node:fs';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { inputError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
-import { dialectBeside } from '../bank-tables.js';
+import { dialectFileOf, type TableFile } from '../bank-tables.js';
 import { DELIMITERS, defineDialect, ESCAPED_TEXT_HINT } from '../dialects/dialect.js';
 import { isUrl, locate } from '../locate.js';
 import { csvPathOf, openSource } from '../open.js';
@@ -34,18 +33,26 @@ export interface TableSample extends SampledRows {
  * first `limit` rows and the outliers among the others.
  * @throws `INPUT_UNREADABLE`, or a `SourceError`
  */
-export async function readSample(bank: string, file: string, limit: number): Promise<TableSample> {
-  const beside = dialectBeside(file);
-  const isDeclared = existsSync(beside);
-  const declared = (isDeclared ? readJson(beside) : {}) as TableSample['dialect'];
-  try {
-    const { dialect, questions } = guessSyntax(file, declared);
+export function readSample(bank: string, file: string, limit: number): Promise<TableSample> {
+  return withDialectOf(file, async ({ dialect, questions, declaredIn }) => {
     const sample = await sourceSample(bank, file, dialect, limit);
-    const question = `${beside} takes precedence over the dialect that is proposed here. Does it declare all of it?`;
-    return { ...sample, questions: [...questions, ...sample.questions, ...(isDeclared ? [question] : [])] };
+    const question = `${declaredIn} takes precedence over the dialect that is proposed here. Does it declare all of it?`;
+    return { ...sample, questions: [...questions, ...sample.questions, ...(declaredIn ? [question] : [])] };
+  });
+}
+
+/** Calls `read` with the dialect file beside a source, completed by {@link guessSyntax}. Errors then name the file at fault. */
+export async function withDialectOf<T>(
+  file: string,
+  read: (syntax: ReturnType<typeof guessSyntax> & Pick<TableFile, 'declaredIn'>) => Promise<T>,
+): Promise<T> {
+  const declaredIn = dialectFileOf(file) ?? null;
+  const declared = (declaredIn ? readJson(declaredIn) : {}) as TableSample['dialect'];
+  try {
+    return await read({ ...guessSyntax(file, declared), declaredIn });
   } catch (cause) {
     if (!isConcordatError(cause) || 'file' in cause.detail || 'source' in cause.detail) throw cause;
-    return inputError(cause.code === 'DIALECT_INVALID' ? beside : file, cause.message, {}, { cause });
+    return inputError((cause.code === 'DIALECT_INVALID' && declaredIn) || file, cause.message, {}, { cause });
   }
 }
 

@@ -1,0 +1,95 @@
+// Derives the schema of `reconcile --key` from the files' headers. No user has said what may be ignored, so a column that
+// would not be compared is an error.
+
+import { parseSchema } from '../../data/definition/schema-json.js';
+import { FIELD_NAME, MAX_STRING_BYTES } from '../../data/schema/field.js';
+import { columnKey } from '../../data/schema/normalise.js';
+import type { Schema } from '../../data/schema/schema.js';
+import { inputError } from '../../system/errors.js';
+import { type BankTables, dialectBeside, parseDialect, type TableFile } from '../bank-tables.js';
+import { defineDialect } from '../dialects/dialect.js';
+import { openSource } from '../open.js';
+import { fieldName } from './layout.js';
+import { withDialectOf } from './read-sample.js';
+
+const SCHEMA_ADVICE =
+  'to rename or ignore columns, use --schema, for which `concordat schema infer` writes a draft';
+
+/** The schema and the files of a run, with notices about what was assumed for them. */
+export interface RunInputs {
+  readonly schema: Schema;
+  readonly files: readonly TableFile[];
+  readonly notices: BankTables['notices'];
+}
+
+/**
+ * Returns a schema that compares every column as text, and under which a missing row is a break.
+ * @param keyColumns the headers of the key, in any case
+ * @throws `INPUT_UNREADABLE` if a column has no name of its own, or is missing from a file; the errors of `openSource`
+ */
+export async function textSchemaOf(
+  paths: readonly string[],
+  banks: readonly string[],
+  keyColumns: readonly string[],
+): Promise<RunInputs> {
+  const tables = [];
+  for (const [i, file] of paths.entries())
+    tables.push({ bank: banks[i]!, file, ...(await readHeader(file)) });
+  const keys = keyColumns.map(columnKey);
+  for (const { file, columns } of tables) {
+    const lacking = keyColumns.find((name) => !columns.has(columnKey(name)));
+    const advice = `if these are not its headers, declare "skipLines" or "columns" in ${dialectBeside(file)}`;
+    if (lacking)
+      inputError(file, `--key "${lacking}" is not among ${JSON.stringify([...columns.values()])}; ${advice}`);
+  }
+  for (const { file, columns } of tables)
+    for (const other of tables)
+      for (const [column, header] of other.columns)
+        if (!columns.has(column))
+          inputError(file, `it lacks the column "${header}" of ${other.file}; ${SCHEMA_ADVICE}`);
+
+  const fields: Record<string, object> = {};
+  const key: string[] = [];
+  const renamed: string[] = [];
+  for (const [column, header] of tables[0]!.columns) {
+    const name = FIELD_NAME.test(header) && !(header in fields) ? header : fieldName(header, fields);
+    const isKey = keys.includes(column);
+    fields[name] = { type: 'string', maxLength: MAX_STRING_BYTES, columns: [header], optional: !isKey };
+    if (isKey) key.push(name);
+    if (name !== header) renamed.push(`"${header}" is called ${name}`);
+  }
+  const schema = parseSchema({ name: 'records', version: 1, absence: 'vote', key, fields });
+  const files = tables.map((table) => ({
+    ...table,
+    dialect: parseDialect(schema, table.declaredIn ?? table.file, '', table.dialect),
+  }));
+  const notices = tables.flatMap(({ bank, file, dialect, declaredIn }) => {
+    const texts = [
+      'every column was compared as text; for types and tolerances, run `concordat schema infer`',
+    ];
+    if (renamed.length > 0) texts.push(`in the result, ${renamed.join(', ')}`);
+    if (Object.keys(dialect).length > 0)
+      texts.push(
+        `read with the dialect ${JSON.stringify(dialect)}, based on ${declaredIn ?? 'its contents'}`,
+      );
+    return texts.map((text) => ({ bank, file, text }));
+  });
+  return { schema, files, notices };
+}
+
+/** Returns a file's dialect, and its headers by their {@link columnKey}. A constant of the dialect counts as a column. */
+function readHeader(file: string) {
+  return withDialectOf(file, async (syntax) => {
+    const dialect = defineDialect(syntax.dialect);
+    const source = await openSource(file, { dialect });
+    await source.close();
+    const columns = new Map<string, string>();
+    for (const [c, header] of [...source.header.cells, ...Object.keys(dialect.constants)].entries()) {
+      const column = columnKey(header);
+      if (column === '' || columns.has(column))
+        inputError(file, `column ${c + 1}, "${header}", has no name of its own; ${SCHEMA_ADVICE}`);
+      columns.set(column, header.trim());
+    }
+    return { ...syntax, columns };
+  });
+}
