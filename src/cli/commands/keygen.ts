@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import type { Command } from 'commander';
 import { proposedAllowance } from '../../consortium/manifest/oprf-terms.js';
 import { PROFILE_RULES, type Profile } from '../../consortium/manifest/parameters.js';
-import { DEFAULT_PROFILE, storedProfile } from '../../consortium/manifest/profile.js';
+import { storedProfile } from '../../consortium/manifest/profile.js';
 import { type SetupKeys, setupKeys } from '../../consortium/setup/setup.js';
 import { keysDocument, readSetupDocument } from '../../consortium/setup/setup-documents.js';
 import type { Bls } from '../../crypto/bls/bls.js';
@@ -27,10 +27,9 @@ import {
   pinFileOption,
   showMnemonic,
 } from '../keystore.js';
-import { type AllowanceFlags, addAllowanceOptions, oneOf, wholeNumber } from '../options.js';
+import { type AllowanceFlags, addAllowanceOptions, oneOf, profileOption, wholeNumber } from '../options.js';
 import { type JsonFlag, printFacts } from '../output.js';
 import { PASSWORD_HELP } from '../secret-input.js';
-import { SETTINGS } from '../settings.js';
 
 interface KeygenFlags extends UnlockOptions, AllowanceFlags, JsonFlag {
   readonly profile?: Profile;
@@ -47,9 +46,9 @@ Writes <id>.keystore.json, which is encrypted and stays with the bank, and next
 to it <id>.pub.json, which is public. To create a consortium, the banks send
 each other files in five steps:
   1. each bank generates its keys, and sends bank-a.pub.json:
-       concordat keygen --id bank-a
+       concordat keygen --id bank-a --profile guarded
   2. one of them makes a proposal, and sends manifest.proposal.json:
-       concordat manifest --schema schema.json *.pub.json
+       concordat manifest --schema schema.json --profile guarded *.pub.json
   3. each bank reveals its share of the seed, and sends bank-a.reveal.json:
        concordat reveal --keystore bank-a.keystore.json manifest.proposal.json
   4. each bank signs, and sends bank-a.signature.json:
@@ -61,10 +60,9 @@ each other files in five steps:
 If a setup is abandoned after step 3, and for every further consortium, all
 banks need new public-key files: write one with --keystore.
 
-The default profile is private, for which these steps also generate an OPRF key
-(docs/guides/oprf-key.md). If every member may see all records, and always with
-fewer than 4 banks, give --profile shared in steps 1 and 2. The profile guarded
-stops the theft of records, but not guessing (docs/guides/choose-a-profile.md).
+Agree on the profile first (docs/guides/choose-a-profile.md), and give the same
+in steps 1 and 2. Fewer than 4 banks can have only shared. Under private, these
+steps also generate an OPRF key (docs/guides/oprf-key.md).
 
 The keystore has the format of EIP-2335. A new mnemonic is shown once, on the
 terminal. Without a terminal it is not shown, and the keystore is the only copy.
@@ -80,7 +78,7 @@ export function define(command: Command): void {
       'derive the keys from the mnemonic in this file; `-` reads standard input',
     )
     .option('--keystore <file>', 'use this existing keystore, and write only a new public-key file')
-    .addOption(SETTINGS.profile.option())
+    .addOption(profileOption('keys that fit only private'))
     .option('--out <file>', 'where to write the keystore (default: <id>.keystore.json)')
     .addOption(passwordFileOption())
     .addOption(pinFileOption())
@@ -110,7 +108,8 @@ async function run(flags: KeygenFlags): Promise<void> {
   const files = bankFiles(keystore);
   expectNew(files.keys);
   const bls = await loadBls();
-  const { profile = DEFAULT_PROFILE } = flags;
+  // Such keys refuse every weaker proposal, and the proposal must still name its profile.
+  const { profile = 'private' } = flags;
   const created = flags.keystore === undefined ? await newKeystore(files.keystore, flags, bls) : null;
   const secrets = created?.secrets ?? (await openKeystore(files.keystore, flags, bls));
 

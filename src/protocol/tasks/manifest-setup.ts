@@ -65,7 +65,7 @@ export interface ManifestSetupOptions {
   readonly faults?: number | undefined;
   /** The schema of the table. Leave it out if the consortium only replicates operations or takes decisions. */
   readonly schema?: Schema | undefined;
-  /** The privacy profile. The default is `private`, or `shared` if there is no schema. */
+  /** The privacy profile. A new consortium with a schema must name it, and can never move to a weaker one. A successor inherits it. */
   readonly profile?: Profile | undefined;
   /** The protocol version. This release accepts only 10, which is the default. */
   readonly protocol?: number | undefined;
@@ -110,7 +110,7 @@ export interface ManifestSetupOptions {
  * import { ManifestSetup } from 'concordat/protocol';
  *
  * const schema = defineSchema({ name: 'ids', version: 1, absence: 'vote', key: ['id'], fields: { id: { type: 'integer' } } });
- * const terms = { name: 'Four', banks: ['east', 'north', 'south', 'west'], schema };
+ * const terms = { name: 'Four', banks: ['east', 'north', 'south', 'west'], schema, profile: 'private' as const };
  *
  * // One process plays all four banks here. Real banks each run one setup, and send each other the documents.
  * const newSecrets = () => keys.deriveSecrets(keys.generateMnemonic());
@@ -137,8 +137,8 @@ export class ManifestSetup {
   #oprfShare: Uint8Array | undefined;
 
   private constructor(options: ManifestSetupOptions, suite: Suite) {
-    const { bank, secrets, name, banks, schema, profile, parameters, predecessor } = options;
-    const { faults = maxFaults(banks.length) } = options;
+    const { bank, secrets, name, banks, schema, parameters, predecessor } = options;
+    const { faults = maxFaults(banks.length), profile = predecessor?.manifest.profile } = options;
     if (!banks.includes(bank))
       setupError({ code: 'SETUP_BANK_UNKNOWN', bank }, `${bank} is not among "banks"`);
     this.#options = options;

@@ -20,6 +20,8 @@ export function exitCodeOf(error: unknown): 1 | 2 {
  * come from other banks, and could otherwise break the line or drive the terminal.
  */
 export function failureLine(error: unknown): string {
+  // This message quotes no input, and has a line for each choice.
+  if (isConcordatError(error, 'PROFILE_MISSING')) return error.message;
   return printable(isConcordatError(error) ? describe(error) : `internal error: ${errorMessage(error)}`);
 }
 
