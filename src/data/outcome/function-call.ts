@@ -66,7 +66,10 @@ export function inputOf(call: FunctionCall, base: Base, signal: AbortSignal): Re
     const held = banks.map((_, input) => versions[column[input]! - 1]).filter((values) => !!values);
     const sorted = schema.fields.map((field, f) => {
       const values = held.map((each) => each[f]!).filter((value) => value !== null);
-      return [field.name, values.sort(compareValues).map((value) => toFieldValue(field, value))];
+      const rankOf = (value: Value) =>
+        field.type === 'enum' ? BigInt(field.values.indexOf(value as string)) : value;
+      values.sort((a, b) => compareValues(rankOf(a), rankOf(b)));
+      return [field.name, values.map((value) => toFieldValue(field, value))];
     });
     return {
       key: toKey(schema, firstVersion(key)),

@@ -79,7 +79,10 @@ export interface DisputedKey<S extends Schema = Schema> {
   readonly key: RowKey<S>;
   /** The opened versions by descending support, each with the names of the banks that hold it. */
   readonly versions: readonly { readonly row: Row<S>; readonly banks: readonly string[] }[];
-  /** For each field, one value for each bank of `versions`, without nulls, in ascending order. Decimals are ordered as numbers. */
+  /**
+   * For each field, one value for each bank of `versions`, without nulls, in ascending order. Decimals are ordered as numbers, and
+   * the values of an enum as the schema declares them.
+   */
   readonly sorted: { readonly [Name in keyof Row<S>]: readonly NonNullable<Row<S>[Name]>[] };
   /** The banks that hold the key in a version that was not opened. Their values are unknown. */
   readonly withheld: readonly string[];
