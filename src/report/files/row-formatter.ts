@@ -9,14 +9,13 @@ import { smallNumber } from '../../data/schema/integer.js';
 import { cellCodec, partialRecordCodec } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { formatValue, type Value } from '../../data/schema/value.js';
-import { csvCell, neutralise } from '../text/formats.js';
-import type { CellStyle } from './result-texts.js';
+import { csvCell } from '../text/formats.js';
 
 /** A row as its valid canonical bytes, or as its values in the schema's order with `undefined` for an undecided one. */
 export type TableRow = { readonly bytes: Uint8Array } | { readonly values: readonly (Value | undefined)[] };
 
 /** The form of a table's lines. */
-export interface TableStyle extends CellStyle {
+export interface TableStyle {
   /** Whether a last cell lists the row's unresolved fields. */
   readonly marksUnresolved?: boolean;
 }
@@ -36,9 +35,7 @@ const byteTable = (pattern: RegExp): Uint8Array =>
   Uint8Array.from({ length: 256 }, (_, byte) => Number(pattern.test(String.fromCharCode(byte))));
 /** The bytes of UTF-8 that need no escapes. The controls beyond ASCII begin with 0xC2. */
 const PLAIN_BYTES = byteTable(/[ !#-~\x80-\xc1\xc3-\xff]/);
-/** The same for cells that are made harmless in a spreadsheet, where invisible characters are escaped too. */
-const PLAIN_NEUTRAL_BYTES = byteTable(/[ !#-~]/);
-/** The bytes with which a cell can begin that needs neither quotes nor a guard against formulas. */
+/** The bytes with which a cell can begin that needs no quotes. */
 const PLAIN_FIRST_BYTES = byteTable(/[\w\x80-\xff]/);
 
 /** Formats the rows of one schema. Each result is a view that the next call of the same method overwrites. */
@@ -64,7 +61,7 @@ export class RowFormatter {
   ) {
     this.#codecs = schema.fields.map(cellCodec);
     const enums = schema.fields.map((field) => (field.type === 'enum' ? field.values : []));
-    this.#enumCells = enums.map((values) => values.map((value) => utf8(this.#textCell(value))));
+    this.#enumCells = enums.map((values) => values.map((value) => utf8(csvCell(value))));
     this.#enumRanks = enums.map((values) => {
       const sorted = values.toSorted();
       return values.map((value) => sorted.indexOf(value));
@@ -121,7 +118,7 @@ export class RowFormatter {
       if (this.#starts[f] !== this.#ends[f] && !this.#putUsualCell(f)) this.#putAnyCell(f);
     }
     if (this.style.marksUnresolved) put(line, COMMA);
-    if (this.style.marksUnresolved && this.unresolved) putBytes(line, utf8(this.#textCell(this.unresolved)));
+    if (this.style.marksUnresolved && this.unresolved) putBytes(line, utf8(csvCell(this.unresolved)));
     put(line, code('\n'));
     return line.drain();
   }
@@ -132,10 +129,7 @@ export class RowFormatter {
     const bytes = this.#bytes;
     const start = this.#starts[f]!;
     const line = this.#line;
-    if (field.type === 'string') {
-      const plainBytes = this.style.isNeutral ? PLAIN_NEUTRAL_BYTES : PLAIN_BYTES;
-      return putPlainText(line, bytes, afterLength(bytes, start), this.#ends[f]!, plainBytes);
-    }
+    if (field.type === 'string') return putPlainText(line, bytes, afterLength(bytes, start), this.#ends[f]!);
     if (field.type === 'boolean' || field.type === 'enum') {
       putBytes(line, (field.type === 'enum' ? this.#enumCells[f]! : BOOLEANS)[bytes[start]!]!);
       return true;
@@ -153,11 +147,7 @@ export class RowFormatter {
     const presence = field.optional ? 1 : 0;
     const value = decode(this.#codecs[f]!, this.#bytes.subarray(this.#starts[f]! - presence, this.#ends[f]));
     // Numbers and times never need quotes or escapes.
-    putBytes(this.#line, utf8(typeof value === 'string' ? this.#textCell(value) : formatValue(field, value)));
-  }
-
-  #textCell(text: string): string {
-    return csvCell(this.style.isNeutral ? neutralise(text) : text);
+    putBytes(this.#line, utf8(typeof value === 'string' ? csvCell(value) : formatValue(field, value)));
   }
 }
 
@@ -208,13 +198,7 @@ function mayBeWideSpace(bytes: Uint8Array, at: number): boolean {
 }
 
 /** Appends a text, in quotes if it has a comma, and returns true if that is its cell. Otherwise it appends nothing. */
-function putPlainText(
-  line: GrowableBuffer,
-  bytes: Uint8Array,
-  from: number,
-  to: number,
-  plainBytes: Uint8Array,
-): boolean {
+function putPlainText(line: GrowableBuffer, bytes: Uint8Array, from: number, to: number): boolean {
   const mayHaveOuterSpace =
     bytes[to - 1] === SPACE || mayBeWideSpace(bytes, from) || mayBeWideSpace(bytes, Math.max(from, to - 3));
   if (mayHaveOuterSpace) return false;
@@ -224,7 +208,7 @@ function putPlainText(
   const target = line.bytes;
   for (let at = from; at < to; at++) {
     const byte = bytes[at]!;
-    isPlain &= plainBytes[byte]!;
+    isPlain &= PLAIN_BYTES[byte]!;
     if (byte === COMMA) hasComma = true;
     target[start + at - from] = byte;
   }

@@ -40,7 +40,6 @@ import { InputFile, readJson } from '../../system/input.js';
 import { jsonText } from '../../system/json-file.js';
 import type { FileContent } from '../../system/output.js';
 import { asVerification } from '../text/not-verified.js';
-import type { CellStyle } from './result-texts.js';
 import { CHANGES_FILE, reconciledCsv, TABLE_FILE, tableStyleOf } from './table-csv.js';
 
 /** The names of the files that accompany reconciled.csv. */
@@ -53,31 +52,27 @@ const FRAME_LEAVES = 4096;
 /** The maximum length of a frame, which is enough for leaves of the greatest length. */
 const MAX_FRAME_BYTES = 2 ** 29;
 
-interface Header extends CellStyle {
+interface Header {
+  /** Must be false. No signature covers this byte, so it must not change how the table is read. */
+  readonly reserved: boolean;
   readonly list: ResultList;
 }
 
 const headerCodec = ({ schema }: WireRecordFormat) =>
-  struct<Header>({ isNeutral: bool, list: resultListCodec(schema) });
+  struct<Header>({ reserved: bool, list: resultListCodec(schema) });
 const leavesCodec = list(bytes(MAX_LEAF_BYTES, 'leaf'), FRAME_LEAVES, 'list of leaves');
 
 /** Returns `reconciled.csv` and `tree.bin`. Both read the result's base while they are written. */
-export function wholeTableFiles(
-  result: Result,
-  style: CellStyle = { isNeutral: false },
-): Map<string, FileContent> {
+export function wholeTableFiles(result: Result): Map<string, FileContent> {
   return new Map<string, FileContent>([
-    [
-      TABLE_FILE,
-      reconciledCsv(result.base.format.schema, storedRows(result), tableStyleOf(result.list, style)),
-    ],
-    [TREE_FILE, treeBytes(result, style)],
+    [TABLE_FILE, reconciledCsv(result.base.format.schema, storedRows(result), tableStyleOf(result.list))],
+    [TREE_FILE, treeBytes(result)],
   ]);
 }
 
-function* treeBytes({ base, list }: Result, { isNeutral }: CellStyle): Generator<Uint8Array> {
+function* treeBytes({ base, list }: Result): Generator<Uint8Array> {
   yield FORMAT_LINE;
-  yield* frame(headerCodec(base.format), { isNeutral, list });
+  yield* frame(headerCodec(base.format), { reserved: false, list });
   for (let from = 0; from < base.summary.leaves; from += FRAME_LEAVES)
     yield* frame(leavesCodec, base.encodedLeaves(from, FRAME_LEAVES));
 }
@@ -104,6 +99,7 @@ class TreeReader {
     if (!equalBytes(line, FORMAT_LINE))
       inputError(file.path, `it is not a ${TREE_FILE} as it is written beside a result`);
     this.header = this.#frame(headerCodec(format));
+    if (this.header.reserved) notSealed(file.path, 'it declares escaped cells, which no signature covers');
     if (
       !equalBytes(
         resultRoot({ base: { format, summary: seal.base }, list: this.header.list }),
@@ -181,7 +177,7 @@ export function verifySealedTable(
     InputFile.use(treeFile, (input) => {
       const tree = new TreeReader(format, seal, input);
       const { undecidedIds, undecidedRows } = tree.header.list;
-      const style = tableStyleOf(tree.header.list, tree.header);
+      const style = tableStyleOf(tree.header.list);
       const rows = expectLines(table, reconciledCsv(format.schema, sealedRows(format, tree), style));
       return { file, rows, undecidedKeys: undecidedIds.length + undecidedRows.length };
     }),
