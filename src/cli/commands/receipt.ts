@@ -143,7 +143,7 @@ async function receiptFor(
 ): Promise<ReceiptDocument> {
   const { key, absent = false, node } = flags;
   try {
-    return issuer.receipt(key, { absence: absent, transcript });
+    return issuer.receipt(key, { absent, transcript });
   } catch (error) {
     if (!isConcordatError(error)) throw error;
     const { digest } = error.detail as ReceiptError;

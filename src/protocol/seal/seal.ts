@@ -242,7 +242,7 @@ export interface VerifiedSeal {
   /** The epoch's number, from 0. */
   readonly epoch: number;
   /**
-   * True if a recovery among the given `reconfigurations` skipped this epoch, and otherwise omitted. The seal may be honest, but
+   * True if a recovery among the given `successors` skipped this epoch, and otherwise omitted. The seal may be honest, but
    * nothing later confirms it, and retired keys could have made it.
    */
   readonly skipped?: true;

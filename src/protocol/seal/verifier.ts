@@ -24,7 +24,7 @@ export interface VerifyOptions {
    * reconfigurations of one manifest fail with `RECONFIGURATION_FORK`, unless one is a recovery that declares the other void.
    * A document of an epoch that a recovery skipped does not fail, but its result has `skipped`.
    */
-  readonly reconfigurations?: readonly unknown[];
+  readonly successors?: readonly unknown[];
 }
 
 /** The manifest and the suite with which a document is verified. */
@@ -52,10 +52,11 @@ export async function manifestsFor(
   document: unknown,
   options: VerifyOptions,
 ): Promise<Verifier> {
-  const { reconfigurations = [], ...others } = expectObject(options, 'options');
+  const { successors = [], ...others } = expectObject(options, 'options');
   // A misspelt option would leave retired keys in force.
-  for (const name of Object.keys(others)) wrongType('options', `an object without \`${name}\``);
-  const documents = expectList(reconfigurations, 'reconfigurations');
+  for (const name of Object.keys(others))
+    wrongType('options', `an object without \`${name}\`; the only option is \`successors\``);
+  const documents = expectList(successors, 'successors');
   const suite = { bls: await loadBls(), identity };
   const trusted = readManifest(manifest, suite);
   if (documents.length === 0) return { suite, inForce: trusted };

@@ -96,7 +96,7 @@ export async function sealOverSeals(
  *
  * @param manifest the parsed JSON manifest of any one partition, from a source that you trust
  * @param document the parsed JSON of a seal over seals, such as the `file` that `runEpoch` of `concordat/temporal` names
- * @param options `reconfigurations` are those of the partition whose manifest is given
+ * @param options `successors` are those of the partition whose manifest is given
  * @throws a `ConcordatError` with a code: `PARTITIONS_…`, `PARTITION_…`, or a code of `verifySeal` with the index of the partition
  * as `partition`
  * @example

@@ -63,7 +63,7 @@ export interface VerifiedReceipt<S extends Schema = Schema> {
   /** The epoch of the result. */
   readonly epoch: number;
   /**
-   * True if a recovery among the given `reconfigurations` skipped this epoch, and otherwise omitted. The receipt may be honest, but
+   * True if a recovery among the given `successors` skipped this epoch, and otherwise omitted. The receipt may be honest, but
    * nothing later confirms it, and retired keys could have made it.
    */
   readonly skipped?: true;

@@ -99,10 +99,10 @@ export class ReceiptIssuer {
   /**
    * Returns a receipt that proves what the result says about a key.
    * @param key the text of each key field, as `formatValue` writes it
-   * @param options `absence` permits a proof that the key is absent. That proof reveals the digests of up to
+   * @param options `absent` permits a proof that the key is absent. That proof reveals the digests of up to
    * four other keys and the ids of up to two undecided ones, so a reader can test guesses of those keys. It
    * reveals none of their values. Under the `private` profile it reveals OPRF outputs instead. An undecided key
-   * that an inherited table lacks also needs `absence`, and reveals two key digests. Under the `private` profile, a
+   * that an inherited table lacks also needs `absent`, and reveals two key digests. Under the `private` profile, a
    * key without a row also needs `transcript`, the proof of its OPRF output; the error gives the `digest` to
    * request it for.
    * @throws {@link ReceiptError} `RECEIPT_KEY_ABSENT`, `RECEIPT_NEEDS_TRANSCRIPT`, `RECEIPT_NOT_PROVEN` or
@@ -110,10 +110,10 @@ export class ReceiptIssuer {
    */
   receipt(
     key: readonly string[],
-    options: { readonly absence?: boolean; readonly transcript?: Uint8Array | undefined } = {},
+    options: { readonly absent?: boolean; readonly transcript?: Uint8Array | undefined } = {},
   ): ReceiptDocument {
     const { manifest } = this.#sealed;
-    const { absence = false, transcript } = options;
+    const { absent = false, transcript } = options;
     const digest = digestOfKey(manifest.schema, key);
     const row = findRow(this.#result, digest);
     if (row) {
@@ -121,12 +121,12 @@ export class ReceiptIssuer {
       return row.oprfElement ? { ...receipt, witness: toHex(row.oprfElement) } : receipt;
     }
     expectNormalKey(manifest.schema, key);
-    if (!manifest.oprf) return this.#document(key, this.#proveNoRow(digest, absence));
+    if (!manifest.oprf) return this.#document(key, this.#proveNoRow(digest, absent));
     if (!transcript) {
       const reason = 'the key has no row, so its receipt needs a transcript of its OPRF output from a quorum';
       throw new ConcordatError<ReceiptError>({ code: 'RECEIPT_NEEDS_TRANSCRIPT', reason, digest }, reason);
     }
-    const proof = this.#proveNoRow(provenOprfOutput(manifest, digest, transcript), absence);
+    const proof = this.#proveNoRow(provenOprfOutput(manifest, digest, transcript), absent);
     return { ...this.#document(key, proof), transcript: toHex(transcript) };
   }
 
@@ -147,7 +147,7 @@ export class ReceiptIssuer {
   }
 
   /** @param digest the key's name in the tree: its digest, or under the `private` profile its OPRF output */
-  #proveNoRow(digest: Uint8Array, absence: boolean): Proof {
+  #proveNoRow(digest: Uint8Array, absent: boolean): Proof {
     const { oprf } = this.#sealed.manifest;
     const { rows, undecidedIds, undecidedRows, idKey, inheritsRows } = this.#result.list;
     const firstId = 1 + rows.length;
@@ -157,7 +157,7 @@ export class ReceiptIssuer {
     });
     const expectPermitted = (state: string, neighbours: string): void => {
       const cause = oprf ? 'was not asked for' : `lets up to ${neighbours} neighbouring keys be guessed`;
-      if (!absence) receiptError('RECEIPT_KEY_ABSENT', `the key is ${state}, and a proof of that ${cause}`);
+      if (!absent) receiptError('RECEIPT_KEY_ABSENT', `the key is ${state}, and a proof of that ${cause}`);
     };
 
     const suspended = search(undecidedRows, ({ name }) => name, digest);

@@ -32,7 +32,7 @@ export type ReceiptError = {
     | 'RECEIPT_NOT_PROVEN'
     /** The key has no row as it is spelt, but this runtime normalises it to another spelling, which may have one. */
     | 'RECEIPT_SPELLING_UNCHECKED'
-    /** The key has no row, and its receipt would show neighbouring keys, which `absence` did not permit. */
+    /** The key has no row, and its receipt would show neighbouring keys, which `absent` did not permit. */
     | 'RECEIPT_KEY_ABSENT'
     /** The profile is `private`, the key has no row, and no transcript of its OPRF output was given. */
     | 'RECEIPT_NEEDS_TRANSCRIPT'
