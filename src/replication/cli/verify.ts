@@ -86,6 +86,9 @@ function verifyDecisionFile(input: Input, trusted: Manifest): Verified {
   };
 }
 
+const RETIRED_ADVICE =
+  'retired keys signed this audit log. It may be honest, but rely on it only if you have held it since before they were retired; otherwise ask a member for a new export';
+
 async function verifyAuditLog(input: Input, trusted: Manifest): Promise<Verified> {
   const { file, json, flags, suite } = input;
   const { manifest: exportedUnder } = (json ?? {}) as { manifest?: unknown };
@@ -120,5 +123,6 @@ async function verifyAuditLog(input: Input, trusted: Manifest): Promise<Verified
     return log;
   });
   const audit = auditFacts(manifest, verified, retiredAt);
-  return { json: audit, page: (paint) => auditLines(audit, paint) };
+  const unconfirmed = retiredAt === undefined ? undefined : RETIRED_ADVICE;
+  return { json: audit, unconfirmed, page: (paint) => auditLines(audit, paint) };
 }
