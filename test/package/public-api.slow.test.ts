@@ -34,7 +34,7 @@ describe('the public API', () => {
   const problems = (check: (surface: Surface, all: readonly Surface[]) => string[]): string[] =>
     surfaces.flatMap((surface) => check(surface, surfaces).map((problem) => `${surface.name}: ${problem}`));
 
-  it('has at most 55 names in the root and 350 in all, a quarter of them experimental, and 30 types that cannot be imported', () => {
+  it('has at most 55 names in the root and 350 in all, two fifths of them experimental, and 30 types that cannot be imported', () => {
     expect(budgetProblems(surfaces)).toEqual([]);
   });
 

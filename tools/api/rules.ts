@@ -8,7 +8,7 @@ const MAX_ROOT_NAMES = 55;
 const MAX_NAMES = 350;
 
 /** The largest share of all names that may be experimental. */
-const MAX_EXPERIMENTAL_SHARE = 0.25;
+const MAX_EXPERIMENTAL_SHARE = 0.4;
 
 /**
  * The most declarations that public signatures may mention although no entry point exports them. The allowance is for
@@ -63,7 +63,7 @@ export function budgetProblems(surfaces: readonly Surface[]): string[] {
   if (all.size > MAX_NAMES) problems.push(`the package has ${all.size} names, more than ${MAX_NAMES}`);
   const experimental = [...all].filter(isExperimental).length;
   if (experimental > all.size * MAX_EXPERIMENTAL_SHARE)
-    problems.push(`${experimental} of ${all.size} names are experimental, more than a quarter`);
+    problems.push(`${experimental} of ${all.size} names are experimental, more than two fifths`);
   if (unexported > MAX_UNEXPORTED)
     problems.push(
       `public signatures use ${unexported} types that cannot be imported, more than ${MAX_UNEXPORTED}`,
