@@ -10,10 +10,15 @@
  * Verify the combined seals of a table that was reconciled in parts.
  * @module concordat/verify
  */
+
+export type { ErrorCode } from '../api/error-codes.js';
+export type { ManifestDocument } from './consortium/manifest/documents.js';
 export { ConcordatError, isConcordatError } from './crypto/encoding/error.js';
 export type { Totals } from './data/outcome/totals.js';
+export type { SealDocument } from './protocol/seal/documents.js';
 export type { PartitionsDocument, VerifiedPartitions } from './protocol/seal/partitions.js';
 export type { VerifiedClaim, VerifiedReceipt } from './protocol/seal/receipts/claim.js';
+export type { ReceiptDocument } from './protocol/seal/receipts/receipt.js';
 export type { VerifiedSeal } from './protocol/seal/seal.js';
 export type { VerifyOptions } from './protocol/seal/verifier.js';
 export {

@@ -266,14 +266,15 @@ describe.each(['shared', 'guarded', 'private'] as const)(
       // West alone holds this key, and was outvoted.
       const key = { id: 10n };
       await expect(receipt({ key })).rejects.toMatchObject({ code: 'RECEIPT_KEY_ABSENT' });
-      expect(await verify({ key, absence: true })).toMatchObject({ key, claim: { state: 'absent' } });
+      expect(await verify({ key, absent: true })).toMatchObject({ key, claim: { state: 'absent' } });
     });
 
     it.each<[object, string]>([
       [{ key: {} }, '"id" is missing'],
       [{ key: { id: 1.5 } }, '"id" is not a whole number'],
       [{ id: 1 }, 'id is not an option'],
-      [{ key: { id: 99 }, absence: 'false' }, 'absence is neither true nor false'],
+      [{ key: { id: 99 }, absent: 'false' }, 'absent is neither true nor false'],
+      [{ key: { id: 99 }, absence: true }, 'absence is not an option'],
     ])('is refused for a wrong request (%#)', async (request, text) => {
       await expect(receipt(request as never)).rejects.toThrow(text);
     });

@@ -12,6 +12,8 @@
  * @module concordat/node
  */
 
+export type { ManifestDocument } from '../consortium/manifest/documents.js';
+export type { Manifest } from '../consortium/manifest/manifest.js';
 export { openBaseStore, type StoredBases } from '../host/storage/base-store.js';
 export type { LinkLimits } from '../host/transport/limits.js';
 export {
@@ -33,6 +35,8 @@ export type {
   TcpTransport,
   TransportFactory,
 } from '../host/transport/types.js';
+export type { SealDocument } from '../protocol/seal/documents.js';
+export type { ReceiptDocument } from '../protocol/seal/receipts/receipt.js';
 export type { HostedDecision, VoteOptions } from '../replication/node/decision-host.js';
 export { localTransport } from '../replication/node/local-transports.js';
 export type { MemberOptions } from '../replication/node/membership.js';

@@ -3,6 +3,8 @@
  * checks evidence. It also runs in a browser. To run a bank in a Node.js service, use `openBank` of
  * `concordat/node` instead.
  *
+ * This entry point is experimental, apart from the types that it shares with `concordat` and `concordat/sim`.
+ *
  * @module concordat/protocol
  *
  * @categoryDescription Hosting a bank

@@ -16,6 +16,7 @@
  * Write a voting rule, and verify the signed outcome of a vote.
  */
 
+export type { Manifest } from '../consortium/manifest/manifest.js';
 export type { Classification, RequiredPermissions } from '../consortium/manifest/roles.js';
 export type { SubmissionStatus, SubmitOptions } from './core/client/submission.js';
 export {

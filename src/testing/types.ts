@@ -2,6 +2,7 @@
 /** The public types of `createTestConsortium`. */
 
 import type { Profile, ProtocolParameters } from '../consortium/manifest/parameters.js';
+import type { ConcordatError } from '../crypto/encoding/error.js';
 import type { ReconcileFunction } from '../data/outcome/reconcile-function.js';
 import type { Schema } from '../data/schema/schema-types.js';
 import type { BankConfig } from '../node/bank/bank-config.js';
@@ -59,7 +60,10 @@ export interface TestConsortiumOptions<S extends Schema = Schema, Name extends s
    * `private` limits guessing.
    */
   readonly profile?: Profile | undefined;
-  /** The parameters of the manifest. Omitted ones have their defaults. */
+  /**
+   * The parameters of the manifest. Omitted ones have their defaults.
+   * @experimental
+   */
   readonly parameters?: Partial<Omit<ProtocolParameters, 'reconcileFunction'>> | undefined;
   /**
    * The reconcile function, which the manifest then names. Each bank calls it. The clock stands still while it works, unless it
@@ -78,7 +82,7 @@ export interface TestConsortiumOptions<S extends Schema = Schema, Name extends s
   /** Receives the logs of all banks. Each line has the field `bank`. */
   readonly logger?: Logger | undefined;
   /** Receives what `onError` of `openBank` would, with the bank's name. */
-  readonly onError?: ((error: Error, bank: NoInfer<Name>) => void) | undefined;
+  readonly onError?: ((error: ConcordatError, bank: NoInfer<Name>) => void) | undefined;
   /** Decides the keys, the delays of messages, and the writes that a crash loses. The default is 1. */
   readonly seed?: number | undefined;
 }

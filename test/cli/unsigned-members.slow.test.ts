@@ -102,8 +102,7 @@ describe.each([
     check: verifyPartitions,
   },
 ])('a $kind by retired keys', ({ line, old, shown, check }) => {
-  const inLibrary = (...reconfigurations: object[]) =>
-    check(manifestDocument(old.manifest), shown, { reconfigurations });
+  const inLibrary = (...successors: object[]) => check(manifestDocument(old.manifest), shown, { successors });
   beforeEach(() => void folder.write('shown.json', shown as object));
 
   it('is refused for an epoch of the successor, whichever member is added, removed or changed', async () => {
@@ -126,8 +125,8 @@ describe.each([
 });
 
 it('each seal in a seal over seals of a skipped epoch is marked too', async () => {
-  const reconfigurations = [recover(parts[0]!, EPOCH + 1)];
-  const whole = await verifyPartitions(folder.json('manifest.json'), seals, { reconfigurations });
+  const successors = [recover(parts[0]!, EPOCH + 1)];
+  const whole = await verifyPartitions(folder.json('manifest.json'), seals, { successors });
   expect(whole.seals.map(({ skipped }) => skipped)).toEqual([true, true]);
 });
 

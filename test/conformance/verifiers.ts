@@ -136,13 +136,13 @@ export const ours: Verifier = {
     const manifest = await loadManifest(document);
     return { ...manifestDocument(manifest), banks: manifest.banks.map(({ id }) => id) };
   },
-  verifySeal: (manifest, seal, reconfigurations = []) => verifySeal(manifest, seal, { reconfigurations }),
+  verifySeal: (manifest, seal, successors = []) => verifySeal(manifest, seal, { successors }),
   verifyTable,
-  verifyPartitions: (manifest, partitions, reconfigurations = []) =>
-    verifyPartitions(manifest, partitions, { reconfigurations }),
+  verifyPartitions: (manifest, partitions, successors = []) =>
+    verifyPartitions(manifest, partitions, { successors }),
   verifyHistory,
-  async verifyReceipt(manifest, receipt, reconfigurations = []) {
-    const verified = await verifyReceipt(manifest, receipt, { reconfigurations });
+  async verifyReceipt(manifest, receipt, successors = []) {
+    const verified = await verifyReceipt(manifest, receipt, { successors });
     // The library returns typed values, whereas the facts have the verified texts.
     const { key, claim } = receipt as ReceiptDocument;
     return { ...verified, key, claim };

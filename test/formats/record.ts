@@ -218,10 +218,7 @@ async function recordPrivate(): Promise<void> {
   await changeManifest();
   await runEpoch(banks, 1);
   write('release/private/receipt.json', await north.receipt({ epoch: 1, key: { account: 2 } }));
-  write(
-    'release/private/absence.json',
-    await north.receipt({ epoch: 1, key: { account: 9 }, absence: true }),
-  );
+  write('release/private/absence.json', await north.receipt({ epoch: 1, key: { account: 9 }, absent: true }));
   await north.log.checkpoint();
   write('release/private/audit.json', await north.log.exportAudit());
   await Promise.all(banks.map((bank) => bank.close()));

@@ -276,9 +276,9 @@ describe('the rules for the public API', () => {
       'the root has 56 names, more than 55',
       'the package has 351 names, more than 350',
     ]);
-    expect(budgetProblems([sized('sample', 30), sized('sample/extra', 10, trial)])).toEqual([]);
-    expect(budgetProblems([sized('sample', 29), sized('sample/extra', 10, trial)])).toEqual([
-      '10 of 39 names are experimental, more than a quarter',
+    expect(budgetProblems([sized('sample', 30), sized('sample/extra', 20, trial)])).toEqual([]);
+    expect(budgetProblems([sized('sample', 29), sized('sample/extra', 20, trial)])).toEqual([
+      '20 of 49 names are experimental, more than two fifths',
     ]);
   });
 });

@@ -105,7 +105,7 @@ function receiptsOf({ manifest, secrets, suite }: Fixture, { seal, outcome }: Se
   const issuer = new ReceiptIssuer({ manifest, seal, ...outcome! }, signatures, suite);
   const present = sortedRows(outcome!).map(({ values }) => Number(values[0]));
   return KEYS.map((key) => {
-    const issue = () => issuer.receipt([`${key}`], { absence: true });
+    const issue = () => issuer.receipt([`${key}`], { absent: true });
     if (manifest.oprf && !present.includes(key)) {
       expect(issue).toThrow('the key has no row');
       return null;

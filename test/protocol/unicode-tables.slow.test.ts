@@ -159,12 +159,12 @@ it.each([
   const { seal, outcome } = sealed[0]!;
   const signatures = secrets.map((own, bank) => signRoot(manifest, seal, bank, own, suite));
   const issuer = new ReceiptIssuer({ ...outcome!, manifest, seal }, signatures, suite);
-  const receipt = issuer.receipt([NAME], { absence: true });
+  const receipt = issuer.receipt([NAME], { absent: true });
   expect(checkReceipt(manifest, receipt, suite).claim.state).toBe(state);
   isNewer = true;
   const unchecked = expect.objectContaining({ code: 'RECEIPT_SPELLING_UNCHECKED' });
   expect(() => checkReceipt(manifest, receipt, suite)).toThrow(unchecked);
-  expect(() => issuer.receipt([NAME], { absence: true })).toThrow(unchecked);
+  expect(() => issuer.receipt([NAME], { absent: true })).toThrow(unchecked);
   const forged = { ...receipt, salt: '00'.repeat(32) };
   expect(() => checkReceipt(manifest, forged, suite)).toThrow('do not prove its claim');
 });

@@ -1,5 +1,6 @@
-// `npm run docs:generate [-- NAME…]`: rewrites the pages of docs/generated, or only the named ones.
+// `npm run docs:generate [-- NAME…]`: rewrites the pages of docs/generated, or only the named ones, and the type `ErrorCode`.
 import { writeFileSync } from 'node:fs';
+import { CODES_FILE, codesDeclaration } from './error-codes.js';
 import { generatedPage, PAGES } from './pages.js';
 
 const named = process.argv.slice(2);
@@ -12,3 +13,4 @@ for (const name of named.length > 0 ? named : Object.keys(PAGES)) {
   writeFileSync(`docs/generated/${name}.md`, await generatedPage(name));
   console.log(`wrote docs/generated/${name}.md`);
 }
+writeFileSync(CODES_FILE, codesDeclaration());

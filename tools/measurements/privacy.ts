@@ -268,7 +268,7 @@ function receiptOfAbsence({ consortium, record }: Epoch) {
   const issuer = new ReceiptIssuer({ manifest, seal, ...outcome! }, signatures, suite);
   const account = unused[record.epoch % unused.length]!;
   const transcript = manifest.oprf ? transcriptOf(consortium, keyDigestOf(account)) : undefined;
-  return issuer.receipt([`${account}`], { absence: true, transcript });
+  return issuer.receipt([`${account}`], { absent: true, transcript });
 }
 
 /**

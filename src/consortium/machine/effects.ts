@@ -4,7 +4,7 @@
  * A message that the host must send to one bank, over an authenticated and confidential link.
  *
  * @category Hosting a bank
- * @stable
+ * @experimental
  */
 export interface OutgoingMessage {
   /** The index of the receiver. */
@@ -18,7 +18,7 @@ export interface OutgoingMessage {
  * timer with that id.
  *
  * @category Hosting a bank
- * @stable
+ * @experimental
  */
 export interface TimerRequest {
   /** The id of the timer, unique within this bank. It comes back in a `timer` input. */
@@ -32,7 +32,7 @@ export interface TimerRequest {
  * its events.
  *
  * @category Hosting a bank
- * @stable
+ * @experimental
  */
 export interface StepEffects<O> {
   /**

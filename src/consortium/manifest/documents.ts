@@ -33,7 +33,7 @@ export type DocumentError =
  * A manifest as JSON, as in `manifest.json`. `canonical` is the manifest itself, and every other member is a summary
  * for people. A document whose summary disagrees with its bytes is refused when it is read.
  *
- * @category Manifests and seals
+ * @category Seals
  * @stable
  */
 export interface ManifestDocument {
@@ -65,7 +65,10 @@ export interface ManifestDocument {
   readonly dryRun: boolean;
   /** Present if the manifest declares that it does not keep its predecessor's table. */
   readonly emptyStart?: true;
-  /** The Groth16 keys on which proofs of statistics rely. Omitted if no proofs are required. */
+  /**
+   * The Groth16 keys on which proofs of statistics rely. Omitted if no proofs are required.
+   * @experimental
+   */
   readonly proofs?: ProofTermsSummary;
   /**
    * The OPRF terms: `version`, the `allowances` in the order of `banks`, and the hexadecimal `publicKey`. Omitted under
@@ -87,7 +90,7 @@ export interface ManifestDocument {
  * Returns the JSON document of a manifest, which {@link loadManifest} and `verifySeal` read. It holds no secret.
  *
  * @category Manifests and seals
- * @stable
+ * @experimental
  */
 export function manifestDocument(manifest: Manifest): ManifestDocument {
   const { oprf } = manifest;

@@ -10,7 +10,7 @@ import type { Profile } from './parameters.js';
  * @param options `profile` is the consortium's privacy profile. Under `private` it also loads libsodium, which
  * makes the OPRF several times faster.
  * @category Hosting a bank
- * @stable
+ * @experimental
  */
 export async function loadSuite(options: { readonly profile?: Profile | undefined } = {}): Promise<Suite> {
   return defaultSuite(await loadBls(), options.profile === 'private' ? await loadRistretto() : undefined);

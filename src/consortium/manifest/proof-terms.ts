@@ -189,7 +189,7 @@ export function proofTermsFault(body: {
  * in hexadecimal.
  *
  * @category Manifests and seals
- * @stable
+ * @experimental
  */
 export interface ProofTermsSummary {
   /** The milliseconds that a bank is given to make its proofs and to verify those of all others. */

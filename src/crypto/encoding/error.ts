@@ -1,3 +1,5 @@
+import type { ErrorCode } from '../../../api/error-codes.js';
+
 /**
  * The one error class of the library.
  *
@@ -21,7 +23,9 @@
  * @category Errors
  * @stable
  */
-export class ConcordatError<D extends { readonly code: string } = { readonly code: string }> extends Error {
+export class ConcordatError<
+  D extends { readonly code: string } = { readonly code: ErrorCode },
+> extends Error {
   /** A constant name that identifies the class where `instanceof` cannot be used. */
   override readonly name = 'ConcordatError';
   /** The code and its details: one member of the throwing module's union. */
@@ -87,8 +91,8 @@ export function messageOf({ code, ...facts }: { readonly code: string }): string
  */
 export function isConcordatError(
   error: unknown,
-  code?: string,
-): error is ConcordatError<{ readonly code: string; readonly [fact: string]: unknown }> {
+  code?: ErrorCode,
+): error is ConcordatError<{ readonly code: ErrorCode; readonly [fact: string]: unknown }> {
   return error instanceof ConcordatError && (code === undefined || error.code === code);
 }
 

@@ -24,7 +24,7 @@ import { keyInSpace, SqliteFile, TEMPORARY, wholeSpace } from './sqlite-file.js'
  * A store of bases in an open file, as {@link openBaseStore} returns it. Pass it to a `Bank` as `bases`.
  *
  * @category Running a bank
- * @stable
+ * @experimental
  */
 export interface StoredBases extends BaseStore {
   /** Closes the file, after which its bases cannot be read. Closing twice does nothing. */
@@ -110,7 +110,7 @@ export function removeBaseStore(path: string): void {
  * @throws `LOG_FOREIGN`, `LOG_FAILED` or `SQLITE_PACKAGE_MISSING`. Later failures of the disk are
  * plain errors, whose cause is SQLite's own.
  * @category Running a bank
- * @stable
+ * @experimental
  */
 export function openBaseStore(
   path: string,

@@ -4,7 +4,7 @@ import { badOption } from './link-error.js';
  * The limits of a transport, each a positive integer below 2³¹. Banks should agree on `maxMessageBytes` and
  * `heartbeatMs`.
  * @category Transports
- * @stable
+ * @experimental
  */
 export interface LinkLimits {
   /** The maximum size of a message. The default is 128 MiB, plus 1 KiB for headers. */

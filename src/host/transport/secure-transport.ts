@@ -69,7 +69,10 @@ export function secureTransport(options: {
    * attempt is given up.
    */
   readonly connect: (bank: string, signal: AbortSignal) => ByteStream | Promise<ByteStream>;
-  /** The limits that differ from the defaults. */
+  /**
+   * The limits that differ from the defaults.
+   * @experimental
+   */
   readonly limits?: Partial<LinkLimits> | undefined;
 }): StreamTransport {
   if (typeof options?.connect !== 'function') throw badOption('connect', 'must be a function');

@@ -58,7 +58,7 @@ export interface Delivery {
  * index, and `kind` the type of proof. Pass it on with {@link encodeEvidence}.
  *
  * @category Receipts and evidence
- * @stable
+ * @experimental
  */
 export type Evidence =
   /** The bank signed two different statements where the protocol allows one. */

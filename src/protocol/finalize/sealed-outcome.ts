@@ -43,7 +43,7 @@ export function sealedOutcome({ epoch, outcome, seal }: SealedOutput, bank = 'th
  * @throws `OUTCOME_MISSING` if the bank has only the seal, as after it was offline; `OUTCOME_UNSEALED` if its result
  * is not the sealed one
  * @category Hosting a bank
- * @stable
+ * @experimental
  */
 export function sealedTable(manifest: Manifest, sealed: SealedOutput): ReconciledTable {
   const outcome = sealedOutcome(sealed);

@@ -22,7 +22,7 @@ import {
  * A seal as JSON, as in `seal.json`. `canonical` is the seal itself, and every other member is a summary for people,
  * which `verifySeal` compares with it.
  *
- * @category Manifests and seals
+ * @category Seals
  * @stable
  */
 export interface SealDocument {
@@ -60,7 +60,7 @@ export interface SealDocument {
  * Returns the JSON document of a seal that was made under this manifest. Anybody can check it with `verifySeal`.
  *
  * @category Manifests and seals
- * @stable
+ * @experimental
  */
 export function sealDocument(manifest: Manifest, seal: Seal): SealDocument {
   const names = (banks: readonly number[]): string[] =>

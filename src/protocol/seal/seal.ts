@@ -90,7 +90,7 @@ export const unopenedCodec = list(varint, MAX_BANKS, 'unopened');
  * Merkle root, and does not contain them. {@link sealDocument} turns it into JSON.
  *
  * @category Manifests and seals
- * @stable
+ * @experimental
  */
 export interface Seal {
   /** The id of the seal's manifest, 32 bytes. */

@@ -23,7 +23,7 @@ export type SealedEpochError = {
  * not be trusted.
  *
  * @category Manifests and seals
- * @stable
+ * @experimental
  */
 export interface SealedEpoch {
   /** The epoch's seal. */

@@ -286,7 +286,7 @@ const PAGE_BYTES = 1 << 22;
  * another bank has missed the epoch. They hold only the seal, which is public.
  *
  * @category Hosting a bank
- * @stable
+ * @experimental
  */
 export function encodeSealedEpoch(manifest: Manifest, epoch: SealedEpoch): Uint8Array {
   return encode(sealedEpochCodec(manifest.size), { seal: epoch.seal });

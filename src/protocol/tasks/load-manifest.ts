@@ -10,7 +10,7 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
  * @throws a `ConcordatError` with a code: `DOCUMENT_…` or `ENCODING_…` for a malformed document, and `MANIFEST_…`
  * or `BLS_…` for an invalid manifest
  * @category Manifests and seals
- * @stable
+ * @experimental
  */
 export async function loadManifest(document: unknown): Promise<Manifest> {
   return readManifest(document, await loadSuite());

@@ -9,7 +9,7 @@ import { type Evidence, evidenceCodec, evidenceName } from '../evidence/format.j
  * Evidence of bad slices contains the records that the accused bank dispersed.
  *
  * @category Receipts and evidence
- * @stable
+ * @experimental
  */
 export function encodeEvidence(evidence: Evidence): Uint8Array {
   return encode(evidenceCodec, evidence);
@@ -24,7 +24,7 @@ export function encodeEvidence(evidence: Evidence): Uint8Array {
  * @returns the name of the faulty bank, and the kind of fault as reports name it, such as `two-commitments`
  * @throws `EVIDENCE_INVALID` or an `ENCODING_…` code if the bytes prove nothing; the errors of {@link loadManifest}
  * @category Receipts and evidence
- * @stable
+ * @experimental
  */
 export async function verifyEvidence(
   manifest: unknown,

@@ -136,7 +136,7 @@ export function logEntryCodec(banks: number) {
  *
  * @param banks the number of banks in the manifest
  * @category Hosting a bank
- * @stable
+ * @experimental
  */
 export function recoveryLog(banks: number): Uint8Array[] {
   return [encode(logEntryCodec(banks), { type: 'amnesia' })];

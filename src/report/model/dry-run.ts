@@ -1,3 +1,4 @@
+import type { ConcordatError } from '../../crypto/encoding/error.js';
 import { expectKnownOptions } from '../../data/option-error.js';
 import { describeNetwork } from '../../virtual/network.js';
 import { DATASETS_OPTIONS, type DatasetsOptions, setUpReconcile } from '../../virtual/options.js';
@@ -11,7 +12,7 @@ import { dryRunOutcome, dryRunReport, type ReconcileOutcome, wallClock } from '.
  */
 export async function dryRun(
   options: DatasetsOptions,
-  onError?: (error: Error) => void,
+  onError?: (error: ConcordatError) => void,
 ): Promise<ReconcileOutcome> {
   expectKnownOptions(options, DATASETS_OPTIONS);
   const setup = withRaisedLimits(await setUpReconcile(options));

@@ -56,7 +56,10 @@ export interface AttackContext {
   readonly index: number;
   /** The bank's dataset in the run that it is in, including any falsified records. */
   readonly dataset: Dataset;
-  /** The consortium's manifest. */
+  /**
+   * The consortium's manifest.
+   * @experimental
+   */
   readonly manifest: Manifest;
   /** @internal The bank's own secret keys. */
   readonly secrets: BankSecrets;

@@ -10,7 +10,7 @@ import { Random } from '../../virtual/random.js';
 /**
  * The options of {@link createTestManifest}.
  * @category Test data
- * @stable
+ * @experimental
  */
 export interface TestManifestOptions {
   /** The names of the banks, in the order of the manifest. */
@@ -30,7 +30,7 @@ export interface TestManifestOptions {
 /**
  * A manifest together with the secret keys of all its banks.
  * @category Test data
- * @stable
+ * @experimental
  */
 export interface TestManifest {
   /** The manifest, signed by all banks. */
@@ -53,7 +53,7 @@ export interface TestManifest {
  * console.log(manifest.faults, manifest.quorum, secrets.length); // 1 3 4
  * ```
  * @category Test data
- * @stable
+ * @experimental
  */
 export async function createTestManifest(options: TestManifestOptions): Promise<TestManifest> {
   expectKnownOptions(options, {

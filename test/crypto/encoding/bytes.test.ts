@@ -166,13 +166,13 @@ describe('utf8', () => {
 });
 
 describe('ConcordatError', () => {
-  const error = new ConcordatError({ code: 'SOME_FAILURE', bank: 3 }, 'bank 3 failed', { cause: 'why' });
+  const error = new ConcordatError({ code: 'SCHEMA_INVALID', bank: 3 }, 'bank 3 failed', { cause: 'why' });
 
   it('has a code for programs, facts, a message for people and a cause', () => {
     expect(error).toBeInstanceOf(Error);
     expect([error.name, error.code, error.detail.bank, error.message, error.cause]).toEqual([
       'ConcordatError',
-      'SOME_FAILURE',
+      'SCHEMA_INVALID',
       3,
       'bank 3 failed',
       'why',
@@ -181,16 +181,16 @@ describe('ConcordatError', () => {
 
   it('is recognised by isConcordatError, optionally by its code', () => {
     expect(isConcordatError(error)).toBe(true);
-    expect(isConcordatError(error, 'SOME_FAILURE')).toBe(true);
-    expect(isConcordatError(error, 'OTHER_FAILURE')).toBe(false);
-    for (const other of [new Error('no'), { code: 'SOME_FAILURE' }, null, undefined, 'SOME_FAILURE'])
+    expect(isConcordatError(error, 'SCHEMA_INVALID')).toBe(true);
+    expect(isConcordatError(error, 'VALUE_INVALID')).toBe(false);
+    for (const other of [new Error('no'), { code: 'SCHEMA_INVALID' }, null, undefined, 'SCHEMA_INVALID'])
       expect(isConcordatError(other)).toBe(false);
   });
 
   it('formats details of any type as a short message, and omits bytes because they may be secret', () => {
     const circle: Record<string, unknown> = {};
     circle.circle = circle;
-    const told = (fact: unknown) => messageOf({ code: 'SOME_FAILURE', fact } as { code: string });
+    const told = (fact: unknown) => messageOf({ code: 'SCHEMA_INVALID', fact } as { code: string });
     expect(told(5)).toBe('some failure: {"fact":5}');
     expect(told(5n)).toBe('some failure: {"fact":"5n"}');
     expect(told(2n ** 300n)).toBe('some failure: {"fact":"a large integer"}');

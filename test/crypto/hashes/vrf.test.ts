@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { concatBytes, fromHex, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { ell2, OUTPUT_LENGTH, PROOF_LENGTH } from '../../../src/crypto/hashes/vrf.js';
+import type { ErrorCode } from '../../../src/index.js';
 
 const { Point } = ed25519;
 const secretKey = Uint8Array.from({ length: 32 }, (_, i) => i + 1);
@@ -22,7 +23,7 @@ const NOT_CANONICAL = {
   'not on the curve': `02${'00'.repeat(31)}`,
 };
 
-const expectRefused = (act: () => unknown, code: string) => {
+const expectRefused = (act: () => unknown, code: ErrorCode) => {
   let thrown: unknown;
   try {
     act();

@@ -185,7 +185,7 @@ export async function wrongOptionsDoNotCompile(datasets: Record<string, Dataset<
   await reconcile({ schema, datasets: { north: [{ id: 1, balance: '1', ownr: 'Ada' }] } });
   // @ts-expect-error a missing field
   await reconcile({ schema, datasets: { north: [{ id: 1 }] } });
-  await receipt({ key: { id: 1 }, absence: true });
+  await receipt({ key: { id: 1 }, absent: true });
   // @ts-expect-error a key without its field
   await receipt({ key: { balance: '1' } });
   // @ts-expect-error a misspelt option

@@ -49,7 +49,7 @@ export async function baseAttacks(): Promise<Attacks> {
     } as unknown as Seal;
     const signatures = [0, 1, 2].map((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite));
     const issuer = new ReceiptIssuer({ manifest, seal, ...outcome }, signatures, suite);
-    const { gap: _, leaves, ...genuine } = issuer.receipt(['1'], { absence: true });
+    const { gap: _, leaves, ...genuine } = issuer.receipt(['1'], { absent: true });
     const tree = new ResultTree(outcome);
     const index = 1 + outcome.list.undecidedIds.findIndex(({ name }) => equalBytes(name, id));
     const proof = [...new MerkleTree(tree.listHashes).proof(index), ...tree.pathAboveList];

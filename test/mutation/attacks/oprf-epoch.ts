@@ -83,7 +83,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
     return new ReceiptIssuer({ manifest, seal, ...outcome! }, signatures, suite);
   }
   const absent = once(() =>
-    issuerOf(tampered()).receipt(['99'], { absence: true, transcript: transcript(keyOf(99)) }),
+    issuerOf(tampered()).receipt(['99'], { absent: true, transcript: transcript(keyOf(99)) }),
   );
 
   /** Corrupts an OPRF element, `back` bytes from the end of each record, in the first records that each bank receives. */
@@ -301,7 +301,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
       );
       for (const secret of ROWS.flatMap((_, k) => [keyOf(k), elementOf(keyOf(k))]))
         assert(!JSON.stringify(absent()).includes(toHex(secret)));
-      refuses('RECEIPT_NEEDS_TRANSCRIPT', () => issuer.receipt(['99'], { absence: true }));
+      refuses('RECEIPT_NEEDS_TRANSCRIPT', () => issuer.receipt(['99'], { absent: true }));
       const { transcript: _, ...bare } = undecided;
       for (const altered of [
         { ...row, witness: toHex(MADE_UP) },

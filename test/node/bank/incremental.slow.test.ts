@@ -84,7 +84,7 @@ async function expectTwoEpochs(): Promise<void> {
   expect([world.table('a', 0), world.table('a', 1)]).toEqual([firstText, tableText()]);
 
   const claimOf = async (epoch: number, k: number) => {
-    const receipt = await world.bank('a').receipt({ epoch, key: { k }, absence: true });
+    const receipt = await world.bank('a').receipt({ epoch, key: { k }, absent: true });
     return (await verifyReceipt(first!.manifest, receipt)).claim;
   };
   expect(await claimOf(0, 1)).toMatchObject({ row: { v: 'old' } });

@@ -76,8 +76,8 @@ describe('an embedded bank', () => {
     expect(statSync(world.at('a/results/000000')).mode & 0o007).toBe(0);
 
     const bank = world.bank('a');
-    const claimOf = async (k: number, absence = false) =>
-      (await verifyReceipt(result!.manifest, await bank.receipt({ epoch: 0, key: { k }, absence }))).claim;
+    const claimOf = async (k: number, absent = false) =>
+      (await verifyReceipt(result!.manifest, await bank.receipt({ epoch: 0, key: { k }, absent }))).claim;
     expect(await claimOf(1)).toMatchObject({ state: 'present', row: { k: 1n, v: 'one' } });
     expect(await claimOf(2, true)).toEqual({ state: 'absent' });
     await expect(claimOf(2)).rejects.toMatchObject({ code: 'RECEIPT_KEY_ABSENT' });
@@ -117,7 +117,7 @@ describe('an embedded bank', () => {
     expect(results.map(({ rows }) => rows)).toEqual([ROWS, ROWS, ROWS, ROWS]);
     expect(signals[0]!.aborted).toBe(true);
     // Each of these needs the bank's one OPRF client, so they take turns.
-    const receipts = [2, 3, 4].map((k) => world.bank('a').receipt({ epoch: 0, key: { k }, absence: true }));
+    const receipts = [2, 3, 4].map((k) => world.bank('a').receipt({ epoch: 0, key: { k }, absent: true }));
     for (const receipt of await Promise.all(receipts))
       expect((await verifyReceipt(results[0]!.manifest, receipt)).claim).toEqual({ state: 'absent' });
   });

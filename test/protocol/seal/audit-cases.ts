@@ -68,7 +68,7 @@ export async function ordinaryCases(): Promise<AuditCase[]> {
       refused: 'SEAL_RESULT_INVALID',
     }),
     receiptCase('a receipt', receipt, { resultRoot, key: { id: '9' }, claim: { state: 'present', row } }),
-    receiptCase('a receipt of absence', issuer.receipt(['99'], { absence: true }), {
+    receiptCase('a receipt of absence', issuer.receipt(['99'], { absent: true }), {
       claim: { state: 'absent' },
     }),
     receiptCase(
@@ -130,7 +130,7 @@ async function transcriptCases(): Promise<AuditCase[]> {
   const { suite, secrets, plain, under } = await createPrivateConsortium();
   const { manifest, run, transcript } = under(5n);
   const issuer = issuerOf({ manifest, secrets, suite }, run(['1111', '2222']).sealed[0]!);
-  const receipt = issuer.receipt(['99'], { absence: true, transcript: transcript(plain(99).keyDigest) });
+  const receipt = issuer.receipt(['99'], { absent: true, transcript: transcript(plain(99).keyDigest) });
   const receiptCase = caseMaker('verifyReceipt', manifest);
   return [
     receiptCase('a private receipt of absence', receipt, { claim: { state: 'absent' } }),

@@ -101,8 +101,8 @@ it('lets a program read the facts of an error without a cast', async () => {
   expect(verify.isConcordatError(error, 'DOCUMENT_MALFORMED') && error.detail.document).toBe('seal');
 });
 
-describe('with reconfigurations', () => {
-  const options = { reconfigurations: [third.reconfiguration, second.reconfiguration] };
+describe('with successors', () => {
+  const options = { successors: [third.reconfiguration, second.reconfiguration] };
 
   it('verifies the seals and receipts of every manifest against the first, and the seals link up', async () => {
     let parent = genesis.consortiumId;
@@ -136,12 +136,12 @@ describe('with reconfigurations', () => {
     ['too few signatures', [reconfigurationTo(second.fixture, first, [0, 1])], 'RECONFIGURATION_TOO_FEW'],
     ['another document', [genesis], 'DOCUMENT_MALFORMED'],
     ['null', [null], 'DOCUMENT_MALFORMED'],
-  ])('refuses a successor’s seal, given %s', async (_, reconfigurations, code) => {
-    await expect(verifySeal(genesis, sealOf(second), { reconfigurations })).rejects.toMatchObject({ code });
+  ])('refuses a successor’s seal, given %s', async (_, successors, code) => {
+    await expect(verifySeal(genesis, sealOf(second), { successors })).rejects.toMatchObject({ code });
   });
 
   it('refuses a misspelt option', async () => {
-    const misspelt = { successors: options.reconfigurations } as never;
+    const misspelt = { reconfigurations: options.successors } as never;
     await expect(verifySeal(genesis, sealOf(first, 1), misspelt)).rejects.toMatchObject({
       code: 'ARGUMENT_WRONG_TYPE',
     });

@@ -127,7 +127,7 @@ it.each([
 ] as const)('under %s, a receipt of absence %s a guess of a closed key', async (profile, outcome) => {
   const datasets = { a: [COMMON, SECRET], b: [COMMON], c: [COMMON], d: [COMMON] };
   const result = await reconcile({ schema, profile, datasets, seed: 1 });
-  const { leaves } = await result.receipt({ key: { id: 'other' }, absence: true });
+  const { leaves } = await result.receipt({ key: { id: 'other' }, absent: true });
   const shown = leaves.map(({ entry }) => entry).join();
   const { keyDigest } = Dataset.fromObjects(schema, [SECRET]).entries[0]!;
   // The first leaf contains the key of the ids.

@@ -52,7 +52,7 @@ export function receiptError(code: ReceiptError['code'], reason: string): never 
 /**
  * The claim that a result makes about a key, as a receipt's JSON has it.
  *
- * @category Receipts and evidence
+ * @category Seals
  * @stable
  */
 export type ReceiptClaim =
@@ -72,7 +72,7 @@ export type ReceiptClaim =
 /**
  * A receipt as JSON: a proof of what a sealed result says about one key, for `verifyReceipt`. All bytes are in hexadecimal.
  *
- * @category Receipts and evidence
+ * @category Seals
  * @stable
  */
 export interface ReceiptDocument {

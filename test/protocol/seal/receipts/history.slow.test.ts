@@ -34,7 +34,7 @@ function sealed(outcome: Outcome) {
   const seal = { root: outcome.root, header } as unknown as Seal;
   const signatures = [0, 1, 2].map((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite));
   const issuer = new ReceiptIssuer({ manifest, seal, ...outcome }, signatures, suite);
-  return { issuer, signatures, receiptOf: (key: number) => issuer.receipt([`${key}`], { absence: true }) };
+  return { issuer, signatures, receiptOf: (key: number) => issuer.receipt([`${key}`], { absent: true }) };
 }
 
 /**

@@ -44,7 +44,7 @@ function resultOf(present: number, undecided: number, epoch = 3) {
   const signatures = secrets.map((own, bank) => signRoot(manifest, seal, bank, own, suite));
   const result = { manifest, seal, base, list };
   const issuer = new ReceiptIssuer(result, signatures, suite);
-  return { result, signatures, issuer, of: (id: number) => issuer.receipt([String(id)], { absence: true }) };
+  return { result, signatures, issuer, of: (id: number) => issuer.receipt([String(id)], { absent: true }) };
 }
 const { result, signatures, issuer, of } = resultOf(1000, 20);
 const sealed = { manifest, epoch: 3, root: result.seal.root };
