@@ -136,6 +136,15 @@ describe('help', () => {
       expect((await concordat(cwd, command, '--help')).stdout).toContain('--list-adversaries');
   });
 
+  it('groups the adversaries by what they attack', async () => {
+    const groups = (await concordat(cwd, 'simulate', '--list-adversaries')).stdout.split('\n\n');
+    const headingsOf = (name: string) =>
+      groups.filter((group) => group.includes(`\n${name} `)).map((group) => group.split('\n')[0]);
+    for (const name of Object.keys(adversaries)) expect(headingsOf(name), name).toHaveLength(1);
+    expect(headingsOf('greedy-guesser')).toEqual(['Attacks on privacy and the OPRF:']);
+    expect(headingsOf('silent')).toEqual(['Attacks on availability:']);
+  });
+
   it('keeps the names of adversaries apart from what they do', async () => {
     const { stdout } = await concordat(cwd, 'simulate', '--list-adversaries');
     for (const name of Object.keys(adversaries)) expect(stdout).toMatch(new RegExp(`^${name}  +\\S`, 'm'));

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
+import { groupBy } from '../../data/maps.js';
 import { breaksCsv } from '../../report/files/breaks-csv.js';
 import { pageDetails, reportPage } from '../../report/html/report-page.js';
 import { detailsJson, differencesOf } from '../../report/model/differences.js';
@@ -8,7 +9,7 @@ import { dryRunDetails } from '../../report/model/dry-run-report.js';
 import { summarise } from '../../report/terminal/summary.js';
 import { labelledLines, listed } from '../../report/text/facts.js';
 import { widthOf, wrapped } from '../../report/text/layout.js';
-import { adversaries } from '../../sim/adversaries/adversaries.js';
+import { STRATEGY_TARGETS } from '../../sim/adversaries/targets.js';
 import { type GeneratedOptions, planOnGeneratedData } from '../../sim/simulate/generated-plan.js';
 import { runConsortium } from '../../sim/simulate/measured-consortium.js';
 import { naiveReport } from '../../sim/simulate/naive-report.js';
@@ -55,7 +56,7 @@ export function define(command: Command): void {
       'strategies of the Byzantine banks, assigned in turn, such as falsify, equivocate or silent',
       names,
     )
-    .option('--list-adversaries', 'list all strategies and exit')
+    .option('--list-adversaries', 'list all strategies by what they attack, and exit')
     .option(
       '--actual-faults <A>',
       'number of Byzantine banks (default: as --faults if there is an adversary, otherwise 0)',
@@ -73,12 +74,14 @@ export function define(command: Command): void {
 }
 
 function listAdversaries({ json }: SimulateFlags): void {
-  const all = Object.values(adversaries).map(({ name, description = '' }) => ({ name, description }));
-  const indent = 2 + Math.max(...all.map(({ name }) => widthOf(name)));
-  const lines = all.flatMap(({ name, description }) =>
-    wrapped(description, 80 - indent).map((line, i) => (i === 0 ? name : '').padEnd(indent) + line),
-  );
-  process.stdout.write(json ? jsonText({ adversaries: all }) : `${lines.join('\n')}\n`);
+  const indent = 2 + Math.max(...STRATEGY_TARGETS.map(({ name }) => widthOf(name)));
+  const groups = [...groupBy(STRATEGY_TARGETS, ({ target }) => target)].map(([target, strategies]) => {
+    const lines = strategies.flatMap(({ name, description }) =>
+      wrapped(description, 80 - indent).map((line, i) => (i === 0 ? name : '').padEnd(indent) + line),
+    );
+    return `Attacks on ${target}:\n${lines.join('\n')}\n`;
+  });
+  process.stdout.write(json ? jsonText({ adversaries: STRATEGY_TARGETS }) : groups.join('\n'));
 }
 
 /**
