@@ -268,38 +268,6 @@ function keys({ bars, parts }) {
   };
 }
 
-/** Configures a chart of numbers of rows, with one stacked bar for each name. */
-function rows({ bars, series }) {
-  return {
-    height: 40 + 28 * bars.length,
-    type: 'bar',
-    data: {
-      labels: bars,
-      datasets: series.map(({ name, colour: fill, counts }) => ({
-        label: name,
-        data: counts,
-        backgroundColor: colour(fill),
-        barThickness: 18,
-      })),
-    },
-    options: {
-      indexAxis: 'y',
-      scales: {
-        x: { stacked: true, ...faintAxis((n) => decimal(n), { precision: 0 }) },
-        y: stackedAxis({
-          autoSkip: false,
-          callback(i) {
-            return shortened(bars[i], 2 * this.chart.width);
-          },
-        }),
-      },
-      plugins: {
-        tooltip: tooltip(({ label, data: counts }, i) => `${bars[i]}: ${decimal(counts[i])} ${label}`),
-      },
-    },
-  };
-}
-
 const STEP_HEIGHT = 26;
 
 /** Configures the chart of bytes by message type, on a logarithmic axis with the baselines. */
@@ -363,9 +331,9 @@ function banks({ names, marks, series }) {
   };
 }
 
-const FIGURES = { timeline, keys, rows, steps, banks };
+const FIGURES = { timeline, keys, steps, banks };
 const isShown = (phase) => document.querySelector(`[data-phase="${phase}"][aria-pressed="true"]`) !== null;
-const draw = drawCharts((figure, { dataset }) => FIGURES[dataset.figure.split('-')[0]](figure));
+const draw = drawCharts((figure, { dataset }) => FIGURES[dataset.figure](figure));
 
 // The legend's buttons are hidden in the markup, because they do nothing without this script.
 for (const legend of document.querySelectorAll('.legend[hidden]')) legend.hidden = false;

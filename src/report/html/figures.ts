@@ -8,7 +8,7 @@ import { bytesCell, dataTable, numberCell } from './table.js';
 /** A chart of a page, with a text alternative and the same data as a table. */
 export interface Figure {
   /** The name under which the page's script finds the chart's data and drawing function. */
-  readonly name: 'timeline' | 'keys' | 'steps' | 'banks' | `curves-${string}` | `rows-${string}`;
+  readonly name: 'timeline' | 'keys' | 'steps' | 'banks' | `curves-${string}`;
   /** A sentence that summarises the chart for readers who cannot see it. */
   readonly finding: string;
   /** The data that the page's script draws. */
