@@ -13,7 +13,7 @@ import { type Html, html } from './html.js';
 import { type ColumnHead, dataTable, numberCell, rowsWithin } from './table.js';
 
 /** A break as a page shows it. */
-export type ShownBreak = Omit<NamedBreak, 'id' | 'key' | 'support'> & {
+export type ShownBreak = Omit<NamedBreak, 'key' | 'support'> & {
   /** The key's text, or its id. */
   readonly key: string;
   /** True if `key` is the id. An id is hexadecimal and must not be sorted as a number. */
@@ -33,12 +33,12 @@ const MAX_OPEN_MARKUP = 4_000_000;
 const MAX_NAMES = 6;
 /** The most characters of a key or a value that are shown. */
 const MAX_TEXT = 200;
-/** The width, in characters, that a desktop screen leaves for the columns of all banks. */
-const BANK_COLUMNS_WIDTH = 60;
+/** The width of the table of breaks on a desktop screen, in characters. */
+const TABLE_WIDTH = 140;
 /** The least width of a bank's column, in characters. */
-const MIN_BANK_WIDTH = 8;
-/** The width, in characters, beyond which a bank's column wraps its text. */
-const MAX_BANK_WIDTH = 12;
+const MIN_BANK_WIDTH = 12;
+/** The width of the key's column, as a multiple of a bank's. The style sheet has the same. */
+const KEY_SHARE = 1.4;
 
 const STATES: Readonly<Record<NamedBreak['state'], string>> = {
   divergent: 'decided, but some bank holds another version or none',
@@ -87,7 +87,7 @@ export interface BreaksContext {
  */
 export function breaksTable(breaks: readonly ShownBreak[], context: BreaksContext): Html {
   const { banks, rest, keys, reportOf } = context;
-  const whose = html`<p class="soft">${whoseReport(reportOf)}</p>`;
+  const whose = html`<p class="soft">A key has one break for each field that differs. Marked values differ from the agreed one or, in an open break, from the most common one. ${whoseReport(reportOf)}</p>`;
   if (breaks.length === 0 && keys.total === 0) return html`<p>None: no bank has a record.</p>`;
   if (breaks.length === 0)
     return keys.unanimous === keys.total
@@ -96,40 +96,65 @@ export function breaksTable(breaks: readonly ShownBreak[], context: BreaksContex
   const isOpen = ({ state }: ShownBreak): boolean => state !== 'divergent';
   const open = breaks.filter(isOpen);
   const decided = breaks.filter((each) => !isOpen(each));
-  const hasColumns = bankColumnsFit(banks, breaks);
-  const openRows = rowsWithin(MAX_OPEN_MARKUP, breakRows(open, context, hasColumns));
-  const decidedRows = rowsWithin(MAX_MARKUP, breakRows(decided, context, hasColumns));
+  const hasDistances = breaks.some(({ difference }) => difference);
+  const hasColumns = bankColumnsFit(banks, breaks, hasDistances);
+  const layout = { ...context, hasColumns, hasDistances };
+  const openRows = rowsWithin(MAX_OPEN_MARKUP, breakRows(open, layout));
+  const decidedRows = rowsWithin(MAX_MARKUP, breakRows(decided, layout));
   const states = URGENCY.filter((state) => breaks.some((each) => each.state === state));
-  const meanings = states.map((state) => html`<li><b>${state}</b>: ${STATES[state]}</li>`);
+  const meanings = states.map((state) => {
+    const own = breaks.filter((each) => each.state === state);
+    const ownKeys = new Set(own.map(({ id }) => id)).size;
+    return html`<li><b>${grouped(own.length)} ${state}</b>, on ${counted(ownKeys, 'key')}: ${STATES[state]}</li>`;
+  });
   const cut = [...open.slice(openRows.length), ...decided.slice(decidedRows.length)];
   const heads: readonly ColumnHead[] = [
     'Key',
     'Field',
     'State',
-    ...(reportOf === null || hasColumns ? [] : ['Mine']),
-    'Agreed',
-    ...(hasColumns ? banks.map((bank) => (bank === reportOf ? `${bank} (mine)` : bank)) : ['Who holds what']),
-    ['Difference'],
+    ...(hasColumns
+      ? ['Agreed', ...banks.map((bank) => (bank === reportOf ? `${bank} (mine)` : bank))]
+      : ['Who holds what']),
+    ...(hasDistances ? [['Difference'] as const] : []),
     'Reason',
   ];
-  return html`<form class="search" role="search" data-searches="breaks" hidden>
+  return html`<ul class="soft plain">${meanings}</ul><form class="search" role="search" data-searches="breaks" hidden>
 <label>Search the breaks <input type="search" autocomplete="off" spellcheck="false"></label>
 <label>State <select><option value="">all</option>${states.map((state) => html`<option>${state}</option>`)}</select></label>
 <output role="status" aria-live="polite"></output>
 </form>
-<div${hasColumns ? html` class="by-bank"` : []}>${dataTable(heads, [...openRows, ...decidedRows], 'Breaks', { id: 'breaks', isLong: true, stacks: true, sortedBy: 'State' })}</div>${omitted(cut.length, rest, countsByState(cut))}
-${whose}<ul class="soft plain">${meanings}</ul>`;
+<div class="${hasColumns ? 'by-bank' : 'by-side'}">${dataTable(heads, [...openRows, ...decidedRows], 'Breaks', { id: 'breaks', isLong: true, stacks: true, sortedBy: 'State' })}</div>${omitted(cut.length, rest, countsByState(cut))}
+${whose}`;
 }
 
-/** Estimates from the lengths of names and values whether a desktop screen has space for a column for each bank. */
-function bankColumnsFit(banks: readonly string[], breaks: readonly ShownBreak[]): boolean {
-  let width = Math.max(MIN_BANK_WIDTH, ...banks.map(({ length }) => length));
-  for (const { sides } of breaks) for (const { value } of sides) width = Math.max(width, value?.length ?? 0);
-  return banks.length * Math.min(width, MAX_BANK_WIDTH) <= BANK_COLUMNS_WIDTH;
+/** Estimates whether a desktop screen has a column for each bank, in which no word breaks and no text needs three lines. */
+function bankColumnsFit(
+  banks: readonly string[],
+  breaks: readonly ShownBreak[],
+  hasDistances: boolean,
+): boolean {
+  // The field, the state and the agreed value are as wide as a bank.
+  const width = TABLE_WIDTH / (KEY_SHARE + 3 + banks.length + Number(hasDistances));
+  const fits = (text: string | null, space = width): boolean =>
+    !text || (text.length <= 2 * space && text.split(/[ -]/).every((word) => word.length <= space));
+  const fitsRow = ({ key, isId, field, sides }: ShownBreak): boolean =>
+    (isId || fits(key, KEY_SHARE * width)) && fits(field) && sides.every(({ value }) => fits(`“${value}”`));
+  return width >= MIN_BANK_WIDTH && banks.every((bank) => fits(bank)) && breaks.every(fitsRow);
 }
 
-/** Renders a cell for each bank with what it holds, and marks the banks that differ from a decision. */
-function bankCells({ sides, dissenters, isRepeat }: ShownBreak, banks: readonly string[]): Html[] {
+/** Marks a side's text if it differs from the decision or, without a decision, is not the single most common one. */
+function marked(text: Html | string, side: NamedSide, { state, sides, dissenters }: ShownBreak): Html {
+  if (side.banks.some((bank) => dissenters.includes(bank))) return html`<mark>${text}</mark>`;
+  const claims = sides.filter(({ holds }) => holds !== 'empty');
+  const hasRival = claims.some((other) => other !== side && other.banks.length >= side.banks.length);
+  return state !== 'divergent' && claims.includes(side) && hasRival
+    ? html`<mark class="odd">${text}</mark>`
+    : html`${text}`;
+}
+
+/** Renders a cell for each bank with what it holds. */
+function bankCells(shown: ShownBreak, banks: readonly string[]): Html[] {
+  const { sides, isRepeat } = shown;
   const held = sides.map((side) => {
     if (side.holds === 'agreed') return html`${holdingOf({ ...side, holds: plainOf(side) }, sides)}`;
     return html`${side.record ? 'a record' : holdingOf(side, sides)}`;
@@ -141,7 +166,7 @@ function bankCells({ sides, dissenters, isRepeat }: ShownBreak, banks: readonly 
     // Hidden, masked or clipped versions can look alike, so a number shows which banks hold the same one.
     const isAmbiguous = held.some((other) => other !== own && other.markup === own.markup);
     const text = isAmbiguous ? html`${own} (version ${i + 1})` : own;
-    return html`<td class="held">${dissenters.includes(bank) ? html`<mark>${text}</mark>` : text}</td>`;
+    return html`<td class="held">${marked(text, sides[i]!, shown)}</td>`;
   });
 }
 
@@ -163,19 +188,15 @@ const whoseReport = (reportOf: string | null): string =>
 
 function* breakRows(
   breaks: readonly ShownBreak[],
-  context: BreaksContext,
-  hasColumns: boolean,
+  layout: BreaksContext & { readonly hasColumns: boolean; readonly hasDistances: boolean },
 ): Generator<Html> {
-  const { banks, reportOf } = context;
+  const { banks, hasColumns, hasDistances } = layout;
   for (const each of breaks) {
-    const { field, state, reason, sides, difference } = each;
-    const own = ownSide(each, reportOf);
-    const mine =
-      reportOf === null || hasColumns
-        ? html``
-        : html`<td class="value">${own === null ? 'no input' : holdingOf({ ...own, holds: plainOf(own) }, sides)}</td>`;
-    const holdings = hasColumns ? bankCells(each, banks) : html`<td>${sidesList(sides, banks.length)}</td>`;
-    yield html`<tr data-state="${state}">${keyCell(each)}<td class="word">${field ?? 'whole record'}</td><td class="word" data-value="${URGENCY.indexOf(state)}">${state}</td>${mine}<td class="value">${agreedOf(each, hasColumns)}</td>${holdings}${distanceCell(difference)}<td class="value">${clipped(reason)}${hasColumns ? recordLines(each) : []}</td></tr>`;
+    const { field, state, reason, difference } = each;
+    const holdings = hasColumns
+      ? html`<td class="value">${agreedOf(each, true)}</td>${bankCells(each, banks)}`
+      : html`<td>${sidesList(each, layout)}</td>`;
+    yield html`<tr data-state="${state}">${keyCell(each)}<td class="word">${field ?? 'whole record'}</td><td class="word" data-value="${URGENCY.indexOf(state)}">${state}</td>${holdings}${hasDistances ? distanceCell(difference) : []}<td class="value">${clipped(reason)}${hasColumns ? recordLines(each) : []}</td></tr>`;
   }
 }
 
@@ -211,13 +232,21 @@ function distanceCell(difference: ShownBreak['difference']): Html {
   return html`<td class="number" data-value="${Number.parseFloat(difference.text)}">${distance(difference.text)}</td>`;
 }
 
-function sidesList(sides: readonly NamedSide[], all: number): Html {
+/** Lists the sides of a break, and the agreed value unless a side shows it. Many agreeing banks are only counted. */
+function sidesList(shown: ShownBreak, { banks: all, reportOf }: BreaksContext): Html {
+  const { state, sides, agreedRecord } = shown;
   const items = sides.map((side) => {
+    const { banks, holds } = side;
     const others = sides.flatMap((other) => (other === side ? [] : other.banks));
-    const held = holdingOf(side, sides);
-    const { banks } = side;
-    return html`<li>${held}: <span class="soft">${namesInShort(banks, others, all, 'all inputs')}</span></li>`;
+    const names =
+      holds === 'agreed' && banks.length > 2
+        ? counted(banks.length, 'bank')
+        : namesInShort(banks, others, all.length, 'all inputs');
+    const mine = side === ownSide(shown, reportOf) ? html` <b>(mine)</b>` : [];
+    return html`<li>${marked(holdingOf(side, sides), side, shown)}${mine}: <span class="soft">${names}</span></li>`;
   });
+  if (state === 'divergent' && (agreedRecord || sides.every(({ holds }) => holds !== 'agreed')))
+    items.push(html`<li><span class="soft">agreed:</span> ${agreedOf(shown, false)}</li>`);
   return html`<ul class="sides">${items}</ul>`;
 }
 

@@ -136,6 +136,17 @@ td[data-id] { min-width: 10rem; }
   .by-bank #breaks tr > :last-child { flex-basis: 100%; color: var(--soft); font-size: .8rem; }
   .by-bank td, .by-bank .word { white-space: normal; overflow-wrap: anywhere; }
 }
+/* With a list of sides, the values get the remaining width, and the reason stands below the key. */
+@media screen and (min-width: 40.01rem) {
+  .by-side table, .by-side thead, .by-side tbody { display: block; min-width: 52rem; font-size: .85rem; }
+  .by-side thead { position: sticky; top: 0; background: var(--card); }
+  .by-side tr { display: grid; grid-template: auto 1fr / 12rem 10.5rem 5rem 1fr; grid-auto-flow: column; gap: 0 .6rem; padding: .3rem 0; border-bottom: 1px solid var(--line); }
+  .by-side #breaks tr > * { min-width: 0; padding: 0; border: 0; white-space: normal; overflow-wrap: anywhere; }
+  .by-side #breaks tr > :nth-child(4) { grid-row: span 2; }
+  .by-side #breaks tr > :last-child { grid-area: 2 / 1 / 3 / 4; color: var(--soft); font-size: .8rem; }
+}
+@media screen { .long:has(#breaks) { max-height: max(34rem, 88vh); } }
+.sides li { padding-left: 1rem; text-indent: -1rem; } .sides .word { display: inline-block; text-indent: 0; white-space: normal; }
 .by-bank th { white-space: normal; overflow-wrap: anywhere; }
 #grid th { white-space: normal; vertical-align: bottom; }
 #grid { width: auto; } #grid .number { width: 7rem; padding: .4rem .5rem; text-align: center; }
@@ -143,7 +154,6 @@ td[data-id] { min-width: 10rem; }
 .shade-0 { background: var(--page); color: var(--soft); }
 .shade-1 { --share: 14%; } .shade-2 { --share: 26%; } .shade-3 { --share: 38%; } .shade-4 { --share: 50%; }
 .shade-1, .shade-2, .shade-3, .shade-4 { background: color-mix(in srgb, var(--red) var(--share), var(--card)); font-weight: 650; print-color-adjust: exact; }
-.rows li + li { margin-top: .4rem; } .rows span { display: inline-block; margin-right: .5rem; } .rows i { font-style: normal; color: var(--soft); }
 mark { background: none; color: var(--red); font-weight: 700; }
 .plain { list-style: none; margin: 0 0 .9rem; padding: 0; font-size: .9rem; }
 q { quotes: "“" "”"; }
@@ -170,7 +180,7 @@ pre { white-space: pre-wrap; overflow-wrap: anywhere; background: var(--page); b
   .stacks td, .stacks td:first-child { border: 0; padding: .05rem 0; min-width: 0; text-align: left; white-space: normal; }
   .stacks td[data-title] { display: grid; grid-template-columns: 6.5rem 1fr; column-gap: .6rem; }
   .stacks td[data-title]::before { content: attr(data-title); color: var(--soft); }
-  .stacks .sides { min-width: 0; } .stacks td:empty { display: none; }
+  .stacks .sides { min-width: 0; } .stacks td:has(.sides) { display: block; } .stacks td:empty { display: none; }
 }
 @media print {
   :root { font-size: 12px; } :root[data-print] .chart { width: 640px; }
