@@ -45,11 +45,19 @@ export interface SweepRow extends SweepPoint {
   readonly messages: number;
   /** The number of message delays until every honest bank had the commit certificate. */
   readonly rounds: number;
+  /** The size of the largest message that arrived. */
+  readonly largestMessageBytes: number;
   /** Under `private`, the part of `bytes` for the OPRF evaluations before this epoch; otherwise 0. */
   readonly oprfBytes: number;
   /** The bytes of naive broadcast: every bank sends its dataset, and then a digest of the result, to every other bank. */
   readonly naiveBytes: number;
-  /** The same with datasets compressed by brotli at quality 9. Null in a runtime without brotli, such as a browser. */
+  /** The number of messages of naive broadcast. */
+  readonly naiveMessages: number;
+  /** The message delays of naive broadcast: 2, or more if datasets arrive late. */
+  readonly naiveRounds: number;
+  /** The size of the largest message that arrived in naive broadcast. */
+  readonly naiveLargestMessageBytes: number;
+  /** The bytes of naive broadcast with datasets compressed by brotli at quality 9. Null in a runtime without brotli, such as a browser. */
   readonly naiveCompressedBytes: number | null;
   /**
    * The bytes of naive broadcast if every bank sends only its rows that changed since the previous epoch, and the
@@ -157,15 +165,18 @@ export const baselinesOf = (rows: readonly SweepRow[]): Baseline[] =>
 /** Groups rows into runs, each of which has the epochs of one point. */
 export const runsOf = (rows: readonly SweepRow[]): SweepRow[][] => seriesAlong(rows, 'epoch');
 
-const SUMMED = ['bytes', 'messages', 'rounds', 'oprfBytes', 'lowerBoundBytes', ...BASELINES] as const;
+const COUNTS = ['messages', 'rounds', 'naiveMessages', 'naiveRounds'] as const;
+const LARGEST = ['largestMessageBytes', 'naiveLargestMessageBytes'] as const;
+const SUMMED = ['bytes', ...COUNTS, 'oprfBytes', 'lowerBoundBytes', ...BASELINES] as const;
 
-/** Returns, for each epoch of a run, a row with the sums up to that epoch. */
+/** Returns, for each epoch of a run, a row with the sums and the largest messages up to that epoch. */
 export function cumulative(run: readonly SweepRow[]): SweepRow[] {
   const sums = run.slice(0, 1);
   for (const row of run.slice(1)) {
     const before = sums.at(-1)!;
     const sum = { ...row, violations: [...before.violations, ...row.violations] };
     for (const key of SUMMED) if (row[key] !== null) sum[key] = row[key] + before[key]!;
+    for (const key of LARGEST) sum[key] = Math.max(row[key], before[key]);
     sums.push(sum);
   }
   return sums;

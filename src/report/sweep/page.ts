@@ -1,3 +1,4 @@
+import { groupBy } from '../../data/maps.js';
 import { type Figure, figureMarkup, legendItem } from '../html/figures.js';
 import { bulletList, type Html, html } from '../html/html.js';
 import { pageShell, type Section } from '../html/page-shell.js';
@@ -48,6 +49,20 @@ const LINES = [
   { key: 'lowerBoundBytes', name: 'Lower bound', colour: 'soft', mark: '×', point: 'crossRot' },
 ] as const;
 
+/** The looks of Concordat's lines in a plot of several profiles. The first two often coincide, so the upper one is dashed. */
+const PROFILE_LOOKS = {
+  shared: { colour: 'blue', mark: '●', point: 'circle', dash: [6, 6] },
+  guarded: { colour: 'result', mark: '✳', point: 'star' },
+  private: { colour: 'slices', mark: '■', point: 'rectRounded' },
+};
+
+/** The measures beside the bytes, each with the member that naive broadcast has for it. */
+const MEASURES = [
+  { key: 'largestMessageBytes', naive: 'naiveLargestMessageBytes', title: 'Largest message' },
+  { key: 'messages', naive: 'naiveMessages', title: 'Messages' },
+  { key: 'rounds', naive: 'naiveRounds', title: 'Message delays to agreement' },
+] as const;
+
 const linesOf = (rows: readonly SweepRow[]) =>
   LINES.filter(({ key }) => key !== 'naiveChangesBytes' || hasLaterEpochs(rows));
 
@@ -84,7 +99,7 @@ const DEFINITIONS = [
   'Divergence: the share of keys on which one honest bank has an error.',
   'Disputed keys: the share of further keys on which so many banks differ that no version settles, so the banks open their records.',
   'Churn: the share of records that change between epochs. Banks also fix their old errors and make new ones.',
-  'Rounds: the message delays until every honest bank has the commit certificate.',
+  'Rounds: the message delays until every honest bank has the commit certificate or, in naive broadcast, the others’ digests.',
 ];
 
 /** Renders a sweep as one self-contained HTML page. */
@@ -191,33 +206,48 @@ function middleSeries(rows: readonly SweepRow[], axis: PlotAxis): Series {
   return candidates[0]!;
 }
 
+/** Returns the {@link middleSeries} of each profile. The longest is first, because a run stops if it fails. */
+const profileSeries = (rows: readonly SweepRow[], axis: PlotAxis): Series[] =>
+  [...groupBy(rows, ({ profile }) => profile).values()]
+    .map((own) => middleSeries(own, axis))
+    .sort((a, b) => b.rows.length - a.rows.length);
+
+/** Returns Concordat's line for each profile, from its rows. */
+const ownLines = (profiles: readonly (readonly SweepRow[])[], amountOf: (row: SweepRow) => number | null) =>
+  profiles.map((rows) => {
+    const { profile } = rows[0]!;
+    const looks = profiles.length > 1 && { ...PROFILE_LOOKS[profile], name: `Concordat, ${profile}` };
+    return { ...LINES[0], ...looks, amounts: rows.map(amountOf) };
+  });
+
+const legendOf = (lines: readonly Record<'mark' | 'colour' | 'name', string>[]): Html =>
+  html`<ul class="legend">${lines.map(({ mark, colour, name }) => legendItem(mark, colour, name))}</ul>`;
+
 /** Returns the wide plot with which the page opens, and a section with plots of the messages and delays. */
 function leadPlots(rows: readonly SweepRow[], axis: PlotAxis): Plots & { markup: Html } {
-  const leading = middleSeries(rows, axis);
-  const { title, legend, plots } = bytePlots(rows, [leading], 'lead');
+  const leading = profileSeries(rows, axis);
+  const { title, plots } = bytePlots(rows, [leading], 'lead');
   const bytes = plots[0]!;
   // Messages grow with the number of banks, and hardly with any other setting.
-  const series = varyingAxes(rows).includes('banks') ? middleSeries(rows, 'banks') : leading;
-  const scope = series.axis !== 'epoch' && hasLaterEpochs(rows) ? ', summed over all epochs' : '';
-  const counts = [
-    countPlot(series, 'messages', `Messages${scope}`),
-    countPlot(series, 'rounds', `Message delays to agreement${scope}`),
-  ];
+  const byBanks = varyingAxes(rows).includes('banks') ? profileSeries(rows, 'banks') : leading;
+  const others = MEASURES.map((measure) =>
+    measurePlot(measure.key === 'largestMessageBytes' ? leading : byBanks, measure),
+  );
   return {
-    markup: html`<section class="lead-plot"><h2>${captionOf(title, leading)}</h2>${legend}${bytes.markup}</section>`,
+    markup: html`<section class="lead-plot"><h2>${captionOf(title, leading[0]!)}</h2>${bytes.legend}${bytes.markup}</section>`,
     section: {
       id: 'messages',
       title: 'Messages and delays',
-      content: html`<div class="plots">${counts.map(({ markup }) => markup)}</div><p class="soft">These are Concordat’s figures${series.heading && ` (${series.heading})`}.</p>`,
+      content: html`${others[0]!.legend}<div class="plots">${others.map(({ markup }) => markup)}</div>`,
     },
-    figures: [bytes, ...counts].map(({ figure }) => figure),
+    figures: [bytes, ...others].map(({ figure }) => figure),
   };
 }
 
 /** Returns a section with one plot for each combination of the other settings. */
 function plotsAlong(rows: readonly SweepRow[], axis: PlotAxis): Plots {
-  const all = seriesOf(rows, axis);
-  const { title, legend, plots } = bytePlots(rows, all.slice(0, MAX_PLOTS), axis);
+  const all = seriesOf(rows, axis).map((series) => [series]);
+  const { title, plots } = bytePlots(rows, all.slice(0, MAX_PLOTS), axis);
   const cells = plots.map(
     ({ heading, markup }) => html`<div>${heading && html`<h3>${heading}</h3>`}${markup}</div>`,
   );
@@ -225,7 +255,7 @@ function plotsAlong(rows: readonly SweepRow[], axis: PlotAxis): Plots {
     all.length > MAX_PLOTS
       ? html`<p class="soft">These are the first ${MAX_PLOTS} of ${all.length} plots. The table has all runs.</p>`
       : '';
-  const content = html`${legend}<div class="plots">${cells}</div>${omitted}`;
+  const content = html`${plots[0]!.legend}<div class="plots">${cells}</div>${omitted}`;
   return { section: { id: `by-${axis}`, title, content }, figures: plots.map(({ figure }) => figure) };
 }
 
@@ -247,63 +277,85 @@ function positiveRange(amounts: readonly (number | null)[]): number[] {
   return [sorted[0] ?? 1, sorted.at(-1) ?? 1];
 }
 
-/** Plots the bytes of some series along one axis, summed over the epochs. The plots share their vertical scale. */
-function bytePlots(rows: readonly SweepRow[], shown: readonly Series[], id: string) {
-  const { axis } = shown[0]!;
+/** Plots bytes along one axis, summed over the epochs, with one plot for each list of profiles. They share their vertical scale. */
+function bytePlots(rows: readonly SweepRow[], shown: readonly Series[][], id: string) {
+  const { axis } = shown[0]![0]!;
   // The lower bound lies so far below the other lines that it would hide where they cross.
   const lines = linesOf(rows).filter(({ key }) => axis !== 'epoch' || key !== 'lowerBoundBytes');
   const title = `${hasLaterEpochs(rows) ? 'Cumulative bytes' : 'Bytes'} by ${AXIS_TITLES[axis].toLowerCase()}`;
   const sumsOf = (series: Series) => (axis === 'epoch' ? cumulative(series.rows) : series.rows);
-  const range = positiveRange(shown.flatMap(sumsOf).flatMap((row) => lines.map(({ key }) => row[key])));
-  const plots = shown.map((series, i) => {
-    const sums = sumsOf(series);
-    const last = sums.at(-1)!;
-    const sizes = lines.flatMap(({ key, name }) =>
-      last[key] === null ? [] : `${name} ${byteSize(last[key])}`,
-    );
+  const range = positiveRange(
+    shown
+      .flat()
+      .flatMap(sumsOf)
+      .flatMap((row) => lines.map(({ key }) => row[key])),
+  );
+  const plots = shown.map((profiles, i) => {
+    const series = profiles[0]!;
+    const sums = profiles.map(sumsOf);
+    const baselines = lines
+      .slice(1)
+      .map((line) => ({ ...line, amounts: sums[0]!.map((row) => row[line.key]) }));
+    const drawn = [...ownLines(sums, ({ bytes }) => bytes), ...baselines];
     const caption = captionOf(title, series);
-    const findings = axis === 'epoch' ? epochFindings(series.rows) : [];
+    const findings = axis === 'epoch' && profiles.length === 1 ? epochFindings(series.rows) : [];
+    const axes: Axis[] = profiles.length > 1 ? ['profile', axis] : [axis];
     const figure: Figure = {
       name: `curves-${id}-${i}`,
-      finding: `${caption}. At ${pointInWords(last, axis)}: ${sizes.join('; ')}.`,
-      data: {
-        ...horizontalAxis(series),
-        measure: 'bytes',
-        range,
-        lines: lines.map((line) => ({ ...line, amounts: sums.map((row) => row[line.key]) })),
-      },
+      finding: `${caption}. ${lastPointInWords(series, drawn, byteSize)}`,
+      data: { ...horizontalAxis(series), measure: 'bytes', range, lines: drawn },
       legend: html``,
-      table: rowsTable(sums, [axis], `${id === 'lead' ? 'The first plot' : caption}, as a table`, false),
+      table: rowsTable(sums.flat(), axes, `${id === 'lead' ? 'The first plot' : caption}, as a table`, false),
     };
     const markup = html`${figureMarkup(figure)}${findings.length > 0 ? bulletList(findings) : ''}`;
-    return { figure, heading: series.heading, markup };
+    return { figure, heading: series.heading, markup, legend: legendOf(drawn) };
   });
-  const legend = html`<ul class="legend">${lines.map(({ mark, colour, name }) => legendItem(mark, colour, name))}</ul>`;
-  return { title, legend, plots };
+  return { title, plots };
 }
 
-/** Plots the protocol's messages or delays. A run without agreement may have stopped early, so it gets no point. */
-function countPlot(series: Series, measure: 'messages' | 'rounds', title: string) {
+function lastPointInWords(
+  { axis, rows }: Series,
+  lines: readonly { name: string; amounts: (number | null)[] }[],
+  format: (amount: number) => string,
+): string {
+  const texts = lines.flatMap(({ name, amounts }) => {
+    const amount = amounts[rows.length - 1];
+    return typeof amount === 'number' ? `${name} ${format(amount)}` : [];
+  });
+  return `At ${pointInWords(rows.at(-1)!, axis)}: ${texts.join('; ')}.`;
+}
+
+/** Plots a measure beside that of naive broadcast. A run without agreement may have stopped early, so it gets no point. */
+function measurePlot(profiles: readonly Series[], { key, naive, title }: (typeof MEASURES)[number]) {
+  const series = profiles[0]!;
   const { axis, rows } = series;
-  const amounts = rows.map((row) => (row.agreement ? row[measure] : null));
-  const last = rows.at(-1)!;
-  const caption = captionOf(title, series);
+  const isSize = key === 'largestMessageBytes';
+  const ownRows = profiles.map((each) => each.rows);
+  const lines = [
+    ...ownLines(ownRows, (row) => (row.agreement ? row[key] : null)),
+    { ...LINES[1], amounts: rows.map((row) => row[naive]) },
+  ];
+  const scope = !isSize && axis !== 'epoch' && hasLaterEpochs(rows) ? ', summed over all epochs' : '';
+  const caption = captionOf(title + scope, series);
+  const cell = isSize ? bytesCell : numberCell;
   const cells = rows.map(
-    (row) =>
-      html`<tr><td class="number" data-value="${row[axis]}">${axisValue(row, axis)}</td>${row.agreement ? numberCell(row[measure]) : html`<td></td>`}</tr>`,
+    (row, i) =>
+      html`<tr><td class="number" data-value="${row[axis]}">${axisValue(row, axis)}</td>${lines.map(({ amounts }) => (typeof amounts[i] === 'number' ? cell(amounts[i]) : html`<td></td>`))}</tr>`,
   );
+  const heads = lines.map(({ name }): ColumnHead => [name]);
+  const range = positiveRange(lines.flatMap(({ amounts }) => amounts));
   const figure: Figure = {
-    name: `curves-${measure}`,
-    finding: `${caption}. At ${pointInWords(last, axis)}: ${last.agreement ? grouped(last[measure]) : 'no agreement'}.`,
-    data: {
-      ...horizontalAxis(series),
-      measure,
-      lines: [{ ...LINES[0], amounts }],
-    },
+    name: `curves-${key}`,
+    finding: `${caption}. ${lastPointInWords(series, lines, isSize ? byteSize : grouped)}`,
+    data: { ...horizontalAxis(series), measure: isSize ? 'bytes' : key, range, lines },
     legend: html``,
-    table: dataTable([[AXIS_TITLES[axis]], [title]], cells, `${caption}, as a table`, { isLong: false }),
+    table: dataTable([[AXIS_TITLES[axis]], ...heads], cells, `${caption}, as a table`),
   };
-  return { figure, markup: html`<div><h3>${title}</h3>${figureMarkup(figure)}</div>` };
+  return {
+    figure,
+    legend: legendOf(lines),
+    markup: html`<div><h3>${caption}</h3>${figureMarkup(figure)}</div>`,
+  };
 }
 
 function rowsTable(rows: readonly SweepRow[], axes: readonly Axis[], caption: string, isLong: boolean): Html {
@@ -314,6 +366,7 @@ function rowsTable(rows: readonly SweepRow[], axes: readonly Axis[], caption: st
     ...axes.map((axis): ColumnHead => (isName(axis) ? AXIS_TITLES[axis] : [AXIS_TITLES[axis]])),
     ...measures.map(({ name }): ColumnHead => [name]),
     ...(hasOprf ? [['OPRF'] as const] : []),
+    ['Largest message'],
     ['Messages'],
     ['Rounds'],
   ];
@@ -324,7 +377,7 @@ function rowsTable(rows: readonly SweepRow[], axes: readonly Axis[], caption: st
         : html`<td class="number" data-value="${row[axis]}">${axisValue(row, axis)}</td>`,
     );
     const sizes = measures.map(({ key }) => (row[key] === null ? html`<td></td>` : bytesCell(row[key])));
-    return html`<tr>${settings}${sizes}${hasOprf ? bytesCell(row.oprfBytes) : ''}${numberCell(row.messages)}${numberCell(row.rounds)}</tr>`;
+    return html`<tr>${settings}${sizes}${hasOprf ? bytesCell(row.oprfBytes) : ''}${bytesCell(row.largestMessageBytes)}${numberCell(row.messages)}${numberCell(row.rounds)}</tr>`;
   });
   return dataTable(heads, lines, caption, { isLong });
 }

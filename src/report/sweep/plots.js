@@ -37,7 +37,7 @@ function plot(figure, canvas) {
   const { title, values, labels, lines, range, measure } = figure;
   const positions = positionsOf(values);
   const text = measure === 'bytes' ? byteText : countText;
-  const datasets = lines.map(({ key, name, colour: own, point, amounts }) => ({
+  const datasets = lines.map(({ key, name, colour: own, point, amounts, dash = [] }) => ({
     label: name,
     data: amounts.flatMap((y, i) => (y > 0 ? [{ x: positions[i], y, label: labels[i] }] : [])),
     showLine: true,
@@ -45,7 +45,7 @@ function plot(figure, canvas) {
     borderColor: colour(own),
     backgroundColor: colour(own),
     borderWidth: key === 'bytes' ? 3 : 1.5,
-    borderDash: key === 'lowerBoundBytes' ? [5, 4] : [],
+    borderDash: key === 'lowerBoundBytes' ? [5, 4] : dash,
     pointStyle: point,
     pointRadius: 4,
   }));

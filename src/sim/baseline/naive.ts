@@ -66,6 +66,8 @@ export interface NaiveResult {
   readonly records: readonly Entry[];
   readonly messages: number;
   readonly bytes: number;
+  /** The size of the largest message that arrived. */
+  readonly largestBytes: number;
   /** The bytes with which every bank that is not silent would send its dataset only once, as to a hub. */
   readonly uploadBytes: number;
   /** The traffic by message type (`records`, `digest`) and by bank. */
@@ -113,6 +115,7 @@ export function runNaive(options: NaiveOptions): NaiveResult {
         union: unionAt(self),
       }),
   );
+  let largestBytes = 0;
   const world = new World({
     nodes: nodes.map((node, i) =>
       silent.has(i) ? SILENT_NODE : equivocating.includes(i) ? ECHOING_NODE : node,
@@ -120,7 +123,10 @@ export function runNaive(options: NaiveOptions): NaiveResult {
     network,
     random,
     label: (bytes) => messages.read(bytes).type,
-    ...(options.onTrace && { onTrace: options.onTrace }),
+    onTrace: (event) => {
+      if (event.kind === 'deliver') largestBytes = Math.max(largestBytes, event.bytes.length);
+      options.onTrace?.(event);
+    },
   });
   const end = world.run({ maxTimeMs: Number.MAX_SAFE_INTEGER, maxEvents: MAX_EVENTS });
   const byzantine = new Set([...silent, ...equivocating, ...falsifying]);
@@ -136,6 +142,7 @@ export function runNaive(options: NaiveOptions): NaiveResult {
     unions: nodes.map(({ digest, records }) => digest && { digest, records }),
     records: agreed ? honest[0]!.records : [],
     ...traffic.total,
+    largestBytes,
     uploadBytes: uploads.reduce((sum, { length }) => sum + length, 0),
     traffic,
     rounds: Math.max(0, ...nodes.map((_, i) => world.depthOf(i))),

@@ -47,7 +47,7 @@ export class PointRunner {
       const sent = record.datasets.map((dataset, bank) =>
         wasSilent(record, bank) ? null : (dataset.oprf?.plain ?? dataset),
       );
-      const naiveBytes = runNaive(broadcastOf(plan, record, seed)).bytes;
+      const naive = runNaive(broadcastOf(plan, record, seed));
       const compressed = runCompressedNaive(broadcastOf(plan, record, seed));
       rows.push({
         ...point,
@@ -57,10 +57,14 @@ export class PointRunner {
         bytes: report.bytes.total,
         messages: report.messages.total,
         rounds: report.rounds,
+        largestMessageBytes: consortium.largestBytes,
         oprfBytes: report.bytes.byStep.oprf ?? 0,
-        naiveBytes,
+        naiveBytes: naive.bytes,
+        naiveMessages: naive.messages,
+        naiveRounds: naive.rounds,
+        naiveLargestMessageBytes: naive.largestBytes,
         naiveCompressedBytes: compressed?.bytes ?? null,
-        naiveChangesBytes: changes.count(sent, naiveBytes),
+        naiveChangesBytes: changes.count(sent, naive.bytes),
         hubBytes: compressed && compressed.uploadBytes + lowerBoundBytes,
         lowerBoundBytes,
       });
