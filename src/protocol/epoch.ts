@@ -483,7 +483,7 @@ export class Epoch implements ConsensusApplication {
     if (this.#state.stage !== 'closing') return;
     const { decision, accepted } = this.#state;
     const contents = this.#drafts.get(decision.value);
-    if (!contents || this.finalizer.read) return;
+    if (!contents || this.finalizer.decoded) return;
     const run = runOf(contents.draft.header);
     const isCommitted = this.context.wal.committedRuns(this.chain.epoch).includes(run);
     if (!this.runs.selectDecided(run, isCommitted)) return;

@@ -37,7 +37,7 @@ import { VerificationKey } from '../../src/crypto/proofs/groth16.js';
 import { chunkCount } from '../../src/crypto/proofs/limits.js';
 import { poseidon } from '../../src/crypto/proofs/poseidon.js';
 import {
-  claimsOf,
+  chunkProofs,
   linksTo,
   prepareStatistics,
   rowCommitment,
@@ -258,7 +258,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     {
       admits,
       chunkCount,
-      claimsOf,
+      chunkProofs,
       developmentKey,
       isDevelopmentKey,
       linksTo,
@@ -274,7 +274,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     {
       admits: [subject.columns[0], 1n],
       chunkCount: [1, 1],
-      claimsOf: [subject, { ...committed, proofs: [claim.proof] }],
+      chunkProofs: [subject, { ...committed, proofs: [claim.proof] }],
       developmentKey: [],
       isDevelopmentKey: [bytes(9)],
       linksTo: [subject, committed, committed.commitments[0], [0n, 0n, 0n]],

@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
 import { memoryBases } from '../../src/data/base/base-store.js';
-import { type Claims, claimsOf } from '../../src/data/base/claims.js';
+import { type Claims, changesAgainstBase } from '../../src/data/base/claims.js';
 import { sortedRows } from '../../src/data/outcome/result.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
 import { StateFile } from '../../src/host/storage/state-file.js';
@@ -135,7 +135,7 @@ describe('the stored runs', () => {
     const runs = new RunStore(state, fixture.manifest);
     const dataset = sampleDataset({}, 50_000);
     const bases = memoryBases(fixture.manifest);
-    store(runs, { epoch: 3, run: 5 }, claimsOf(bases.empty, dataset), []);
+    store(runs, { epoch: 3, run: 5 }, changesAgainstBase(bases.empty, dataset), []);
     state.close();
     expect([...state.pieces(claimsIn(state)[0]!)].length).toBeGreaterThan(2);
     expect(runs.load(runs.latest!, bases)?.records.size).toBe(dataset.size);
@@ -144,7 +144,7 @@ describe('the stored runs', () => {
 
   it('are removed unless they are needed, or may be', () => {
     const state = newState();
-    const claims = claimsOf(memoryBases(fixture.manifest).empty, exportOf(1));
+    const claims = changesAgainstBase(memoryBases(fixture.manifest).empty, exportOf(1));
     const countAfter = (epoch: number, run: number, needed: number[] | null) => {
       store(new RunStore(state, fixture.manifest), { epoch, run }, claims, needed);
       return claimsIn(state).length;
@@ -162,7 +162,7 @@ describe('the stored runs', () => {
     const runs = new RunStore(newState(), manifest);
     const bases = memoryBases(manifest);
     const run = { epoch: 0, run: 1 };
-    store(runs, run, claimsOf(bases.empty, dataset), []);
+    store(runs, run, changesAgainstBase(bases.empty, dataset), []);
     expect(contents(runs.load(run, bases)!.records)).toEqual(contents(dataset));
   });
 });

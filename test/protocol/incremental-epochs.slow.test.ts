@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { decode, encode } from '../../src/crypto/encoding/encoding.js';
 import type { Base } from '../../src/data/base/base.js';
-import { type Claims, changeClaims, claimsOf, rebase } from '../../src/data/base/claims.js';
+import { type Claims, changeClaims, changesAgainstBase, rebase } from '../../src/data/base/claims.js';
 import { resultListCodec, sortedRows } from '../../src/data/outcome/result.js';
 import { Dataset } from '../../src/data/records/dataset.js';
 import { claimCount, fitsBase } from '../../src/data/sketch/numbered-claims.js';
@@ -203,7 +203,7 @@ describe.each(profiles)('epochs against a base under the $profile profile', ({ f
   it('keep the vote of a bank that supplies only changes for its old records, after the others have changed them', () => {
     const net = afterFirstEpoch();
     const { keyDigest, bytes } = tableWith({ 7: 71 }).entries.find(({ values }) => values[0] === 7n)!;
-    let claims = changeClaims(claimsOf(net.banks[0]!.base!, tableWith()), [{ keyDigest, bytes }]);
+    let claims = changeClaims(changesAgainstBase(net.banks[0]!.base!, tableWith()), [{ keyDigest, bytes }]);
     const others = [1, 2, 3].map(() => datasetWith({ 1: 11, 2: null, 20: 5 }));
     const full = learnt(runEpoch(new Net(fixture), [datasetWith({ 7: 71 }), ...others])[0]!);
     for (const count of [1, 4]) {
@@ -273,7 +273,10 @@ describe('a Byzantine bank is not an input', async () => {
     const net = new Net(fixture);
     runEpoch(net, tables);
     const byzantine = net.banks[0]!.next.schedule[view]!;
-    const claims = { ...claimsOf(net.banks[byzantine]!.base!, tables[0]!), removed: Uint32Array.of(number) };
+    const claims = {
+      ...changesAgainstBase(net.banks[byzantine]!.base!, tables[0]!),
+      removed: Uint32Array.of(number),
+    };
     const sealed = runEpoch(
       net,
       tables.map((table, bank) => (bank === byzantine ? claims : table)),

@@ -5,7 +5,7 @@ import { decodeG1, decodeG2 } from '../../src/crypto/proofs/bn254-points.js';
 import { figuresOf } from '../../src/crypto/proofs/chunk.js';
 import { developmentKey, simulateProofs } from '../../src/crypto/proofs/development-key.js';
 import {
-  claimsOf,
+  chunkProofs,
   linksTo,
   prepareStatistics,
   statisticsProofCodec,
@@ -104,7 +104,7 @@ async function verifyingRows(snarkjs: Snarkjs, zkey: Uint8Array): Promise<Row[]>
     ...bank,
     proof: { ...bank.committed, proofs: simulateProofs(bank.witnesses) },
   }));
-  const allClaims = () => banks.flatMap(({ subject, proof }) => claimsOf(subject, proof)!);
+  const allClaims = () => banks.flatMap(({ subject, proof }) => chunkProofs(subject, proof)!);
   const everything = (): void => {
     must(key.verifyBatch(allClaims(), secret));
     for (const { subject, proof, commitment } of banks)

@@ -29,7 +29,7 @@ const MAX_REPEATS = 20;
 
 interface Decision {
   readonly value: Uint8Array;
-  readonly read: DecodedDraft;
+  readonly decoded: DecodedDraft;
 }
 
 /** The knowledge that the attackers pool during the epoch. */
@@ -44,20 +44,20 @@ const pooling = (strategy: Adversary, coalition: Coalition): Adversary => ({
   attack(outgoing, context) {
     const draft = [...trackDrafts(outgoing, context).values()].at(-1);
     const value = decidedValue(context);
-    const read = value && draft && decodeDraft(context, draft);
-    if (read) coalition.decision = { value, read };
+    const decoded = value && draft && decodeDraft(context, draft);
+    if (decoded) coalition.decision = { value, decoded };
     coalition.members.set(context.index, context);
     return strategy.attack?.(outgoing, context) ?? outgoing;
   },
 });
 
 /** Returns an attacker's requests for the draft, the slices, the records, the common sketch and the table. */
-function requestsOf(context: AttackContext, { value, read }: Decision, base: BaseSummary): Message[] {
-  const { epoch, inputs } = read.draft.header;
+function requestsOf(context: AttackContext, { value, decoded }: Decision, base: BaseSummary): Message[] {
+  const { epoch, inputs } = decoded.draft.header;
   const isInput = inputs.includes(context.index);
   const ids = isInput
-    ? read.table.rows.map(({ id }) => id)
-    : keyedData(context, read).ids.map((id) => fromHex(id));
+    ? decoded.table.rows.map(({ id }) => id)
+    : keyedData(context, decoded).ids.map((id) => fromHex(id));
   const sizes = (whole: number) => FRACTIONS.map((fraction) => Math.ceil(fraction * whole));
   const requests = [
     signMessage({ type: 'want', epoch, value }, context),

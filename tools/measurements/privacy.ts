@@ -17,7 +17,7 @@ import { decodeScalar } from '../../src/crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { blind } from '../../src/crypto/oprf/threshold.js';
 import { memoryBases } from '../../src/data/base/base-store.js';
-import { claimsOf } from '../../src/data/base/claims.js';
+import { changesAgainstBase } from '../../src/data/base/claims.js';
 import { columnStatistics } from '../../src/data/records/statistics.js';
 import { claimsRoot } from '../../src/data/sketch/numbered-claims.js';
 import { Dataset, defineSchema } from '../../src/index.js';
@@ -287,7 +287,7 @@ function outsider(profile: Profile): Findings {
   const isShown = (digest: Uint8Array) => text.includes(toHex(digest));
   const records = history.flat().map(digestOf);
   const guessed = datasetOf(common);
-  const root = claimsRoot(claimsOf(memoryBases(guessed).empty, guessed));
+  const root = claimsRoot(changesAgainstBase(memoryBases(guessed).empty, guessed));
   const confirmsGuess = (bytes: Uint8Array, { header }: (typeof seals)[number]) =>
     upTo(bytes.length - VRF_PROOF_LENGTH + 1).some((at) => {
       const salt = draftSalt(bytes.subarray(at, at + VRF_PROOF_LENGTH));

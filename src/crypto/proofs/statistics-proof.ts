@@ -232,7 +232,7 @@ function isWellFormed({ columns: { length } }: ProofSubject, committed: Committe
  * commitment that is zero or not reduced
  * @throws {@link ProofError} `PROOF_BOUNDS_INVALID` for the subject; never for the proof.
  */
-export function claimsOf(subject: ProofSubject, proof: StatisticsProof): Claim[] | null {
+export function chunkProofs(subject: ProofSubject, proof: StatisticsProof): Claim[] | null {
   expectSubject(subject);
   if (
     !isWellFormed(subject, proof) ||
@@ -252,7 +252,7 @@ export function claimsOf(subject: ProofSubject, proof: StatisticsProof): Claim[]
 
 /**
  * Checks that `commitment`, less the common figures, hides the sums of the chunks' figures in each column.
- * This says nothing about the rows unless the claims of {@link claimsOf} also verify. Returns false if
+ * This says nothing about the rows unless the claims of {@link chunkProofs} also verify. Returns false if
  * `committed` or `commitment` is malformed.
  *
  * @param commitment the prover's `pedersen.commit` of the count, sum and sum of squares of each column

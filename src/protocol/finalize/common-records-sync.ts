@@ -90,12 +90,12 @@ export class CommonRecordsSync {
   constructor(
     private readonly context: EpochContext,
     private readonly value: Uint8Array,
-    private readonly read: DecodedDraft,
+    private readonly decoded: DecodedDraft,
   ) {
-    const { inputs, commonRoot } = read.draft.header;
-    const common = context.own.common(read.newView.sketchKey, new Set(read.rows.keys()));
+    const { inputs, commonRoot } = decoded.draft.header;
+    const common = context.own.common(decoded.newView.sketchKey, new Set(decoded.rows.keys()));
     this.#contested = common.contested;
-    if (equalBytes(saltedRoot(draftSalt(read.draft.saltProof), common.root), commonRoot))
+    if (equalBytes(saltedRoot(draftSalt(decoded.draft.saltProof), common.root), commonRoot))
       this.#common = common;
     // An input that has lost the records that it committed to cannot catch up, because the other inputs send
     // common records only to banks that were left out.
@@ -115,14 +115,14 @@ export class CommonRecordsSync {
   /** Starts to catch up, or starts again with the next input after a timeout or a useless answer. */
   begin(): void {
     if (this.#common || this.#gaveUp) return;
-    const { inputs } = this.read.draft.header;
+    const { inputs } = this.decoded.draft.header;
     if (this.#attempt >= (2 + this.#pauses) * inputs.length) {
       this.#pause();
       return;
     }
     const { self, manifest } = this.context;
     this.#holder = inputs[(self + this.#attempt++) % inputs.length]!;
-    this.#sketch ??= commonSketch(this.context, this.read);
+    this.#sketch ??= commonSketch(this.context, this.decoded);
     this.#decoder = new SketchDecoder(this.#sketch, this.#maxSymbols());
     this.#missing.clear();
     this.#fetched.length = 0;
@@ -166,7 +166,7 @@ export class CommonRecordsSync {
   /** Handles a list of the items of all common records, sent in place of symbols. */
   #onList(bytes: Uint8Array): void {
     const own = this.#sketch!.items;
-    const theirs = SketchItems.fromList(own.key, bytes, this.read.draft.header.commonRecords);
+    const theirs = SketchItems.fromList(own.key, bytes, this.decoded.draft.header.commonRecords);
     if (theirs) this.#onDifference(own.without(theirs), theirs.without(own));
     else this.#tryNextHolder();
   }
@@ -187,7 +187,7 @@ export class CommonRecordsSync {
   /** Stores the fetched records that match a missing item. */
   onRecords({ records }: MessageOf<'records'>): void {
     if (this.#common || this.#missing.size === 0) return;
-    const { key } = this.context.own.keyed(this.read.newView.sketchKey);
+    const { key } = this.context.own.keyed(this.decoded.newView.sketchKey);
     for (const record of records) {
       const entry = decodeWireRecord(this.context.manifest, record);
       if (!entry) continue;
@@ -206,14 +206,14 @@ export class CommonRecordsSync {
    */
   onCompare(bank: number, message: MessageOf<'common-sketch-request'>): boolean {
     const { self, sender, chain } = this.context;
-    const { inputs } = this.read.draft.header;
+    const { inputs } = this.decoded.draft.header;
     if (!inputs.includes(self) || !this.#common) return true;
     if (inputs.includes(bank) || !equalBytes(message.value, this.value)) return true;
     if (!verifyAndObserve(this.context, bank, commonSketchRequestStatement(message), message.signature))
       return false;
     const { from, count } = message;
     if (from + count > this.#maxSymbols()) return true;
-    this.#sketch ??= commonSketch(this.context, this.read);
+    this.#sketch ??= commonSketch(this.context, this.decoded);
     const { size } = this.#sketch.items;
     const whole = SKETCH_ITEM_LENGTH * size;
     const listed = whole < MIN_SYMBOL_LENGTH * count;
@@ -254,7 +254,7 @@ export class CommonRecordsSync {
 
   /** Returns the symbols that came with the draft, up to as many as this bank would request first. */
   #draftSymbols(): Uint8Array {
-    const symbols = decodeSymbols(this.read.draft.symbols, FIRST_SYMBOLS, null);
+    const symbols = decodeSymbols(this.decoded.draft.symbols, FIRST_SYMBOLS, null);
     return encodeSymbols(symbols, 0, Math.min(symbols.length, this.context.initialSymbols));
   }
 
@@ -264,7 +264,7 @@ export class CommonRecordsSync {
    */
   #nextSymbolCount(): number {
     const { received } = this.#decoder!;
-    if (this.#attempt > this.read.draft.header.inputs.length) return this.#maxSymbols() - received;
+    if (this.#attempt > this.decoded.draft.header.inputs.length) return this.#maxSymbols() - received;
     if (received === 0) return this.context.initialSymbols;
     const growth = this.#rounds <= 1 ? 2 : 4;
     const wanted = Math.max(symbolsFor(this.#decoder!.estimate(), received), growth * received);
@@ -296,15 +296,15 @@ export class CommonRecordsSync {
   /** Combines own and fetched records, and accepts them if they have the agreed common root. Otherwise tries the next holder. */
   #finish(): void {
     const { own, outbox } = this.context;
-    const keyed = own.keyed(this.read.newView.sketchKey);
-    const mine = keyed.without([...this.read.rows.keys(), ...this.#extra]);
+    const keyed = own.keyed(this.decoded.newView.sketchKey);
+    const mine = keyed.without([...this.decoded.rows.keys(), ...this.#extra]);
     const claims = {
       base: own.base,
       records: withEntries(mine.records, this.#fetched),
       removed: Uint32Array.from([...mine.removed, ...this.#removed]).sort(),
     };
     const root = commonSetRoot(claimsRoot(claims), this.#contested);
-    const { header, saltProof } = this.read.draft;
+    const { header, saltProof } = this.decoded.draft;
     if (!equalBytes(saltedRoot(draftSalt(saltProof), root), header.commonRoot)) {
       this.#tryNextHolder();
       return;

@@ -240,7 +240,7 @@ export class EpochMachine {
   }
 
   #passStoredRecords(epoch: number, run: number): void {
-    const claims = this.#claimsOf(run);
+    const claims = this.#claimsForRun(run);
     if (!claims)
       this.#outbox.output({ type: 'refused', from: this.parts.bank.index, code: 'NODE_RECORDS_LOST' });
     this.#stepBank({
@@ -251,7 +251,7 @@ export class EpochMachine {
     });
   }
 
-  #claimsOf(run: number): Claims | null {
+  #claimsForRun(run: number): Claims | null {
     const { epoch, stored } = this.#state;
     return stored?.run === run ? stored.claims : this.parts.loadRun({ epoch, run });
   }
@@ -318,7 +318,7 @@ export class EpochMachine {
     if (state.run.name !== 'waiting' || this.#isStartHeld) return;
     const { epoch } = state;
     const { run, isLate } = state.run;
-    const claims = this.#claimsOf(run);
+    const claims = this.#claimsForRun(run);
     state.run = { name: 'running', run, isLate };
     if (!claims) {
       this.#outbox.output({ type: 'run-lost', epoch, run });

@@ -6,7 +6,7 @@ import { ORDER } from '../../crypto/groups/babyjubjub.js';
 import { figuresOf } from '../../crypto/proofs/chunk.js';
 import type { Claim, Verifier } from '../../crypto/proofs/groth16.js';
 import {
-  claimsOf,
+  chunkProofs,
   linksTo,
   rowCommitment,
   statisticsProofCodec,
@@ -35,7 +35,7 @@ import {
  * draft.
  */
 export interface ProofCheckContext {
-  readonly read: DecodedDraft;
+  readonly decoded: DecodedDraft;
   readonly own: OwnData;
   /** The statistics of the common records, as scalars. */
   readonly common: readonly bigint[];
@@ -50,15 +50,15 @@ export interface ProofCheckContext {
  * Builds the context for checking proofs. The time depends only on the size of the conflict table, because
  * the statistics of the common records are the bank's own statistics minus those of its other records.
  */
-export function proofCheckContextOf(own: OwnData, read: DecodedDraft, self: number): ProofCheckContext {
+export function proofCheckContextOf(own: OwnData, decoded: DecodedDraft, self: number): ProofCheckContext {
   const { schema } = own.claims.records;
-  const rows = ownRows(own, read, self);
+  const rows = ownRows(own, decoded, self);
   const colliding = own
-    .keyed(read.newView.sketchKey)
+    .keyed(decoded.newView.sketchKey)
     .colliding.map((entry) => ({ values: numbersOf(schema, entry) }));
   const outsideCommon = figuresOf([...rows, ...colliding], statisticsFields(schema).length);
   return {
-    read,
+    decoded,
     own,
     common: own.statistics('on').values.map((all, i) => (all + ORDER - outsideCommon[i]!) % ORDER),
     named: new Map(
@@ -85,16 +85,16 @@ export type ProofFault =
  */
 export function checkProof(
   manifest: Manifest,
-  { read, own, common, named }: ProofCheckContext,
+  { decoded, own, common, named }: ProofCheckContext,
   dealer: number,
   encoded: Uint8Array,
 ): ProofFault | { readonly claims: readonly Claim[]; readonly namedRows: Uint8Array } {
-  const subject = proofSubjectOf(manifest, read, dealer, own);
-  const rows = rowsHeldBy(read, dealer);
+  const subject = proofSubjectOf(manifest, decoded, dealer, own);
+  const rows = rowsHeldBy(decoded, dealer);
   const proof = unlessRefused(() =>
     decode(statisticsProofCodec(rows.length, subject.columns.length), encoded),
   );
-  const claims = proof && claimsOf(subject, proof);
+  const claims = proof && chunkProofs(subject, proof);
   if (!proof || !claims) return 'a malformed proof';
   if (proof.rows.length !== rows.length) return 'a proof of too few rows';
   for (const [i, { row, version }] of rows.entries()) {
@@ -102,7 +102,7 @@ export function checkProof(
     if (mine?.version === version && !equalBytes(mine.commitment, proof.rows[i]!))
       return 'a false row commitment';
   }
-  if (!linksTo(subject, proof, commitmentIn(read, dealer).statistics, common))
+  if (!linksTo(subject, proof, commitmentIn(decoded, dealer).statistics, common))
     return 'statistics that are not those of its records';
   return { claims, namedRows: namedRowsDigest(proof.rows.filter((_, i) => rows[i]!.named)) };
 }
@@ -137,16 +137,16 @@ export function findFalseClaim(
  */
 export function proofStatuses(
   manifest: Manifest,
-  read: DecodedDraft,
+  decoded: DecodedDraft,
   versions: ReadonlyMap<ConflictRow, readonly (Entry | null)[]>,
   signed: (dealer: number) => Uint8Array | undefined,
 ): ProofStatus[] {
-  const due = areProofsDue(manifest, read);
+  const due = areProofsDue(manifest, decoded);
   const commitments = new Map<Entry, Uint8Array>();
   const commitmentOf = (entry: Entry): Uint8Array =>
-    getOrInsert(commitments, entry, () => rowCommitment(namedRow(manifest.schema, read, entry)));
+    getOrInsert(commitments, entry, () => rowCommitment(namedRow(manifest.schema, decoded, entry)));
   const baseEntries = new Map(
-    [...read.baseRows].map(([row, held]) => [row, baseEntry(manifest.schema, held)]),
+    [...decoded.baseRows].map(([row, held]) => [row, baseEntry(manifest.schema, held)]),
   );
   const recordOf = ({ row, version }: HeldRow): Entry | null | undefined =>
     version === row.baseVersion ? baseEntries.get(row) : versions.get(row)?.[version - 1];
@@ -159,8 +159,8 @@ export function proofStatuses(
     const digest = unlessRefused(() => namedRowsDigest(entries.map(commitmentOf)));
     return digest && equalBytes(digest, signedDigest) ? 'proven' : 'false-rows';
   };
-  return read.draft.header.inputs.map((bank) => {
-    const rows = rowsHeldBy(read, bank);
+  return decoded.draft.header.inputs.map((bank) => {
+    const rows = rowsHeldBy(decoded, bank);
     const named = rows.filter((each) => each.named);
     return {
       bank,

@@ -6,7 +6,7 @@ import { encode } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { Claim } from '../../crypto/proofs/groth16.js';
 import {
-  claimsOf,
+  chunkProofs,
   type ProofSubject,
   prepareStatistics,
   type StatisticsProof,
@@ -37,7 +37,7 @@ export function proofMessage(
   proof: StatisticsProof,
   sign: (statement: Statement) => Uint8Array,
 ): MessageOf<'proof'> {
-  const claims = claimsOf(subject, proof) ?? wrongType('proofs', 'one proof for each witness');
+  const claims = chunkProofs(subject, proof) ?? wrongType('proofs', 'one proof for each witness');
   return {
     type: 'proof',
     epoch: header.epoch,
@@ -87,13 +87,13 @@ export class ProofExchange {
   constructor(private readonly context: EpochContext) {}
 
   /** Starts proving, and accepting proofs, under a draft that this bank has checked and is an input of. */
-  begin(read: DecodedDraft): void {
+  begin(decoded: DecodedDraft): void {
     const { manifest, own, self } = this.context;
-    const name = slotKey(read.draft.header.slot);
+    const name = slotKey(decoded.draft.header.slot);
     if (!manifest.proofs || this.#rounds.has(name)) return;
-    const round: Round | null = areProofsDue(manifest, read)
+    const round: Round | null = areProofsDue(manifest, decoded)
       ? {
-          ...proofCheckContextOf(own, read, self),
+          ...proofCheckContextOf(own, decoded, self),
           received: new Set(),
           proven: new Map(),
           waiting: new Map(),
@@ -138,7 +138,7 @@ export class ProofExchange {
         this.#early.set(name, early.set(from, message));
       return null;
     }
-    if (!round?.read.dealers.includes(from) || !equalBytes(message.draft, round.read.digest))
+    if (!round?.decoded.dealers.includes(from) || !equalBytes(message.draft, round.decoded.digest))
       return 'proof-unasked';
     if (round.received.has(from)) return null;
     round.received.add(from);
@@ -169,12 +169,12 @@ export class ProofExchange {
 
   #prove(round: Round): void {
     const { manifest, own, self, outbox, wal, sender } = this.context;
-    const { read } = round;
-    const { epoch, slot, inputs } = read.draft.header;
+    const { decoded } = round;
+    const { epoch, slot, inputs } = decoded.draft.header;
     if (wal.isMuted(epoch)) return;
     // Records with colliding ids are in the statistics, but neither among the common records nor in a row, so
     // no valid proof exists.
-    const hasCollisions = own.keyed(read.newView.sketchKey).colliding.length > 0;
+    const hasCollisions = own.keyed(decoded.newView.sketchKey).colliding.length > 0;
     if (hasCollisions || ++this.#attempts > maxProofAttempts(manifest.faults)) {
       outbox.output({
         type: 'refused',
@@ -183,13 +183,18 @@ export class ProofExchange {
       });
       return;
     }
-    const subject = proofSubjectOf(manifest, read, self, own);
+    const subject = proofSubjectOf(manifest, decoded, self, own);
     const secret = own.entropy('proof', subject.binding);
     const { blinding } = own.statistics('on');
-    const { committed, witnesses } = prepareStatistics(subject, ownRows(own, read, self), blinding, secret);
+    const { committed, witnesses } = prepareStatistics(
+      subject,
+      ownRows(own, decoded, self),
+      blinding,
+      secret,
+    );
     eraseBytes(secret);
     const publish = (proofs: readonly Uint8Array[]): void => {
-      const message = proofMessage(subject, read, { ...committed, proofs }, (each) => wal.sign(each));
+      const message = proofMessage(subject, decoded, { ...committed, proofs }, (each) => wal.sign(each));
       for (const bank of inputs) if (bank !== self) sender.send(bank, message);
       this.#accept(
         round,
@@ -218,7 +223,7 @@ export class ProofExchange {
       this.#accept(round, dealer, namedRows);
       return null;
     }
-    const job = toHex(hash('proving', utf8('job'), round.read.digest, uint64(dealer), proof));
+    const job = toHex(hash('proving', utf8('job'), round.decoded.digest, uint64(dealer), proof));
     this.#jobs.set(job, (answer) => {
       const at = answer.type === 'verified' ? answer.falseClaim : -1;
       if (at === null) this.#accept(round, dealer, namedRows);

@@ -46,18 +46,18 @@ export function rowsHeldBy({ draft, table }: DecodedDraft, bank: number): HeldRo
  * Nor do they if an input holds a version of the base that cannot be proven. A Byzantine authority can have such
  * a record sealed, and a bank that adopts it has no claim that {@link expectProvable} could refuse.
  */
-export const areProofsDue = ({ proofs, schema }: Manifest, read: DecodedDraft): boolean =>
+export const areProofsDue = ({ proofs, schema }: Manifest, decoded: DecodedDraft): boolean =>
   proofs !== null &&
-  read.draft.header.inputs.every((bank) => rowsHeldBy(read, bank).length <= proofs.maxRows) &&
-  areBaseVersionsProvable(schema, read);
+  decoded.draft.header.inputs.every((bank) => rowsHeldBy(decoded, bank).length <= proofs.maxRows) &&
+  areBaseVersionsProvable(schema, decoded);
 
 /** The results of {@link areBaseVersionsProvable}, which decodes records. */
 const provable = new WeakMap<DecodedDraft, boolean>();
 
 /** Returns whether all numbers have at most 64 bits in those versions of the base that inputs hold in the table. */
-function areBaseVersionsProvable(schema: Schema, read: DecodedDraft): boolean {
-  return getOrInsert(provable, read, () =>
-    [...read.baseRows].every(
+function areBaseVersionsProvable(schema: Schema, decoded: DecodedDraft): boolean {
+  return getOrInsert(provable, decoded, () =>
+    [...decoded.baseRows].every(
       ([row, held]) =>
         row.baseVersion === undefined ||
         numbersOf(schema, baseEntry(schema, held)).every((value) => value === null || isValue(value)),
@@ -69,8 +69,9 @@ function areBaseVersionsProvable(schema: Schema, read: DecodedDraft): boolean {
  * Returns whether the host of some input must run the prover. A proof without rows is made and checked at
  * once, within Δ.
  */
-export const requiresProving = (manifest: Manifest, read: DecodedDraft): boolean =>
-  areProofsDue(manifest, read) && read.draft.header.inputs.some((bank) => rowsHeldBy(read, bank).length > 0);
+export const requiresProving = (manifest: Manifest, decoded: DecodedDraft): boolean =>
+  areProofsDue(manifest, decoded) &&
+  decoded.draft.header.inputs.some((bank) => rowsHeldBy(decoded, bank).length > 0);
 
 /**
  * Returns what a dealer's proof is bound to, and the columns that it covers. The draft's digest binds the
@@ -82,15 +83,15 @@ export const requiresProving = (manifest: Manifest, read: DecodedDraft): boolean
  */
 export function proofSubjectOf(
   manifest: Manifest,
-  read: DecodedDraft,
+  decoded: DecodedDraft,
   dealer: number,
   own: OwnData,
 ): ProofSubject {
   const held = manifest.profileRules.hidesStatistics
-    ? [own.common(read.newView.sketchKey, new Set(read.rows.keys())).root]
+    ? [own.common(decoded.newView.sketchKey, new Set(decoded.rows.keys())).root]
     : [];
   return {
-    binding: hash('proving', utf8('binding'), manifest.consortiumId, read.digest, uint64(dealer), ...held),
+    binding: hash('proving', utf8('binding'), manifest.consortiumId, decoded.digest, uint64(dealer), ...held),
     columns: provenColumns(manifest.schema),
   };
 }
@@ -106,19 +107,19 @@ export const numbersOf = (schema: Schema, { values }: Entry): (bigint | null)[] 
  * could guess the amounts separately from the other fields. The salt also depends on the sketch key, which
  * readers of a seal do not have.
  */
-export const namedRow = (schema: Schema, read: DecodedDraft, entry: Entry): ProofRow => ({
-  salt: hash('proving', utf8('salt'), read.newView.sketchKey, read.digest, entry.digest),
+export const namedRow = (schema: Schema, decoded: DecodedDraft, entry: Entry): ProofRow => ({
+  salt: hash('proving', utf8('salt'), decoded.newView.sketchKey, decoded.digest, entry.digest),
   values: numbersOf(schema, entry),
 });
 
 /** Returns this bank's rows, with their secret values and salts, under a draft that it has checked. */
-export function ownRows(own: OwnData, read: DecodedDraft, self: number): (HeldRow & ProofRow)[] {
+export function ownRows(own: OwnData, decoded: DecodedDraft, self: number): (HeldRow & ProofRow)[] {
   const { schema } = own.claims.records;
-  const keyed = own.keyed(read.newView.sketchKey);
-  return rowsHeldBy(read, self).flatMap((held) => {
+  const keyed = own.keyed(decoded.newView.sketchKey);
+  return rowsHeldBy(decoded, self).flatMap((held) => {
     const entry = keyed.heldRecord(held.row.id);
     if (!entry) return []; // Impossible if the draft's column for this bank is correct.
-    const { salt, values } = namedRow(schema, read, entry);
+    const { salt, values } = namedRow(schema, decoded, entry);
     return { ...held, values, salt: held.named ? salt : own.entropy('proof', salt) };
   });
 }
@@ -134,11 +135,11 @@ export const namedRowsDigest = (commitments: readonly Uint8Array[]): Uint8Array 
 export function ownNamedRows(
   manifest: Manifest,
   own: OwnData,
-  read: DecodedDraft,
+  decoded: DecodedDraft,
   self: number,
 ): Uint8Array | null {
   if (!manifest.proofs) return null;
-  const rows = areProofsDue(manifest, read) ? ownRows(own, read, self) : [];
+  const rows = areProofsDue(manifest, decoded) ? ownRows(own, decoded, self) : [];
   return namedRowsDigest(rows.filter(({ named }) => named).map(rowCommitment));
 }
 

@@ -1,4 +1,4 @@
-import { claimsOf } from '../../data/base/claims.js';
+import { changesAgainstBase } from '../../data/base/claims.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { MachineInput } from '../../protocol/machine/effects.js';
 import type { Effects, Input } from '../../protocol/wire/effects.js';
@@ -78,6 +78,6 @@ export class ByzantineProcess extends BankProcess {
     const { dataset, ...rest } = input;
     if (!adversary.claims || !dataset || !base?.summary.rows) return input;
     const random = tools.random.fork(`claims/${next.epoch}/${input.run}`);
-    return { ...rest, claims: adversary.claims(claimsOf(base, dataset), { dataset, random }) };
+    return { ...rest, claims: adversary.claims(changesAgainstBase(base, dataset), { dataset, random }) };
   }
 }

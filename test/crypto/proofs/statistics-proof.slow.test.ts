@@ -7,7 +7,7 @@ import { proveEqualOpenings } from '../../../src/crypto/proofs/equal-openings.js
 import { chunkCount, MAX_VALUE } from '../../../src/crypto/proofs/limits.js';
 import { FIELD, poseidon } from '../../../src/crypto/proofs/poseidon.js';
 import {
-  claimsOf,
+  chunkProofs,
   linksTo,
   type ProofRow,
   type ProofSubject,
@@ -41,7 +41,7 @@ function proven(count: number, columns: number) {
 }
 
 function holds(subject: ProofSubject, proof: StatisticsProof): boolean {
-  const claims = claimsOf(subject, proof);
+  const claims = chunkProofs(subject, proof);
   return claims !== null && developmentKey().verifyBatch(claims, SECRET);
 }
 
@@ -134,7 +134,7 @@ describe('a proof of statistics', () => {
       { proofs: [...proof.proofs, proof.proofs[0]] },
     ];
     for (const change of changes)
-      expect(claimsOf(subject, { ...proof, ...change } as StatisticsProof)).toBeNull();
+      expect(chunkProofs(subject, { ...proof, ...change } as StatisticsProof)).toBeNull();
   });
 
   it('uses different blindings if the rows, the binding or the secret differ', () => {

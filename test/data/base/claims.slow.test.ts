@@ -5,7 +5,7 @@ import { memoryBases } from '../../../src/data/base/base-store.js';
 import {
   type Claims,
   changeClaims,
-  claimsOf,
+  changesAgainstBase,
   differingKeys,
   heldRecord,
   noteWritten,
@@ -36,7 +36,7 @@ it('after any changes and seals, claims are exactly the differences between the 
   const property = fc.property(fc.array(anyStep, { maxLength: 6 }), (steps) => {
     const empty = emptyBase();
     const table: Record<number, string> = {};
-    let claims = claimsOf(empty, datasetOf(table));
+    let claims = changesAgainstBase(empty, datasetOf(table));
     for (const { changes, seals, startsOver } of steps) {
       const before = { claims, table: { ...table } };
       for (const [key, value] of changes)
@@ -51,7 +51,7 @@ it('after any changes and seals, claims are exactly the differences between the 
       const base = seals.map(datasetOf).reduce(sealed, startsOver ? empty : claims.base);
       claims = rebase(claims, base);
       expect(tableOf(claims)).toEqual(table);
-      expect(stated(claims)).toEqual(stated(claimsOf(base, datasetOf(table))));
+      expect(stated(claims)).toEqual(stated(changesAgainstBase(base, datasetOf(table))));
       expect(tableSize(claims)).toBe(Object.keys(table).length);
       for (const key of KEYS)
         expect(heldRecord(claims, digestOf(key))).toEqual(changeOf([key, table[key] ?? null]).bytes);
@@ -71,7 +71,9 @@ it('a note of the records that were written does not change the claims against a
     };
     noteWritten(dataset.subset(dataset.rows.filter(isCommon)), next);
     for (const base of [next, sealed(next, datasetOf(unrelated))])
-      expect(stated(rebase(claimsOf(empty, dataset), base))).toEqual(stated(claimsOf(base, dataset)));
+      expect(stated(rebase(changesAgainstBase(empty, dataset), base))).toEqual(
+        stated(changesAgainstBase(base, dataset)),
+      );
   });
   fc.assert(property, { numRuns: 100, seed: 1 });
 });
@@ -82,7 +84,7 @@ it('the records that were written into a first base are not read back', () => {
   const next = sealed(empty, dataset);
   noteWritten(dataset, next);
   const reads = [vi.spyOn(next, 'rows'), vi.spyOn(next, 'find')];
-  expect(rebase(claimsOf(empty, dataset), next).records.size).toBe(0);
+  expect(rebase(changesAgainstBase(empty, dataset), next).records.size).toBe(0);
   for (const read of reads) expect(read).not.toHaveBeenCalled();
 });
 
@@ -90,7 +92,7 @@ it('many claims keep their storage when a few of them change, and stay sorted', 
   const table: Record<number, string> = Object.fromEntries(
     Array.from({ length: 66_000 }, (_, key) => [key, 'a']),
   );
-  let claims = claimsOf(emptyBase(), datasetOf(table));
+  let claims = changesAgainstBase(emptyBase(), datasetOf(table));
   for (const round of ['b', 'c']) {
     claims = changeClaims(claims, [
       changeOf([1, round]),

@@ -1,7 +1,7 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Base, BaseRow } from '../../../src/data/base/base.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
-import { claimsOf } from '../../../src/data/base/claims.js';
+import { changesAgainstBase } from '../../../src/data/base/claims.js';
 import { buildConflictTable, type ConflictRow } from '../../../src/data/conflict/conflict.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import { Dataset, type Entry } from '../../../src/data/records/dataset.js';
@@ -69,7 +69,7 @@ export function requestOf(
       }),
     );
   }
-  const claims = claimsOf(base, own);
+  const claims = changesAgainstBase(base, own);
   const isCommon = (row: number) => !conflicts.has(toHex(claims.records.store.entry(row).keyDigest));
   const contested = new Set([...baseRows.values()].map(({ number }) => number));
   return {

@@ -6,7 +6,7 @@ import { refusalOf } from '../../../src/crypto/encoding/error.js';
 import { MerkleTree } from '../../../src/crypto/merkle/merkle.js';
 import type { Base } from '../../../src/data/base/base.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
-import { type Claims, claimsOf, rebase } from '../../../src/data/base/claims.js';
+import { type Claims, changesAgainstBase, rebase } from '../../../src/data/base/claims.js';
 import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { ResultTree, resultRoot } from '../../../src/data/outcome/result-tree.js';
 import { fitsBase } from '../../../src/data/sketch/numbered-claims.js';
@@ -70,7 +70,7 @@ export async function baseAttacks(): Promise<Attacks> {
       const own = { 1: 'a', 2: 'a', 3: 'a' };
       const base = baseAfter(own);
       const next = tables.sealed(base, tables.datasetOf({ 1: 'a', 2: 'theirs', 4: 'theirs' }));
-      const held = tables.tableOf(rebase(claimsOf(base, tables.datasetOf(own)), next));
+      const held = tables.tableOf(rebase(changesAgainstBase(base, tables.datasetOf(own)), next));
       return violationIf(
         JSON.stringify(held) !== JSON.stringify(own),
         'the bank votes for records that it lacks',

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
-import { claimsOf } from '../../../src/data/base/claims.js';
+import { changesAgainstBase } from '../../../src/data/base/claims.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { ExportReader } from '../../../src/node/feeds/export-reader.js';
@@ -32,7 +32,7 @@ async function voteAfter(changedAt: number, watermark: number, run: number): Pro
     schema,
     lateAfterMs: HOUR_MS,
     checkEveryMs: HOUR_MS,
-    readWhole: async () => claimsOf(base, datasetOf({ 1: 'old' })),
+    readWhole: async () => changesAgainstBase(base, datasetOf({ 1: 'old' })),
     report: () => {},
   });
   feed.apply(schema, [{ upsert: { k: 1, v: 'new' }, at: new Date(changedAt) }], new Date(watermark));
@@ -168,7 +168,7 @@ export const ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
       schema: lower,
       lateAfterMs: HOUR_MS,
       checkEveryMs: HOUR_MS,
-      readWhole: async () => claimsOf(base, Dataset.fromRecords(lower, [])),
+      readWhole: async () => changesAgainstBase(base, Dataset.fromRecords(lower, [])),
       report: (error) => failure.abort(error),
     });
     const vote = await table.read(run, base, failure.signal).then(

@@ -147,7 +147,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
       const newView = { sketchKey: MADE_UP } satisfies Partial<
         DecodedDraft['newView']
       > as unknown as DecodedDraft['newView'];
-      const read = {
+      const decoded = {
         digest: MADE_UP,
         newView,
         rows: new Map(),
@@ -157,7 +157,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
         (instead, bank) =>
           proofSubjectOf(
             manifest,
-            read,
+            decoded,
             1,
             new OwnData(wholeClaims(withOutputs(dataset, instead)), MADE_UP, ownDataScope(manifest, bank, 0)),
           ).binding,

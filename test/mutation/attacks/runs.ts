@@ -435,9 +435,9 @@ export async function runAttacks(): Promise<Attacks> {
 
     'honest slices are offered as evidence beside a commitment of another run'() {
       const net = new RunNet(fixture).move(2).run(350);
-      const { read } = signDraft(fixture, net.sentBy(leader, 'draft')[0]!.draft);
+      const { decoded } = signDraft(fixture, net.sentBy(leader, 'draft')[0]!.draft);
       const { dispersal } = net.sentBy(first, 'slices')[0]!;
-      const header = headerOf(read, first, dispersal);
+      const header = headerOf(decoded, first, dispersal);
       const { commitment } = answerIn(1, first);
       const isFramed = [header, { ...header, run: 1 }].some((each) =>
         verifies(badShares({ header: each, signature: dispersal.signature }, commitment)),

@@ -59,10 +59,10 @@ export function accusationStrategies() {
     for (const draft of drafts.values()) {
       const { slot } = draft.header;
       if (slot.view !== received.slot.view || slot.index !== received.slot.index) continue;
-      const read = decodeDraft(context, draft);
-      if (!read) continue;
-      const header = headerOf(read, input.from, received.dispersal);
-      const commitment = commitmentIn(read, input.from);
+      const decoded = decodeDraft(context, draft);
+      if (!decoded) continue;
+      const header = headerOf(decoded, input.from, received.dispersal);
+      const commitment = commitmentIn(decoded, input.from);
       const forged = { ...commitment, statistics: new Uint8Array(32).fill(7) };
       return {
         kind: 'bad-shares',

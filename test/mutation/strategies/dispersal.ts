@@ -41,17 +41,17 @@ export function dispersalStrategies() {
   /** Signs a share of its statistics that has the greatest length that can be decoded. */
   const longShare = defineAdversary({
     name: 'long-share',
-    attack: replaceDealing((read, context) => {
-      const { header, fragments } = dealFrom(ownData(context), read, context);
+    attack: replaceDealing((decoded, context) => {
+      const { header, fragments } = dealFrom(ownData(context), decoded, context);
       return { header, fragments: fragments.map((each) => ({ ...each, share: new Array(4097).fill(1n) })) };
     }),
   });
   /** Shares another key than the one under which it encrypts, and which its core reveals. */
   const otherKey = defineAdversary({
     name: 'other-key',
-    attack: replaceDealing((read, context) => {
+    attack: replaceDealing((decoded, context) => {
       const { protocol, manifest } = context;
-      const { header, fragments } = dealFrom(ownData(context), read, context);
+      const { header, fragments } = dealFrom(ownData(context), decoded, context);
       const zeros = new Uint8Array(32);
       const other = protocol.deal({
         ...protocol.dispersalShape(manifest),

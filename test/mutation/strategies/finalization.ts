@@ -53,11 +53,11 @@ export function finalizationStrategies() {
       return outgoing.map((send) => {
         const message = decode(send.bytes);
         if (message.type !== 'common-sketch' || received?.type !== 'common-sketch-request') return send;
-        const read = decodeDraft(context, [...drafts.values()].at(-1)!)!;
-        const keyed = ownData(context).keyed(read.newView.sketchKey);
-        const omitted = keyed.ids.filter((id) => !read.rows.has(id)).slice(0, 1);
+        const decoded = decodeDraft(context, [...drafts.values()].at(-1)!)!;
+        const keyed = ownData(context).keyed(decoded.newView.sketchKey);
+        const omitted = keyed.ids.filter((id) => !decoded.rows.has(id)).slice(0, 1);
         const sketch = new Sketch(
-          SketchItems.fromClaims(keyed.key, keyed.without([...read.rows.keys(), ...omitted])),
+          SketchItems.fromClaims(keyed.key, keyed.without([...decoded.rows.keys(), ...omitted])),
         );
         const symbols = sketch.symbols(received.from, received.count);
         return { ...send, bytes: encode({ ...message, listed: false, symbols }) };
@@ -76,8 +76,8 @@ export function finalizationStrategies() {
       const draft = [...drafts.values()].at(-1);
       if (decided?.phase !== 'commit' || !draft || memory.has('asked')) return outgoing;
       memory.set('asked', true);
-      const read = decodeDraft(context, draft)!;
-      const { ids } = ownData(context).keyed(read.newView.sketchKey);
+      const decoded = decodeDraft(context, draft)!;
+      const { ids } = ownData(context).keyed(decoded.newView.sketchKey);
       const fetch = { epoch: bank.chain.epoch, value: decided.value, ids: ids.map((id) => fromHex(id)) };
       const bytes = encode({ type: 'fetch', ...fetch, signature: sign(fetchStatement(fetch)) });
       // The commit certificate reaches the other banks a little later than this one.

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { memoryBases } from '../../../src/data/base/base-store.js';
-import { claimsOf } from '../../../src/data/base/claims.js';
+import { changesAgainstBase } from '../../../src/data/base/claims.js';
 import { FedTable, type FedTableOptions } from '../../../src/node/feeds/fed-table.js';
 import type { Feed } from '../../../src/node/feeds/feed.js';
 import { ProgramFeed, type TableChange } from '../../../src/node/feeds/program-feed.js';
@@ -33,7 +33,7 @@ function fed(options: Partial<FedTableOptions> = {}, other?: Feed) {
     readWhole: async () => {
       world.reads++;
       await world.gate;
-      return claimsOf(world.base, datasetOf(world.source));
+      return changesAgainstBase(world.base, datasetOf(world.source));
     },
     report: (error) => world.errors.push(error),
     ...options,
@@ -112,7 +112,7 @@ it('requested checks take a tenth of the time, and a request during a check is n
   const readWhole: FedTableOptions['readWhole'] = async () => {
     starts.push(Date.now() - begin);
     await new Promise((resolve) => setTimeout(resolve, 1000));
-    return claimsOf(bank.base, datasetOf(bank.source));
+    return changesAgainstBase(bank.base, datasetOf(bank.source));
   };
   const bank = fed({ readWhole });
   bank.apply([]);

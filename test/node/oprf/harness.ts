@@ -3,7 +3,7 @@ import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
-import { type Claims, claimsOf } from '../../../src/data/base/claims.js';
+import { type Claims, changesAgainstBase } from '../../../src/data/base/claims.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { ProcessIdentity } from '../../../src/host/storage/processes.js';
@@ -40,7 +40,7 @@ export const datasetOf = (size: number, value = 0n): Dataset =>
 
 /** Returns a dataset as claims against the empty base. */
 export const wholeClaims = (dataset: Dataset): Claims =>
-  claimsOf(memoryBases({ schema: dataset.schema, oprf: {} }).empty, dataset);
+  changesAgainstBase(memoryBases({ schema: dataset.schema, oprf: {} }).empty, dataset);
 
 type OprfEvent = NodeOprfEvent | Extract<Output, { type: 'refused' }>;
 

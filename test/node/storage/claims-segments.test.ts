@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { memoryBases } from '../../../src/data/base/base-store.js';
-import { type Claims, claimsOf } from '../../../src/data/base/claims.js';
+import { type Claims, changesAgainstBase } from '../../../src/data/base/claims.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { decodeClaims, encodeClaims } from '../../../src/node/storage/claims-segments.js';
@@ -16,7 +16,7 @@ const datasetOf = (rows: Record<number, number>) =>
 const bases = memoryBases(format);
 const records = datasetOf({ 1: 0, 2: 0, 3: 0 }).entries;
 const base = bases.empty.apply({ salt: new Uint8Array(32), records, removed: [], suspended: [] });
-const claims = claimsOf(base, datasetOf({ 1: 0, 2: 9, 4: 0 }));
+const claims = changesAgainstBase(base, datasetOf({ 1: 0, 2: 9, 4: 0 }));
 
 it('decodes the claims that were encoded', () => {
   const decoded = decodeClaims(schema, bases, encodeClaims(claims))!;

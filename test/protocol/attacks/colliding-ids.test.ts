@@ -118,11 +118,11 @@ describe('two records of one bank with one id', () => {
     for (const attacker of [dataset('first', 'second'), dataset('first'), dataset()]) {
       const datasets = BANKS.map((bank) => (bank === 0 ? attacker : dataset('first', 'second')));
       const members = datasets.map((each, bank) => testBankOf(fixture, bank, each));
-      const { read, forward } = draftOf(fixture, members, BANKS);
+      const { decoded, forward } = draftOf(fixture, members, BANKS);
       for (const { bank, context, commitment } of members.slice(1)) {
-        const { newView: opened } = read;
+        const { newView: opened } = decoded;
         const inclusion = new InclusionTracker(context);
-        expect(checkDraft(context, forward.draft, opened, read, commitment, inclusion), `${bank}`).toBe(
+        expect(checkDraft(context, forward.draft, opened, decoded, commitment, inclusion), `${bank}`).toBe(
           'ids-collide',
         );
       }
@@ -139,12 +139,14 @@ describe('two records of one bank with one id', () => {
     for (const attacker of [honest, sampleDataset({ [Number(first!.values[0])]: 5 }, RECORDS + 8)]) {
       const datasets = [attacker, honest, honest, dataset('first', 'second')];
       const members = datasets.map((each, bank) => testBankOf(fixture, bank, each));
-      const { read } = draftOf(fixture, members, [0, 1, 2]);
+      const { decoded } = draftOf(fixture, members, [0, 1, 2]);
       const victim = members[3]!;
-      const request = makeInclusionRequest(victim.context, read, victim.commitment)!;
+      const request = makeInclusionRequest(victim.context, decoded, victim.commitment)!;
       for (const { context } of members.slice(1, 3))
-        expect(decodeInclusionRequest(context, read, commonSketch(context, read), request)).not.toBeNull();
-      const { read: again, forward } = draftOf(fixture, members, BANKS, 1, [request]);
+        expect(
+          decodeInclusionRequest(context, decoded, commonSketch(context, decoded), request),
+        ).not.toBeNull();
+      const { decoded: again, forward } = draftOf(fixture, members, BANKS, 1, [request]);
       for (const { context } of members.slice(1, 3))
         expect(matchesInclusionRequest(context, again, commonSketch(context, again), request)).toBe(true);
       // It finds the draft right, and so deals and acknowledges.

@@ -22,7 +22,7 @@ let full: Holding[];
 beforeAll(async () => {
   fixture = await dealingConsortium(N, 2);
   const members: TestBank[] = fixture.secrets.map((_, bank) => testBankOf(fixture, bank));
-  header = draftOf(fixture, members, C).read.draft.header;
+  header = draftOf(fixture, members, C).decoded.draft.header;
   full = C.map((dealer) => ({ dealer, root: new Uint8Array(32).fill(dealer) }));
 });
 

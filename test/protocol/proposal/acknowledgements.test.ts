@@ -28,7 +28,7 @@ beforeAll(async () => {
 
 /** A draft that takes bank 3 in. */
 function taking() {
-  const { read: partial } = draftOf(fixture, members, ELECTORATE, 0);
+  const { decoded: partial } = draftOf(fixture, members, ELECTORATE, 0);
   const { context, commitment } = members[TAKEN_IN]!;
   return draftOf(fixture, members, ALL, 1, [makeInclusionRequest(context, partial, commitment)!]);
 }
@@ -39,7 +39,7 @@ describe('a bundle of attestations', () => {
    * acknowledgement.
    */
   function bundle() {
-    const { header } = taking().read.draft;
+    const { header } = taking().decoded.draft;
     const list = [{ dealer: TAKEN_IN, root: new Uint8Array(32).fill(1) }];
     const tally = new AttestationTally(fixture.manifest, fixture.suite, header);
     for (const bank of ELECTORATE)
@@ -84,15 +84,15 @@ describe('the timeouts of a draft that includes a bank by request', () => {
   it('are 2Δ for that bank, until it says which slices it holds', () => {
     const { context } = members[TAKEN_IN]!;
     context.outbox.take();
-    const { read, forward } = taking();
-    acknowledgingOf(context).onDraft(read, forward);
+    const { decoded, forward } = taking();
+    acknowledgingOf(context).onDraft(decoded, forward);
     expect(context.outbox.take().timers).toEqual([{ id: `${ACKNOWLEDGE_TIMER}1`, after: 2 * DELTA }]);
   });
 
   it('are 4Δ for the other banks: Δ to forward the draft, that bank’s 2Δ, and Δ for its acknowledgement', () => {
     const { context } = members[1]!;
     context.outbox.take();
-    new AcknowledgementTracker(context, () => false).begin(taking().read.draft.header, [TAKEN_IN]);
+    new AcknowledgementTracker(context, () => false).begin(taking().decoded.draft.header, [TAKEN_IN]);
     const [timer, ...none] = context.outbox.take().timers;
     expect(none).toEqual([]);
     expect(timer!.id.startsWith(AWAIT_TIMER)).toBe(true);
@@ -103,7 +103,7 @@ describe('the timeouts of a draft that includes a bank by request', () => {
     const { context } = members[1]!;
     context.outbox.take();
     new AcknowledgementTracker(context, () => false).begin(
-      draftOf(fixture, members, ALL, 0).read.draft.header,
+      draftOf(fixture, members, ALL, 0).decoded.draft.header,
       [],
     );
     expect(context.outbox.take().timers).toEqual([]);
@@ -111,7 +111,7 @@ describe('the timeouts of a draft that includes a bank by request', () => {
 
   it('do not begin anew when the draft is seen again, and lose no acknowledgement', () => {
     const { context } = members[1]!;
-    const { header } = taking().read.draft;
+    const { header } = taking().decoded.draft;
     const awaiting = new AcknowledgementTracker(context, () => false);
     awaiting.begin(header, [TAKEN_IN]);
     const said = acknowledgement(fixture, TAKEN_IN, header);
@@ -126,7 +126,7 @@ describe('the timeouts of a draft that includes a bank by request', () => {
 describe('an acknowledgement', () => {
   it('is not replaced by a later one from the same bank', () => {
     const { context } = members[1]!;
-    const { header } = taking().read.draft;
+    const { header } = taking().decoded.draft;
     const awaiting = new AcknowledgementTracker(context, () => false);
     awaiting.begin(header, [TAKEN_IN]);
     const first = acknowledgement(fixture, TAKEN_IN, header);
@@ -137,17 +137,17 @@ describe('an acknowledgement', () => {
 
   it('is resent once to each bank that forwards the draft, but only after it was broadcast', () => {
     const member = testBankOf(fixture, TAKEN_IN, sampleDataset());
-    const { read, forward } = taking();
+    const { decoded, forward } = taking();
     const acknowledging = acknowledgingOf(member.context);
     const said = () =>
       member.sent().flatMap(({ to, message }) => (message.type === 'acknowledgement' ? [to] : []));
-    acknowledging.onDraft(read, forward);
-    acknowledging.answer(1, read, forward);
+    acknowledging.onDraft(decoded, forward);
+    acknowledging.answer(1, decoded, forward);
     expect(said()).toEqual([]);
     acknowledging.onTimer(`${ACKNOWLEDGE_TIMER}1`);
     expect(said().sort()).toEqual(ALL);
-    for (let i = 0; i < 3; i++) acknowledging.answer(1, read, forward);
-    acknowledging.answer(2, read, forward);
+    for (let i = 0; i < 3; i++) acknowledging.answer(1, decoded, forward);
+    acknowledging.answer(2, decoded, forward);
     expect(said()).toEqual([1, 2]);
   });
 });

@@ -29,15 +29,15 @@ function scene(own: Dataset) {
   const members = [sampleDataset({}, 300), sampleDataset({}, 300), sampleDataset({}, 300), own].map(
     (dataset, bank) => testBankOf(fixture, bank, dataset),
   );
-  const { read } = draftOf(fixture, members, [0, 1, 2]);
-  const request = makeInclusionRequest(members[OUT]!.context, read, members[OUT]!.commitment)!;
+  const { decoded } = draftOf(fixture, members, [0, 1, 2]);
+  const request = makeInclusionRequest(members[OUT]!.context, decoded, members[OUT]!.commitment)!;
   const { context } = members[0]!;
-  const { sketch } = members[OUT]!.context.own.keyed(read.newView.sketchKey);
+  const { sketch } = members[OUT]!.context.own.keyed(decoded.newView.sketchKey);
   const formed = (count: number): boolean => {
     const padded = { ...request, symbols: sketch.symbols(0, count) };
-    return decodeInclusionRequest(context, read, commonSketch(context, read), padded) !== null;
+    return decodeInclusionRequest(context, decoded, commonSketch(context, decoded), padded) !== null;
   };
-  return { read, request, formed, count: symbolCounts(request.symbols, true)!.length };
+  return { decoded, request, formed, count: symbolCounts(request.symbols, true)!.length };
 }
 
 const errors = (count: number): Record<number, number> =>
@@ -98,9 +98,9 @@ describe('the symbols of an inclusion request', () => {
     const members = [0, 1, 2, 3].map((bank) =>
       testBankOf(fixture, bank, sampleDataset(bank === OUT ? { 3: 7 } : {}, 300)),
     );
-    const { read } = draftOf(fixture, members, [0, 1, 2]);
-    const request = makeInclusionRequest(members[OUT]!.context, read, members[OUT]!.commitment)!;
-    const { read: again } = draftOf(fixture, members, [0, 1, 2, 3], 1);
+    const { decoded } = draftOf(fixture, members, [0, 1, 2]);
+    const request = makeInclusionRequest(members[OUT]!.context, decoded, members[OUT]!.commitment)!;
+    const { decoded: again } = draftOf(fixture, members, [0, 1, 2, 3], 1);
     const withRequest = {
       ...again,
       draft: { ...again.draft, header: { ...again.draft.header, includedByRequest: [OUT] } },

@@ -35,23 +35,23 @@ function scene(
   ],
 ) {
   const members: TestBank[] = datasets.map((dataset, bank) => testBankOf(fixture, bank, dataset));
-  const { read } = draftOf(fixture, members, [0, 1, 2]);
-  const request = makeInclusionRequest(members[OUT]!.context, read, members[OUT]!.commitment)!;
-  const readBy = (bank: number, changed = request, of = read): VersionDifferences | null => {
+  const { decoded } = draftOf(fixture, members, [0, 1, 2]);
+  const request = makeInclusionRequest(members[OUT]!.context, decoded, members[OUT]!.commitment)!;
+  const readBy = (bank: number, changed = request, of = decoded): VersionDifferences | null => {
     const { context } = members[bank]!;
     return decodeInclusionRequest(context, of, commonSketch(context, of), changed);
   };
-  return { members, read, request, readBy };
+  return { members, decoded, request, readBy };
 }
 
 /** Returns bank 3's version for each key id, as another bank reads it from the inclusion request. */
 function versionsBy(
   member: TestBank,
-  read: DecodedDraft,
+  decoded: DecodedDraft,
   differences: VersionDifferences,
   ids: Iterable<string>,
 ): Map<string, string> {
-  const keyed = member.context.own.keyed(read.newView.sketchKey);
+  const keyed = member.context.own.keyed(decoded.newView.sketchKey);
   return new Map(
     [...ids].map((id) => {
       const different = differences.get(id);
@@ -74,9 +74,9 @@ describe('an inclusion request', () => {
       [sampleDataset(), sampleDataset(), sampleDataset(), sampleDataset({}, 4)],
       [sampleDataset(), sampleDataset(), sampleDataset({}, 20), sampleDataset({ 1: 1, 2: 2, 22: 3 }, 40)],
     ]) {
-      const { members, read, readBy } = scene(datasets);
-      const own = members[OUT]!.context.own.keyed(read.newView.sketchKey);
-      const ids = new Set(members.flatMap(({ context }) => context.own.keyed(read.newView.sketchKey).ids));
+      const { members, decoded, readBy } = scene(datasets);
+      const own = members[OUT]!.context.own.keyed(decoded.newView.sketchKey);
+      const ids = new Set(members.flatMap(({ context }) => context.own.keyed(decoded.newView.sketchKey).ids));
       const truth = new Map(
         [...ids].map((id) => {
           const version = own.find(id)?.version;
@@ -84,7 +84,7 @@ describe('an inclusion request', () => {
         }),
       );
       for (const bank of [0, 1, 2])
-        expect(versionsBy(members[bank]!, read, readBy(bank)!, ids)).toEqual(truth);
+        expect(versionsBy(members[bank]!, decoded, readBy(bank)!, ids)).toEqual(truth);
     }
   });
 
@@ -128,11 +128,11 @@ describe('an inclusion request', () => {
 
   it('is not well-formed when it shows two versions of one key', () => {
     // Two sketches added up: that of the sender's records and one symbol stream of a second version of record 5.
-    const { members, read } = scene();
-    const { newView: opened } = read;
+    const { members, decoded } = scene();
+    const { newView: opened } = decoded;
     const two = testBankOf(fixture, OUT, sampleDataset({ 3: 7 }));
     const entry = sampleDataset({ 5: 1 }).entries.find(({ values }) => values[0] === 5n)!;
-    const made = makeInclusionRequest(two.context, read, two.commitment)!;
+    const made = makeInclusionRequest(two.context, decoded, two.commitment)!;
     const { key } = two.context.own.keyed(opened.sketchKey);
     const items = [...two.context.own.claims.records.entries, entry].map((each) =>
       key.item(each.keyDigest, each.digest),
@@ -145,24 +145,26 @@ describe('an inclusion request', () => {
     for (const bank of [0, 1, 2]) {
       const { context } = members[bank]!;
       expect(context.own.keyed(opened.sketchKey).find('')).toBeUndefined();
-      expect(decodeInclusionRequest(context, read, commonSketch(context, read), request)).toBeNull();
+      expect(decodeInclusionRequest(context, decoded, commonSketch(context, decoded), request)).toBeNull();
     }
   });
 
   it('can be made even if the draft’s symbols are garbage', () => {
-    const { members, read } = scene();
+    const { members, decoded } = scene();
     for (const symbols of [
       new Uint8Array(0),
       new Uint8Array(5),
       new Uint8Array(64 * 32).fill(255),
       new Uint8Array(32),
     ]) {
-      const lying = { ...read, draft: { ...read.draft, symbols } as DraftProposal };
+      const lying = { ...decoded, draft: { ...decoded.draft, symbols } as DraftProposal };
       const sender = testBankOf(fixture, OUT, sampleDataset({ 3: 7 }));
       const request = makeInclusionRequest(sender.context, lying, sender.commitment)!;
       expect(request.symbols.length).toBeGreaterThan(1000);
       const { context } = members[0]!;
-      expect(decodeInclusionRequest(context, read, commonSketch(context, read), request)).not.toBeNull();
+      expect(
+        decodeInclusionRequest(context, decoded, commonSketch(context, decoded), request),
+      ).not.toBeNull();
     }
   });
 });
@@ -170,7 +172,7 @@ describe('an inclusion request', () => {
 describe('a draft that includes a bank by request', () => {
   function back() {
     const { members, request } = scene();
-    const { read: again, forward } = draftOf(fixture, members, [0, 1, 2, 3], 1);
+    const { decoded: again, forward } = draftOf(fixture, members, [0, 1, 2, 3], 1);
     const fits = (of: DecodedDraft, bank = 0): boolean => {
       const { context } = members[bank]!;
       return matchesInclusionRequest(context, of, commonSketch(context, of), request);
@@ -190,8 +192,11 @@ describe('a draft that includes a bank by request', () => {
     const commitment = { ...changed, signature: fixture.sign(OUT, commitmentStatement(changed)) };
     const fitting = [commitment, { statistics: new Uint8Array(32) }, { statistics: changed.statistics }].map(
       (listed) => {
-        const { read } = signDraft(fixture, { ...draft, commitments: draft.commitments.with(OUT, listed) });
-        return [0, 1, 2].filter((bank) => fits(read, bank));
+        const { decoded } = signDraft(fixture, {
+          ...draft,
+          commitments: draft.commitments.with(OUT, listed),
+        });
+        return [0, 1, 2].filter((bank) => fits(decoded, bank));
       },
     );
     expect(fitting).toEqual([[], [], [0, 1, 2]]);
@@ -207,8 +212,8 @@ describe('a draft that includes a bank by request', () => {
     ]) {
       const lie = [...members];
       lie[OUT] = { ...testBankOf(fixture, OUT, dataset), commitment: members[OUT]!.commitment };
-      const { read } = draftOf(fixture, lie, [0, 1, 2, 3], 1);
-      for (const bank of [0, 1, 2]) expect(fits(read, bank), `${bank} ${dataset.size}`).toBe(false);
+      const { decoded } = draftOf(fixture, lie, [0, 1, 2, 3], 1);
+      for (const bank of [0, 1, 2]) expect(fits(decoded, bank), `${bank} ${dataset.size}`).toBe(false);
     }
   });
 
@@ -221,15 +226,15 @@ describe('a draft that includes a bank by request', () => {
 
 describe('the digest of all records in an inclusion request', () => {
   it('must match the rows and symbols, or the request is malformed and matches no draft', () => {
-    const { members, read, request, readBy } = scene();
-    const { read: again } = draftOf(fixture, members, [0, 1, 2, 3], 1);
+    const { members, decoded, request, readBy } = scene();
+    const { decoded: again } = draftOf(fixture, members, [0, 1, 2, 3], 1);
     const { context } = members[0]!;
     const records = request.records.map((byte, i) => (i === 7 ? byte ^ 1 : byte));
     for (const bank of [0, 1, 2]) expect(readBy(bank, { ...request, records })).toBeNull();
     const common = commonSketch(context, again);
     expect(matchesInclusionRequest(context, again, common, request)).toBe(true);
     expect(matchesInclusionRequest(context, again, common, { ...request, records })).toBe(false);
-    expect(read.rows.size).toBeGreaterThan(0);
+    expect(decoded.rows.size).toBeGreaterThan(0);
   });
 
   it('exposes a request whose rows are altered, missing, repeated or reordered', () => {

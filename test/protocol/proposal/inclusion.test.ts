@@ -27,15 +27,15 @@ function scene(faults: Partial<Record<number, Dataset>> = {}) {
   const inclusion = new InclusionTracker(judge.context);
   const draft = (index: number, inputs: readonly number[]) => draftOf(fixture, members, inputs, index);
   const see = (index: number, inputs: readonly number[]): DecodedDraft => {
-    const { read, forward } = draft(index, inputs);
-    inclusion.forward(read, forward);
-    inclusion.expect(read);
-    return read;
+    const { decoded, forward } = draft(index, inputs);
+    inclusion.forward(decoded, forward);
+    inclusion.expect(decoded);
+    return decoded;
   };
   /** Returns X's inclusion request for the draft of a slot that omits it. */
   const requestOf = (index: number, inputs = WITHOUT): InclusionRequest => {
-    const { read } = draft(index, inputs);
-    return makeInclusionRequest(members[X]!.context, read, members[X]!.commitment)!;
+    const { decoded } = draft(index, inputs);
+    return makeInclusionRequest(members[X]!.context, decoded, members[X]!.commitment)!;
   };
   const resigned = (request: InclusionRequest): InclusionRequest => ({
     ...request,
@@ -70,7 +70,7 @@ describe('a bank that a partial draft leaves out', () => {
       [0, 0],
       [3, 1],
     ] as const) {
-      own.answer(from, draft(index, WITHOUT).read, commitment);
+      own.answer(from, draft(index, WITHOUT).decoded, commitment);
       for (const { to, message } of members[X]!.sent()) {
         if (message.type !== 'inclusion-request') continue;
         expect([to, message.slot.index]).toEqual([from, index]);
@@ -83,7 +83,7 @@ describe('a bank that a partial draft leaves out', () => {
 
   it('sends no inclusion request for a draft that includes it', async () => {
     const { members, draft } = scene();
-    new InclusionTracker(members[X]!.context).answer(0, draft(0, WITH).read, members[X]!.commitment);
+    new InclusionTracker(members[X]!.context).answer(0, draft(0, WITH).decoded, members[X]!.commitment);
     expect(members[X]!.sent()).toEqual([]);
   });
 
@@ -94,12 +94,12 @@ describe('a bank that a partial draft leaves out', () => {
       [[0, 1, 2, 3, 4, 5], true],
       [[0, 1, 2, 3, 4, 5, 6], false],
     ] as const) {
-      const { read, forward } = draftOf(ten, members, inputs, partial ? 0 : 1);
+      const { decoded, forward } = draftOf(ten, members, inputs, partial ? 0 : 1);
       const inclusion = new InclusionTracker(members[0]!.context);
-      inclusion.forward(read, forward);
-      inclusion.expect(read);
+      inclusion.forward(decoded, forward);
+      inclusion.expect(decoded);
       expect(members[0]!.sent().some(({ message }) => message.type === 'omitted')).toBe(partial);
-      inclusion.onRequest(9, makeInclusionRequest(members[9]!.context, read, members[9]!.commitment)!);
+      inclusion.onRequest(9, makeInclusionRequest(members[9]!.context, decoded, members[9]!.commitment)!);
       expect(inclusion.wronglyLeftOut().map(({ request }) => request.commitment.bank)).toEqual(
         partial ? [9] : [],
       );
@@ -176,9 +176,11 @@ describe('an inclusion request', () => {
     see(0, WITHOUT);
     inclusion.onRequest(X, requestOf(0));
     const other = testBankOf(fixture, X, sampleDataset({ 9: 9 }));
-    const { read } = draftOf(fixture, scene().members, WITHOUT, 1);
+    const { decoded } = draftOf(fixture, scene().members, WITHOUT, 1);
     see(1, WITHOUT);
-    expect(inclusion.onRequest(X, makeInclusionRequest(other.context, read, other.commitment)!)).toBeNull();
+    expect(
+      inclusion.onRequest(X, makeInclusionRequest(other.context, decoded, other.commitment)!),
+    ).toBeNull();
     expect(judge.evidence.map(({ accused }) => accused)).toEqual([X]);
   });
 });
@@ -187,12 +189,12 @@ describe('a draft that includes a bank by its inclusion request', () => {
   it('is shown to the bank, and fits with that inclusion request and no other', () => {
     const { members, judge, inclusion, requestOf, resigned } = scene();
     const good = requestOf(0);
-    const { read, forward } = draftOf(fixture, members, WITH, 1, [good]);
-    inclusion.forward(read, forward);
+    const { decoded, forward } = draftOf(fixture, members, WITH, 1, [good]);
+    inclusion.forward(decoded, forward);
     expect(judge.sent().map(({ to, message }) => [to, message.type])).toEqual([[X, 'forward']]);
-    expect(inclusion.matchesRequests(read, [good])).toBe(true);
+    expect(inclusion.matchesRequests(decoded, [good])).toBe(true);
     const other = testBankOf(fixture, X, sampleDataset({ 9: 9 }));
-    const { read: first } = draftOf(fixture, members, WITHOUT, 0);
+    const { decoded: first } = draftOf(fixture, members, WITHOUT, 0);
     const bad: Record<string, readonly InclusionRequest[]> = {
       none: [],
       'one too many': [good, good],
@@ -205,15 +207,15 @@ describe('a draft that includes a bank by its inclusion request', () => {
       'with too few symbols': [resigned({ ...good, symbols: good.symbols.subarray(0, 64) })],
     };
     for (const [what, requests] of Object.entries(bad))
-      expect(inclusion.matchesRequests(read, requests), what).toBe(false);
+      expect(inclusion.matchesRequests(decoded, requests), what).toBe(false);
   });
 
   it('still matches the same request in later slots, after rows were added or removed', () => {
     const { members, inclusion, requestOf } = scene();
     const good = requestOf(0, [0, 1, 2, 3, 4]);
     for (const inputs of [WITH, [0, 1, 2, 3, 6], [1, 2, 3, 4, 5, 6]]) {
-      const { read } = draftOf(fixture, members, inputs, 3, [good]);
-      expect(inclusion.matchesRequests(read, [good]), `${inputs}`).toBe(inputs.includes(0));
+      const { decoded } = draftOf(fixture, members, inputs, 3, [good]);
+      expect(inclusion.matchesRequests(decoded, [good]), `${inputs}`).toBe(inputs.includes(0));
     }
   });
 });

@@ -32,7 +32,7 @@ const ALL = [0, 1, 2, 3];
 const SILENT = 3;
 let fixture: Fixture;
 let members: TestBank[];
-let read: DecodedDraft;
+let decoded: DecodedDraft;
 let silent: NonAttester;
 beforeAll(async () => {
   fixture = await dealingConsortium(4, 1, { initialSymbols: 64 });
@@ -44,7 +44,7 @@ beforeAll(async () => {
     sampleDataset({ 5: 7, 9: 7 }, 25),
   ];
   members = ALL.map((bank) => testBankOf(fixture, bank, datasets[bank]!));
-  ({ read } = draftOf(fixture, members, ALL));
+  ({ decoded } = draftOf(fixture, members, ALL));
   silent = standing(0);
 });
 
@@ -57,11 +57,11 @@ function standing(leader: number): NonAttester {
   const { context, commitment } = members[SILENT]!;
   const sketch = makeSketchPart(context, opened, 0, 0, 64);
   expect(collection.add(SILENT, commitment, sketch)).toEqual({ state: 'decoded' });
-  return collection.nonAttester(SILENT, read.table.rows, SILENT, () => sketch);
+  return collection.nonAttester(SILENT, decoded.table.rows, SILENT, () => sketch);
 }
 
 describe('the column of an input that attests nothing', () => {
-  const fits = (input: NonAttester, of = read) =>
+  const fits = (input: NonAttester, of = decoded) =>
     [0, 1, 2].map((bank) => matchesSignedColumn(members[bank]!.context, of, input));
 
   it('is confirmed by every other input against its signed digest, whichever bank leads', () => {
@@ -70,10 +70,10 @@ describe('the column of an input that attests nothing', () => {
   });
 
   it('is refused if it is altered in any row of the table', () => {
-    const { inputs } = read.draft.header;
+    const { inputs } = decoded.draft.header;
     const rule = classRule(fixture.manifest);
-    for (const [at, row] of read.table.rows.entries()) {
-      const rows = read.table.rows.map(({ id, column, digests }, i) => {
+    for (const [at, row] of decoded.table.rows.entries()) {
+      const rows = decoded.table.rows.map(({ id, column, digests }, i) => {
         const held = column.map((version) =>
           version === 0 ? null : (digests[version - 1] ?? new Uint8Array(16).fill(version)),
         );
@@ -82,17 +82,17 @@ describe('the column of an input that attests nothing', () => {
         return [id, held] as const;
       });
       const table = encodeConflictTable(buildConflictTable(inputs.length, rows, rule), rule);
-      const salt = draftSalt(read.draft.saltProof);
-      const header = { ...read.draft.header, table: tableDigest(salt, table) };
-      const lie = signDraft(fixture, { ...read.draft, header, table }).read;
+      const salt = draftSalt(decoded.draft.saltProof);
+      const header = { ...decoded.draft.header, table: tableDigest(salt, table) };
+      const lie = signDraft(fixture, { ...decoded.draft, header, table }).decoded;
       expect(fits(silent, lie), toHex(row.id)).toEqual([false, false, false]);
     }
   });
 
   it('counts only with a commitment that it signed for this epoch, run and base, and that the draft lists', () => {
     const listing = (statistics: Uint8Array) => ({
-      ...read,
-      draft: { ...read.draft, commitments: read.draft.commitments.with(SILENT, { statistics }) },
+      ...decoded,
+      draft: { ...decoded.draft, commitments: decoded.draft.commitments.with(SILENT, { statistics }) },
     });
     const resigned = (change: Partial<Commitment>) => {
       const changed = { ...silent.commitment, ...change };
@@ -120,7 +120,9 @@ describe('the column of an input that attests nothing', () => {
   it('is refused with altered, missing or extra versions', () => {
     const { versions, records } = silent;
     const flipped = versions.map((byte, i) => (i === 20 ? byte ^ 1 : byte));
-    const shown = read.table.rows.flatMap(({ digests }) => digests.filter((digest) => digest !== null))[0]!;
+    const shown = decoded.table.rows.flatMap(({ digests }) =>
+      digests.filter((digest) => digest !== null),
+    )[0]!;
     for (const other of [
       new Uint8Array(0),
       versions.subarray(16),
@@ -137,12 +139,12 @@ describe('the column of an input that attests nothing', () => {
 describe('attestations of a quorum', () => {
   const holdings = [{ dealer: 0, root: new Uint8Array(32).fill(1) }];
   const tally = (...banks: number[]) => {
-    const votes = new AttestationTally(fixture.manifest, fixture.suite, read.draft.header);
-    for (const bank of banks) votes.add(bank, attestation(fixture, bank, read.draft.header, holdings));
+    const votes = new AttestationTally(fixture.manifest, fixture.suite, decoded.draft.header);
+    for (const bank of banks) votes.add(bank, attestation(fixture, bank, decoded.draft.header, holdings));
     return votes;
   };
   const verified = (attestations: Attestations) =>
-    verifyAttestations(fixture.manifest, fixture.suite, read.draft.header, attestations);
+    verifyAttestations(fixture.manifest, fixture.suite, decoded.draft.header, attestations);
 
   it('suffice only together with the signed data of the non-attesters, and fewer never suffice', () => {
     expect(tally(0, 1, 2).bundle([])).toBeNull();
@@ -153,11 +155,11 @@ describe('attestations of a quorum', () => {
   });
 
   it('count the holdings that a non-attesting bank has acknowledged', () => {
-    const said = acknowledgement(fixture, SILENT, read.draft.header, []);
+    const said = acknowledgement(fixture, SILENT, decoded.draft.header, []);
     const bundle = tally(0, 1, 2).bundle([said], () => silent)!;
     expect([...verified(bundle)!.lists.keys()]).toEqual(ALL);
     // Who attested needs no second word.
-    const attester = acknowledgement(fixture, 1, read.draft.header, []);
+    const attester = acknowledgement(fixture, 1, decoded.draft.header, []);
     expect(tally(0, 1, 2).bundle([attester], () => silent)!.acknowledged).toEqual([]);
     const [own] = bundle.acknowledged;
     expect(

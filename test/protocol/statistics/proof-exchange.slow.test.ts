@@ -4,7 +4,11 @@ import { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { developmentKey, simulateProofs } from '../../../src/crypto/proofs/development-key.js';
 import { VerificationKey } from '../../../src/crypto/proofs/groth16.js';
-import { claimsOf, type ProofRow, prepareStatistics } from '../../../src/crypto/proofs/statistics-proof.js';
+import {
+  chunkProofs,
+  type ProofRow,
+  prepareStatistics,
+} from '../../../src/crypto/proofs/statistics-proof.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { NodeOptions } from '../../../src/node/epochs/node-options.js';
 import { OwnData, ownDataScope } from '../../../src/protocol/commitment/own-data.js';
@@ -31,7 +35,7 @@ import { otherKey, proving } from './proving-fixture.js';
 
 let fixture: Fixture;
 /** The first draft of an epoch in which each bank errs on one record: four rows each, three of them named. */
-let read: DecodedDraft;
+let decoded: DecodedDraft;
 let slices: AcceptedSlices;
 const SECRET = new Uint8Array(32).fill(7);
 const ownOf = (bank: number) =>
@@ -45,12 +49,17 @@ beforeAll(async () => {
   fixture = await proving();
   const net = new Net(fixture).start().run(1000);
   const { manifest, suite } = fixture;
-  read = decodeDraft(
+  decoded = decodeDraft(
     { manifest, suite, bank: net.banks[0] } as AttackContext,
     net.packets('draft')[0]!.message.draft,
   )!;
   const { dispersal: dealing } = net.packets('slices').find(({ from }) => from === 1)!.message;
-  slices = acceptSlices(manifest, suite, headerOf(read, 1, dealing), commitmentIn(read, 1)) as AcceptedSlices;
+  slices = acceptSlices(
+    manifest,
+    suite,
+    headerOf(decoded, 1, dealing),
+    commitmentIn(decoded, 1),
+  ) as AcceptedSlices;
 });
 
 it.each([
@@ -59,7 +68,7 @@ it.each([
 ] as const)('a proof under %s is bound to the common records: %s', (profile, isBound) => {
   const manifest = Manifest.ofDryRun({ ...fixture.manifest.body, profile }, fixture.secrets, fixture.suite);
   const stranger = new OwnData(wholeClaims(sampleDataset({ 20: 1 })), SECRET, ownDataScope(manifest, 2, 0));
-  const bindingOf = (own: OwnData) => proofSubjectOf(manifest, read, 1, own).binding.join();
+  const bindingOf = (own: OwnData) => proofSubjectOf(manifest, decoded, 1, own).binding.join();
   expect(bindingOf(ownOf(2))).toBe(bindingOf(ownOf(1)));
   expect(bindingOf(stranger) !== bindingOf(ownOf(1))).toBe(isBound);
 });
@@ -67,19 +76,19 @@ it.each([
 /** Bank 1 proves other rows than it has, as well as they can be proven. */
 function proofOf(
   alter = (rows: ProofRow[]) => rows,
-  subject = proofSubjectOf(fixture.manifest, read, 1, ownOf(1)),
+  subject = proofSubjectOf(fixture.manifest, decoded, 1, ownOf(1)),
 ) {
   const own = ownOf(1);
   const { committed, witnesses } = prepareStatistics(
     subject,
-    alter(ownRows(own, read, 1)),
+    alter(ownRows(own, decoded, 1)),
     own.statistics('on').blinding,
     SECRET,
   );
   const proof = { ...committed, proofs: simulateProofs(witnesses) };
   return {
-    claim: claimsOf(subject, proof)![0]!,
-    message: proofMessage(subject, read, proof, (each) => fixture.sign(1, each)),
+    claim: chunkProofs(subject, proof)![0]!,
+    message: proofMessage(subject, decoded, proof, (each) => fixture.sign(1, each)),
   };
 }
 
@@ -103,7 +112,7 @@ function verifier(room = 1 << 20) {
 function judged(messages: readonly ProofMessage[], dealt = slices): string[] {
   const { outbox, proofs } = verifier();
   const told: string[] = [];
-  proofs.begin(read);
+  proofs.begin(decoded);
   proofs.whenProven(dealt, () => told.push('held'));
   for (const message of messages) proofs.onMessage(1, message);
   for (let turn = 0; turn < 2; turn++)
@@ -140,12 +149,12 @@ describe('a dealer’s slices', () => {
   );
 
   it('are refused with a proof under other bounds, other presence flags, or for another bank', () => {
-    const { binding, columns } = proofSubjectOf(fixture.manifest, read, 1, ownOf(1));
+    const { binding, columns } = proofSubjectOf(fixture.manifest, decoded, 1, ownOf(1));
     const others = [{ min: -5n }, { max: 999n }, { mandatory: false }].map((rule) => ({
       binding,
       columns: [{ ...columns[0]!, ...rule }],
     }));
-    for (const subject of [...others, proofSubjectOf(fixture.manifest, read, 2, ownOf(1))])
+    for (const subject of [...others, proofSubjectOf(fixture.manifest, decoded, 2, ownOf(1))])
       expect(judged([proofOf(undefined, subject).message])).toEqual([NOT_ITS]);
   });
 
@@ -174,7 +183,7 @@ it('a proof that comes before its draft is kept if there is room', () => {
     const { outbox, proofs } = verifier(room);
     proofs.onMessage(1, proofOf().message);
     expect(proofs.bufferedBytes(1) > 0).toBe(room > 10);
-    proofs.begin(read);
+    proofs.begin(decoded);
     expect(outbox.take().output.some(({ type }) => type === 'verify')).toBe(room > 10);
   }
 });
@@ -182,7 +191,7 @@ it('a proof that comes before its draft is kept if there is room', () => {
 it('a bank makes a limited number of proofs per epoch, and reports when it reaches the limit', () => {
   const { outbox, proofs } = verifier();
   for (let i = 0; i < 25; i++) {
-    proofs.begin(read);
+    proofs.begin(decoded);
     proofs.close();
   }
   expect(outbox.take().output.map(({ type }) => type)).toEqual([...Array(24).fill('prove'), 'refused']);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { claimsOf } from '../../../src/data/base/claims.js';
+import { changesAgainstBase } from '../../../src/data/base/claims.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
@@ -51,7 +51,7 @@ it('a sealed number that cannot be proven costs an epoch its totals, and stops n
   // The honest banks adopt the result, and the authority puts that row into the table by dropping it.
   for (const [index, bank] of net.banks.entries()) {
     const dataset = index === AUTHORITY ? datasetOf(2n) : datasetOf(2n, UNPROVABLE);
-    net.input(index, { type: 'start', claims: claimsOf(bank.base!, dataset) });
+    net.input(index, { type: 'start', claims: changesAgainstBase(bank.base!, dataset) });
   }
   net.run(60_000);
   const { seal, outcome, proofs } = net.output(0, 'sealed')[1]!;

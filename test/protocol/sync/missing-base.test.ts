@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest';
-import { claimsOf } from '../../../src/data/base/claims.js';
+import { changesAgainstBase } from '../../../src/data/base/claims.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { Epoch } from '../../../src/protocol/epoch.js';
@@ -43,11 +43,11 @@ describe('the base of the next epoch', () => {
   it('is the only one against which a bank takes claims', () => {
     const net = new Net(fixture);
     const bank = net.banks[0]!;
-    const stale = claimsOf(bank.base!, sampleDataset());
+    const stale = changesAgainstBase(bank.base!, sampleDataset());
     net.start().run();
     expect(() => bank.step({ type: 'start', claims: stale })).toThrow(refusal);
     expect(bank.chain.epoch).toBe(0);
-    const claims = claimsOf(bank.base!, sampleDataset());
+    const claims = changesAgainstBase(bank.base!, sampleDataset());
     expect(() => loseBases(net, 1).step({ type: 'start', claims })).toThrow(refusal);
     bank.step({ type: 'start', claims });
     expect(bank.chain.epoch).toBe(1);

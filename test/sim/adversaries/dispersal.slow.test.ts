@@ -3,7 +3,11 @@ import { leaderOf } from '../../../src/consortium/manifest/chain.js';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { entryOf } from '../../../src/data/records/dataset.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
-import { claimsOf, commitmentIn, type DecodedDraft } from '../../../src/protocol/draft/decoded-draft.js';
+import {
+  commitmentIn,
+  type DecodedDraft,
+  dealerVersions,
+} from '../../../src/protocol/draft/decoded-draft.js';
 import {
   type AcceptedSlices,
   acceptSlices,
@@ -54,10 +58,10 @@ function receivedDraft({ received, context }: Attacker): DecodedDraft {
 
 /** Returns each bank's verdict on the slice that it was dealt. */
 function judged({ manifest }: ObservedSimulation, attacker: Attacker) {
-  const read = receivedDraft(attacker);
+  const decoded = receivedDraft(attacker);
   return sentOf(attacker, 'slices').map(({ to, message }) => {
-    const header = headerOf(read, attacker.bank, message.dispersal);
-    const accepted = acceptSlices(manifest, suite, header, commitmentIn(read, attacker.bank));
+    const header = headerOf(decoded, attacker.bank, message.dispersal);
+    const accepted = acceptSlices(manifest, suite, header, commitmentIn(decoded, attacker.bank));
     expect(typeof accepted, 'the header').toBe('object');
     const { root } = accepted as AcceptedSlices;
     return {
@@ -104,7 +108,11 @@ describe('corrupt-slices', () => {
     expect(dealt.map(({ verdict }) => verdict)).toEqual(['valid', 'valid', 'valid']);
     expect(new Set(dealt.map(({ root }) => root)).size).toBe(1);
     const slices = dealt.map(({ slice }) => slice);
-    const opening = openSlices(dealt[0]!.accepted, slices, claimsOf(receivedDraft(attacker), attacker.bank));
+    const opening = openSlices(
+      dealt[0]!.accepted,
+      slices,
+      dealerVersions(receivedDraft(attacker), attacker.bank),
+    );
     expect(opening.verdict).toBe('not-codeword');
   });
 });
@@ -235,9 +243,9 @@ describe('copycat', () => {
     const [draft] = sentOf(attacker, 'draft');
     const { seal, inputs } = sealedBy(seen);
     expect(toHex(seal.header.table)).toBe(toHex(draft!.message.draft.header.table));
-    const read = decodeDraft(attacker.context!, draft!.message.draft)!;
-    const own = ownData(attacker.context!).keyed(read.newView.sketchKey);
-    const copied = read.table.rows.filter(({ id, column, digests }) => {
+    const decoded = decodeDraft(attacker.context!, draft!.message.draft)!;
+    const own = ownData(attacker.context!).keyed(decoded.newView.sketchKey);
+    const copied = decoded.table.rows.filter(({ id, column, digests }) => {
       const listed = digests[column[inputs.indexOf(attacker.bank)]! - 1];
       const held = own.find(toHex(id))?.version;
       return listed && !(held && equalBytes(listed, held));

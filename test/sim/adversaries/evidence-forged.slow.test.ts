@@ -3,7 +3,7 @@ import { ballotStatement } from '../../../src/consortium/consensus/certificate.j
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { commitmentStatement } from '../../../src/protocol/commitment/commitment.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
-import { claimsOf, commitmentIn } from '../../../src/protocol/draft/decoded-draft.js';
+import { commitmentIn, dealerVersions } from '../../../src/protocol/draft/decoded-draft.js';
 import { checkEvidence, type EvidenceError } from '../../../src/protocol/evidence/evidence.js';
 import type { Evidence, OpenedProof } from '../../../src/protocol/evidence/format.js';
 import { badShares } from '../../../src/protocol/evidence/slice-evidence.js';
@@ -38,15 +38,18 @@ const seen = run('beggar');
 const { manifest, honest, byzantine } = seen;
 const attacker = byzantine[0]!;
 const { sign } = attacker.context!;
-const read = decodeDraft(attacker.context!, heardOf(attacker, 'draft')[0]!.message.draft)!;
+const decoded = decodeDraft(attacker.context!, heardOf(attacker, 'draft')[0]!.message.draft)!;
 const dealt = heardOf(attacker, 'slices').filter(({ from }) => honest.includes(from));
 const [{ from: victim, message: dealing }, { from: other }] = [dealt[0]!, dealt.at(-1)!];
 
 /** Returns the signed data on which any evidence against a dealer rests, here for an honest dealer. */
 const proofOf = (bank: number) => {
   const { message } = dealt.find(({ from }) => from === bank)!;
-  const slices = { header: headerOf(read, bank, message.dispersal), signature: message.dispersal.signature };
-  return { accused: bank, slices, commitment: commitmentIn(read, bank) };
+  const slices = {
+    header: headerOf(decoded, bank, message.dispersal),
+    signature: message.dispersal.signature,
+  };
+  return { accused: bank, slices, commitment: commitmentIn(decoded, bank) };
 };
 const released = heardOf(attacker, 'release').flatMap(({ message }) =>
   message.slices.flatMap(({ dealer, slice }) => (dealer === victim ? [slice] : [])),
@@ -54,7 +57,7 @@ const released = heardOf(attacker, 'release').flatMap(({ message }) =>
 const opened = [...new Map([dealing.envelope.slice!, ...released].map((s) => [s.index, s])).values()]
   .sort((a, b) => a.index - b.index)
   .slice(0, dispersalShape(manifest).k);
-const proof: OpenedProof = { ...proofOf(victim), claims: claimsOf(read, victim), opened };
+const proof: OpenedProof = { ...proofOf(victim), claims: dealerVersions(decoded, victim), opened };
 
 describe('evidence forged against an honest bank from all that a Byzantine bank received in a run', () => {
   it('precondition: the victim dealt records and they were opened', () => {
@@ -90,11 +93,11 @@ describe('evidence forged against an honest bank from all that a Byzantine bank 
         'accepted',
       );
       expect(forged({ opened: rest })).toBe('wrong-count');
-      expect(forged({ claims: claimsOf(read, other) })).toBe('other-claims');
+      expect(forged({ claims: dealerVersions(decoded, other) })).toBe('other-claims');
       expect(forged({ claims: { ...proof.claims, items: proof.claims.items.slice(1) } })).toBe(
         'other-claims',
       );
-      expect(forged({ commitment: commitmentIn(read, other) })).toBe('not-its-own');
+      expect(forged({ commitment: commitmentIn(decoded, other) })).toBe('not-its-own');
       const records = proof.commitment.records + 1;
       expect(forged({ commitment: { ...proof.commitment, records } })).toBe('signature');
       const commitment = { ...proof.commitment, dataRoot: flipBit(proof.commitment.dataRoot) };

@@ -252,13 +252,13 @@ function dealingsOf({ manifest, sent, datasets }: Transcript): Dealing[] {
     const whole = isAbridged(draft.table)
       ? restoreDraft({ ...context, self: to, own }, draft, opened)
       : draft;
-    const read = whole && matchesHeader(whole) && decodeDraft({ ...context, own }, whole, opened);
-    if (read) drafts.set(toHex(read.digest), read);
+    const decoded = whole && matchesHeader(whole) && decodeDraft({ ...context, own }, whole, opened);
+    if (decoded) drafts.set(toHex(decoded.digest), decoded);
   }
   for (const { from, to, message } of sent) {
     if (message?.type !== 'slices') continue;
-    for (const [digest, read] of drafts) {
-      const { slot, inputs } = read.draft.header;
+    for (const [digest, decoded] of drafts) {
+      const { slot, inputs } = decoded.draft.header;
       if (slot.view !== message.slot.view || slot.index !== message.slot.index || !inputs.includes(from))
         continue;
       const { dispersal: dealing } = message.dispersal;
@@ -268,8 +268,8 @@ function dealingsOf({ manifest, sent, datasets }: Transcript): Dealing[] {
         const accepted = acceptSlices(
           manifest,
           suite,
-          headerOf(read, from, message.dispersal),
-          commitmentIn(read, from),
+          headerOf(decoded, from, message.dispersal),
+          commitmentIn(decoded, from),
         );
         if (typeof accepted === 'string') continue;
         known = { dealer: from, accepted, dealt: new Map() };

@@ -5,7 +5,7 @@ import { unlessRefused } from '../../../src/crypto/encoding/error.js';
 import type { Ristretto } from '../../../src/crypto/oprf/ristretto.js';
 import { oprfElementOf } from '../../../src/crypto/oprf/voprf.js';
 import type { Base } from '../../../src/data/base/base.js';
-import { claimsOf } from '../../../src/data/base/claims.js';
+import { changesAgainstBase } from '../../../src/data/base/claims.js';
 import { isAbridged } from '../../../src/data/conflict/abridged.js';
 import type { ConflictTable } from '../../../src/data/conflict/conflict-row.js';
 import { OPRF_ELEMENT_LENGTH, oprfEntry } from '../../../src/data/oprf/wire-record.js';
@@ -182,7 +182,9 @@ function itemsSeen(epoch: Intercepted, banks: readonly number[]) {
       if (part.part === 0) {
         const known = [SketchItems.fromItems(key, [])];
         if (banks.includes(to))
-          known.push(SketchItems.fromClaims(key, numberClaims(claimsOf(base, record.datasets[to]!))));
+          known.push(
+            SketchItems.fromClaims(key, numberClaims(changesAgainstBase(base, record.datasets[to]!))),
+          );
         decoders.set(
           name,
           known.map((own) => new SketchDecoder(new Sketch(own))),

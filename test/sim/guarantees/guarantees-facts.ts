@@ -1,7 +1,7 @@
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { encodeConflictTable } from '../../../src/data/conflict/conflict.js';
 import { entryOf } from '../../../src/data/records/dataset.js';
-import { claimsOf } from '../../../src/protocol/draft/decoded-draft.js';
+import { dealerVersions } from '../../../src/protocol/draft/decoded-draft.js';
 import { classRule } from '../../../src/protocol/draft/draft.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { decodeDraft, ownData } from '../../../src/sim/adversaries/toolkit/drafts.js';
@@ -55,9 +55,9 @@ function misclaims({ context, bank, sent, received }: Attacker, seen: ObservedSi
     table: encoded,
     symbols: new Uint8Array(0),
   };
-  const read = decodeDraft(context!, draft)!;
-  const own = ownData(context!).keyed(read.newView.sketchKey);
-  return claimsOf(read, bank).items.some((item) => {
+  const decoded = decodeDraft(context!, draft)!;
+  const own = ownData(context!).keyed(decoded.newView.sketchKey);
+  return dealerVersions(decoded, bank).items.some((item) => {
     const { entry } = own.find(toHex(item.subarray(0, 8)))!;
     return !equalBytes(entry.digest, entryOf(seen.manifest.schema, entry.bytes).digest);
   });

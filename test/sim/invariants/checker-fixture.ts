@@ -1,7 +1,7 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { ell2 } from '../../../src/crypto/hashes/vrf.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
-import { claimsOf } from '../../../src/data/base/claims.js';
+import { changesAgainstBase } from '../../../src/data/base/claims.js';
 import { buildConflictTable } from '../../../src/data/conflict/conflict.js';
 import { planDisclosures } from '../../../src/data/conflict/disclosure.js';
 import { authoritiesOf } from '../../../src/data/conflict/key-class.js';
@@ -88,7 +88,7 @@ export function requestOf(facts: CheckerFacts, datasets: readonly Dataset[], ban
     schema,
     faults,
     banks: ids,
-    common: claimsOf(
+    common: changesAgainstBase(
       memoryBases({ schema, oprf: null }).empty,
       datasets[0]!.subset(datasets[0]!.rows.filter((row) => alike(datasets[0]!.store.entry(row)))),
     ),

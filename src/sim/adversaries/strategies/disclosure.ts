@@ -133,12 +133,12 @@ function addFalseClaims(request: InclusionRequest, context: AttackContext): Incl
   const name = `late/${request.epoch}/${request.slot.view}/${request.slot.index}`;
   const made = memory.get(name) as InclusionRequest | undefined;
   if (made) return made;
-  const read = draftOfRequest(request, context);
-  if (!read) return null;
-  const { key, sketch, digest } = keyedData(context, read);
+  const decoded = draftOfRequest(request, context);
+  if (!decoded) return null;
+  const { key, sketch, digest } = keyedData(context, decoded);
   const own = Array.from({ length: sketch.items.size }, (_, i) => sketch.items.table.bytes(i));
   const ids = new Set(own.map((item) => toHex(item.subarray(0, 8))));
-  const claimed = read.table.rows
+  const claimed = decoded.table.rows
     .filter(({ id, column }) => !ids.has(toHex(id)) && column.filter((v) => v > 0).length <= manifest.faults)
     .slice(0, MAX_LATE_CLAIMS)
     .map(({ id }) => concatBytes(id, random.bytes(16)));
@@ -192,12 +192,12 @@ function copyHonestVersion(
   context: AttackContext,
 ): DraftProposal | null {
   const { accomplices, random, index } = context;
-  const read = decodeDraft(context, draft)!;
+  const decoded = decodeDraft(context, draft)!;
   const { inputs } = draft.header;
   for (const victim of random.shuffle(inputs.filter((bank) => !accomplices.includes(bank)))) {
     const place = inputs.indexOf(victim);
     for (const [id, version] of random.shuffle([...(seen.get(victim) ?? [])])) {
-      const row = read.rows.get(id);
+      const row = decoded.rows.get(id);
       const stolen = row?.column[place];
       if (!row || !stolen) continue;
       return withHoldings(draft, seen, context, (each, held) => {

@@ -62,12 +62,12 @@ export const corruptSlices = defineAdversary({
 });
 
 /** Corrupts one fragment and rebuilds the Merkle tree, so that every slice still has a valid proof. */
-function corruptFragment(read: DecodedDraft, context: AttackContext): Dealing {
+function corruptFragment(decoded: DecodedDraft, context: AttackContext): Dealing {
   const { manifest, protocol, index } = context;
-  const dealt = dealFrom(ownData(context), read, context);
+  const dealt = dealFrom(ownData(context), decoded, context);
   const { dispersal: dealing } = dealt.header;
   if (!dealing) return dealt;
-  const place = dispersalContext(manifest, dealt.header, commitmentIn(read, index).dataRoot);
+  const place = dispersalContext(manifest, dealt.header, commitmentIn(decoded, index).dataRoot);
   const binding = protocol.dispersalBinding(place, protocol.dispersalShape(manifest), dealing.length);
   const fragments = dealt.fragments.map(({ slice }, i) =>
     i === 0 ? flipBit(slice!.fragment) : slice!.fragment,
@@ -89,7 +89,7 @@ export const splitSlices = defineAdversary({
   name: 'split-slices',
   description:
     'deals twice under one draft, and sends each half of the banks slices of a different dispersal',
-  attack: replaceDealing((read, context) => {
+  attack: replaceDealing((decoded, context) => {
     /** The bank's data with different randomness, which yields a second valid dispersal of the same records. */
     class OtherEntropy extends context.protocol.OwnData {
       override entropy(...place: Parameters<OwnData['entropy']>): Uint8Array {
@@ -97,7 +97,7 @@ export const splitSlices = defineAdversary({
       }
     }
     const other = new OtherEntropy(ownData(context).claims, context.secrets.vault, ownDataPlace(context));
-    const deals = [ownData(context), other].map((own) => dealFrom(own, read, context));
+    const deals = [ownData(context), other].map((own) => dealFrom(own, decoded, context));
     const halves = drawHonestHalf(context);
     return (receiver) => deals[halves.has(receiver) ? 1 : 0]!;
   }),
@@ -113,8 +113,8 @@ function drawHonestHalf(context: AttackContext): ReadonlySet<number> {
 export const badShares = defineAdversary({
   name: 'bad-shares',
   description: 'sends signed but wrong shares to half of the banks',
-  attack: replaceDealing((read, context) => {
-    const { header, fragments } = dealFrom(ownData(context), read, context);
+  attack: replaceDealing((decoded, context) => {
+    const { header, fragments } = dealFrom(ownData(context), decoded, context);
     const victims = drawHonestHalf(context);
     return { header, fragments: fragments.map((each, to) => (victims.has(to) ? wrongShares(each) : each)) };
   }),

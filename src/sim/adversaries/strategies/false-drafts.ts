@@ -53,12 +53,12 @@ const falsifyAbridgement =
     let isDeceived = false;
     return rewriteMessages(outgoing, context, (message, to) => {
       if (message.type !== 'draft' || !message.draft.header.inputs.includes(to)) return message;
-      const read = decodeDraft(context, message.draft);
-      if (!read) return message;
-      const { inputs } = read.draft.header;
+      const decoded = decodeDraft(context, message.draft);
+      if (!decoded) return message;
+      const { inputs } = decoded.draft.header;
       const abridge = ([table, ids]: Abridgement) =>
         abridgeTable(table, { position: inputs.indexOf(context.index), ids })(inputs.indexOf(to));
-      const truth = [read.table, keyedData(context, read).sortedIds] as const;
+      const truth = [decoded.table, keyedData(context, decoded).sortedIds] as const;
       const table = abridge(isDeceived ? truth : falsify(truth, context.random));
       isDeceived ||= !equalBytes(table, abridge(truth));
       return { ...message, draft: { ...message.draft, table } };

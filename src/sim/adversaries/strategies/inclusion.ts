@@ -151,11 +151,11 @@ function inLastSlot(message: MessageOf<'draft'>, context: AttackContext): Messag
  */
 function ownInclusionRequest({ draft }: MessageOf<'draft'>, context: AttackContext): Message | null {
   const { index, bank } = context;
-  const read = decodeDraft(context, draft);
-  if (!draft.header.inputs.includes(index) || !read) return null;
+  const decoded = decodeDraft(context, draft);
+  if (!draft.header.inputs.includes(index) || !decoded) return null;
   const { slot } = draft.header;
   const own = ownData(context);
-  const { sketch } = own.keyed(read.newView.sketchKey);
+  const { sketch } = own.keyed(decoded.newView.sketchKey);
   // The draft already covers all of the leader's records, so the minimum number of symbols is enough.
   const symbols = sketch.symbols(0, context.protocol.maxRequestSymbols(0));
   const request = {
@@ -163,7 +163,7 @@ function ownInclusionRequest({ draft }: MessageOf<'draft'>, context: AttackConte
     slot,
     commitment: ownCommitment(context),
     opening: ownOpening({ manifest: context.manifest, own }),
-    ...context.protocol.recordsIn(own, read),
+    ...context.protocol.recordsIn(own, decoded),
     symbols,
   };
   return signMessage({ type: 'inclusion-request', ...request }, context);

@@ -98,16 +98,16 @@ function favorsAccomplice(
  */
 function draftWithoutLeader(draft: DraftProposal, context: AttackContext): DraftProposal | null {
   const { manifest, index, random } = context;
-  const read = decodeDraft(context, draft);
+  const decoded = decodeDraft(context, draft);
   const place = draft.header.inputs.indexOf(index);
-  if (!read || place < 0 || draft.header.slot.index > 0) return null;
-  const rows = read.table.rows.map((row) => ({ row, others: row.column.toSpliced(place, 1) }));
+  if (!decoded || place < 0 || draft.header.slot.index > 0) return null;
+  const rows = decoded.table.rows.map((row) => ({ row, others: row.column.toSpliced(place, 1) }));
   if (rows.some(({ others }) => others.every((version) => version === others[0]) && others[0] !== 0))
     return null;
   const inputs = draft.header.inputs.toSpliced(place, 1);
   const holdings = rows.map(({ row }) => [row.id, holdingsOf(row, random).toSpliced(place, 1)] as const);
   const commitments = withSignedCommitments(draft, context).commitments.toSpliced(place, 1);
-  const common = context.protocol.commonSketch({ own: ownData(context) } as EpochContext, read);
+  const common = context.protocol.commonSketch({ own: ownData(context) } as EpochContext, decoded);
   const symbols = isPartial(manifest, inputs) ? common.symbols(0, FIRST_SYMBOLS) : new Uint8Array(0);
   const opening = ownOpening({ manifest, own: ownData(context) });
   const openingSum = draft.openingSum.map((sum, i) => (sum + ORDER - opening[i]!) % ORDER);

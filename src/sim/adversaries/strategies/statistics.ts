@@ -65,12 +65,16 @@ const falsifyStatistics =
  * Forges a proof that passes every check except the pairings. Its rows are true, and its chunk commitments
  * are chosen so that the false statistics add up.
  */
-function forgeProofMessage(message: MessageOf<'proof'>, read: DecodedDraft, context: AttackContext): Message {
+function forgeProofMessage(
+  message: MessageOf<'proof'>,
+  decoded: DecodedDraft,
+  context: AttackContext,
+): Message {
   const { manifest, index, dataset, sign } = context;
   const own = ownData(context);
-  const subject = proofSubjectOf(manifest, read, index, own);
+  const subject = proofSubjectOf(manifest, decoded, index, own);
   const width = subject.columns.length;
-  const rows = ownRows(own, read, index);
+  const rows = ownRows(own, decoded, index);
   const proof = decode(statisticsProofCodec(rows.length, width), message.proof);
   if (rows.length === 0) return message;
   const figures = figuresOf(rows, width).map(
@@ -89,7 +93,7 @@ function forgeProofMessage(message: MessageOf<'proof'>, read: DecodedDraft, cont
   const blindings = new Array<bigint>(chunkCount(1, width)).fill(BigInt(each));
   const opening = [...figures, own.statistics('on').blinding, ...blindings];
   const link = proveEqualOpenings(contextOf(subject, proof.rows), 3 * width, opening, subject.binding);
-  return context.protocol.proofMessage(subject, read, { ...proof, commitments, link }, sign);
+  return context.protocol.proofMessage(subject, decoded, { ...proof, commitments, link }, sign);
 }
 
 /** Tries to falsify the totals with a proof that only the pairing check can reject. */
@@ -104,8 +108,8 @@ export const forgeProof = defineAdversary({
     return rewriteMessages(outgoing, context, (message) => {
       if (message.type !== 'proof') return message;
       const name = toHex(message.draft);
-      const read = drafts.has(name) && !forged.has(name) && decodeDraft(context, drafts.get(name)!);
-      if (read) forged.set(name, forgeProofMessage(message, read, context));
+      const decoded = drafts.has(name) && !forged.has(name) && decodeDraft(context, drafts.get(name)!);
+      if (decoded) forged.set(name, forgeProofMessage(message, decoded, context));
       return forged.get(name) ?? message;
     });
   },
@@ -130,7 +134,7 @@ export const withholdProof = defineAdversary({
   attack: (outgoing) => withhold(outgoing, 'proof'),
 });
 
-const dealOtherFigures = replaceDealing((read, context) => {
+const dealOtherFigures = replaceDealing((decoded, context) => {
   /** The bank's data with statistics that differ from the committed ones. */
   class OtherFigures extends context.protocol.OwnData {
     override statistics(mode: StatisticsMode): StatisticsOpening {
@@ -146,7 +150,7 @@ const dealOtherFigures = replaceDealing((read, context) => {
   }
 
   const other = new OtherFigures(ownData(context).claims, context.secrets.vault, ownDataPlace(context));
-  return dealFrom(other, read, context);
+  return dealFrom(other, decoded, context);
 });
 
 /**

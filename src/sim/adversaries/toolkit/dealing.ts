@@ -7,7 +7,7 @@ import { toHex } from '../../../crypto/encoding/bytes.js';
 import { getOrInsert } from '../../../data/maps.js';
 import type { OwnData } from '../../../protocol/commitment/own-data.js';
 import type { DealtSlices } from '../../../protocol/dispersal/avid-dealer.js';
-import { claimsOf, commitmentIn, type DecodedDraft } from '../../../protocol/draft/decoded-draft.js';
+import { commitmentIn, type DecodedDraft, dealerVersions } from '../../../protocol/draft/decoded-draft.js';
 import type { DraftProposal } from '../../../protocol/draft/draft.js';
 import { verifySignedStatement } from '../../../protocol/evidence/signed-statement.js';
 import {
@@ -35,27 +35,27 @@ function findDealtDraft(
   const { manifest, suite, index } = context;
   for (const draft of drafts) {
     if (compareSlots(draft.header.slot, slot) !== 0) continue;
-    const read = decodeDraft(context, draft);
-    if (!read) continue;
-    const statement = slicesStatement(context.protocol.headerOf(read, index, dispersal));
+    const decoded = decodeDraft(context, draft);
+    if (!decoded) continue;
+    const statement = slicesStatement(context.protocol.headerOf(decoded, index, dispersal));
     if (verifySignedStatement(manifest, suite, index, { statement, signature: dispersal.signature }))
-      return read;
+      return decoded;
   }
   return null;
 }
 
 /** Deals slices under a draft as the core does, but from the given data. */
-export function dealFrom(own: OwnData, read: DecodedDraft, context: AttackContext): DealtSlices {
+export function dealFrom(own: OwnData, decoded: DecodedDraft, context: AttackContext): DealtSlices {
   const { manifest, index, protocol } = context;
-  const { items, vouched } = claimsOf(read, index);
+  const { items, vouched } = dealerVersions(decoded, index);
   return protocol.dealSlices({
     manifest,
     own,
-    commitment: commitmentIn(read, index),
-    draft: read.digest,
-    slot: read.draft.header.slot,
-    key: read.newView.sketchKey,
-    namedRows: ownNamedRows(manifest, own, read, index),
+    commitment: commitmentIn(decoded, index),
+    draft: decoded.digest,
+    slot: decoded.draft.header.slot,
+    key: decoded.newView.sketchKey,
+    namedRows: ownNamedRows(manifest, own, decoded, index),
     ids: items.map((item) => item.subarray(0, 8)),
     vouched,
   });
@@ -69,7 +69,7 @@ export function dealFrom(own: OwnData, read: DecodedDraft, context: AttackContex
  * would be evidence of equivocation.
  */
 export function replaceDealing(
-  redeal: (read: DecodedDraft, context: AttackContext) => Dealing | ((receiver: number) => Dealing),
+  redeal: (decoded: DecodedDraft, context: AttackContext) => Dealing | ((receiver: number) => Dealing),
 ): Attack {
   return (outgoing, context) => {
     const { index, sign } = context;
@@ -79,9 +79,9 @@ export function replaceDealing(
       if (message.type === 'signed-statement' && message.bank === index) return null;
       if (message.type !== 'slices') return message;
       const { epoch, slot } = message;
-      const read = findDealtDraft(message, drafts.values(), context);
-      if (!read) return message;
-      const dealt = getOrInsert(deals, toHex(read.digest), () => redeal(read, context));
+      const decoded = findDealtDraft(message, drafts.values(), context);
+      if (!decoded) return message;
+      const dealt = getOrInsert(deals, toHex(decoded.digest), () => redeal(decoded, context));
       const { header, fragments } = typeof dealt === 'function' ? dealt(to) : dealt;
       const avidFragment = fragments[to]!;
       const { dispersal, statistics } = header;

@@ -5,7 +5,7 @@
 import { compareSlots } from '../../../consortium/signing/slot.js';
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import { decode } from '../../../crypto/encoding/encoding.js';
-import { claimsOf } from '../../../data/base/claims.js';
+import { changesAgainstBase } from '../../../data/base/claims.js';
 import { isAbridged } from '../../../data/conflict/abridged.js';
 import { RESERVED_DIGEST } from '../../../data/conflict/base-version.js';
 import {
@@ -62,7 +62,7 @@ export function decodeDraft(
 /** Returns the bank's records in the form in which its core uses them in this epoch. */
 export function ownData(context: AttackContext): OwnData {
   return new context.protocol.OwnData(
-    claimsOf(context.bank.startedBase!, context.dataset),
+    changesAgainstBase(context.bank.startedBase!, context.dataset),
     context.secrets.vault,
     ownDataPlace(context),
   );

@@ -232,11 +232,11 @@ export const forgeDrafts =
     const draft = received?.type === 'draft' ? received.draft : null;
     const place = draft?.header.inputs.indexOf(index) ?? -1;
     if (!draft || place < 0 || input.type !== 'message' || !accomplices.includes(input.from)) return sent;
-    const read = decodeDraft(context, draft);
-    if (!read) return sent;
+    const decoded = decodeDraft(context, draft);
+    if (!decoded) return sent;
     // The core attests a correct column by itself, and a second vote would be evidence of equivocation.
-    const own = keyedData(context, read);
-    if (!checkColumn(read.table, place, (id) => own.holding(id))) return sent;
+    const own = keyedData(context, decoded);
+    if (!checkColumn(decoded.table, place, (id) => own.holding(id))) return sent;
     return [...sent, { to: input.from, bytes: context.encode(blindAttestation(draft, context)) }];
   };
 
@@ -253,11 +253,11 @@ export function withHoldings(
   change: (row: ConflictRow, held: readonly (Uint8Array | null)[]) => readonly (Uint8Array | null)[] | null,
 ): DraftProposal | null {
   const { manifest, bank, random } = context;
-  const read = decodeDraft(context, draft)!;
+  const decoded = decodeDraft(context, draft)!;
   const { inputs } = draft.header;
-  const own = keyedData(context, read);
+  const own = keyedData(context, decoded);
   let isChanged = false;
-  const holdings = read.table.rows.map((row) => {
+  const holdings = decoded.table.rows.map((row) => {
     const id = toHex(row.id);
     // The leader makes up the versions that it has not seen. Nobody can tell where the table hides the
     // digest.
