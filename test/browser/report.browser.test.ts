@@ -23,6 +23,7 @@ const RECORDS_TEXTS = `
   };`;
 const breaks = Array.from({ length: 12 }, (_, i) => ({
   key: i < 5 ? `${i}`.padStart(16, i % 2 === 0 ? '9' : 'a') : String(15 - i),
+  id: String(i),
   isId: i < 5,
   field: null,
   state: i < 5 ? ('unvouched' as const) : ('divergent' as const),

@@ -22,15 +22,6 @@ describe('the second verifier', () => {
     expect(unneeded.sort()).toEqual([...Object.keys(REDUNDANT_CHECKS), SKIPPED_SEALS_CHECK].sort());
   });
 
-  it.each([
-    ['table/texts', false],
-    ['table/neutral', true],
-  ])('reports whether the cells of %s are escaped for spreadsheets', (name, isNeutral) => {
-    const { manifest, seal, tree, table } = vectorsWithout(OMITTED).find((each) => each.name === name)!.input;
-    const facts = second.verifyTable(manifest, seal, Buffer.from(tree!, 'hex'), Buffer.from(table!));
-    expect(facts).toMatchObject({ isNeutral });
-  });
-
   it('accepts a table with two frames of leaves, as ours does', async () => {
     const question = { name: 'two frames', kind: 'table', input: tableOfLength(4096) } as const;
     for (const verifier of [ours, second])

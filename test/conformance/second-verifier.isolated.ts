@@ -14,6 +14,7 @@ export const OMITTED: readonly OptionalCheck[] = [
   'leaders',
   'oprf',
   'partitions',
+  'proofs',
   'spelling',
   'terms',
 ];

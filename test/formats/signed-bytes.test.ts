@@ -36,6 +36,8 @@ import {
   readHead,
   rowContent,
 } from '../../src/data/outcome/result-tree.js';
+import { totalsCodec } from '../../src/data/outcome/totals.js';
+import { encodeStatistics } from '../../src/data/records/statistics.js';
 import { integerCodec } from '../../src/data/schema/integer.js';
 import { encodeRecord, keyDigest, partialRecordCodec, writeKey } from '../../src/data/schema/record.js';
 import { schemaCodec } from '../../src/data/schema/schema.js';
@@ -179,6 +181,8 @@ function rowExamples() {
 }
 
 function absenceExamples() {
+  const counts = { unanimous: 5, settled: 4, disputed: 3, unvouched: 2, unresolved: 1 };
+  const statistics = encodeStatistics({ banks: ['a'], totals: [1n, -2n, 4n] });
   const { transcript, leaves, gap } = sample('private/absence');
   const { commitments, shares, ...batch } = decode(oprfTranscriptCodec, fromHex(transcript));
   const blinded = blind(nobleRistretto, batch);
@@ -197,6 +201,8 @@ function absenceExamples() {
     'ListEntry of the head': head,
     gapCommitment: hash('base-gap', fromHex(gap.salt + gap.keyDigest + gap.nextKeyDigest)),
     'commitment, disputed': leafCommitment(repeated(0x11), classContent(false)),
+    'option(Statistics)': statistics,
+    totalsDigest: hash('result', repeated(0x11), encode(totalsCodec, counts), statistics),
   };
 }
 

@@ -73,7 +73,7 @@ describe('the report of a bank', () => {
 });
 
 describe('cells that a spreadsheet would run', () => {
-  it('are made harmless in breaks.csv, and in the table only when that is asked for', async () => {
+  it('are made harmless in breaks.csv, and never in the table', async () => {
     for (const file of files) writeFileSync(join(cwd, file), table({ 2: ['3', '=1+1', '-5.00'] }));
     writeFileSync(join(cwd, 'bank-4.csv'), table({ 2: ['3', '@x', '-5.00'] }));
     const written = async (...options: string[]) => {
@@ -81,8 +81,8 @@ describe('cells that a spreadsheet would run', () => {
       return [read('out/reconciled.csv').includes("\n3,'=1+1,-5.00\n"), breaks()[0]!.agreed];
     };
     expect(await written()).toEqual([false, "'=1+1"]);
-    expect(await written('--neutralise', 'all')).toEqual([true, "'=1+1"]);
-    expect(refusal(await run('--neutralise', 'some'), 2)).toContain('none, breaks, all');
+    expect(await written('--neutralise', 'none')).toEqual([false, '=1+1']);
+    expect(refusal(await run('--neutralise', 'all'), 2)).toContain('one of none, breaks.');
   });
 });
 

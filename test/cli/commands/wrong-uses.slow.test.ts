@@ -149,7 +149,7 @@ const WRONG: readonly (readonly [string[], string])[] = [
   [reconcile('--max-breaks', '101%', 'a.csv'), 'a whole number, or a percentage from 0% to 100%'],
   [reconcile('--max-bad-rows', '-1', 'a.csv'), 'a whole number, or a percentage from 0% to 100%'],
   [reconcile('--fail-on', 'everything', 'a.csv'), 'unresolved, unvouched, divergent, skipped, empty'],
-  [reconcile('--neutralise', 'some', 'a.csv'), 'none, breaks, all'],
+  [reconcile('--neutralise', 'some', 'a.csv'), 'none, breaks'],
   [reconcile('--statistics', 'some', 'a.csv'), 'none, on'],
   [reconcile('--quota', 'all', 'a.csv'), 'a whole number from 0'],
   [reconcile('--seed', '1.5', 'a.csv'), 'a whole number of at least 0'],

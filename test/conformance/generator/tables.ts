@@ -11,6 +11,7 @@ import { encodeRecord, keyDigest } from '../../../src/data/schema/record.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { defineSchema } from '../../../src/index.js';
 import { manifestDocument, sealDocument } from '../../../src/protocol/index.js';
+import { readSeal } from '../../../src/protocol/seal/documents.js';
 import { bytesOf, consortiumOf, four, guarded, range, solo, typed } from '../signing.js';
 import { vectorsOf } from './describe.js';
 import { knownOprf, oneShareTranscript } from './forgeries.js';
@@ -57,7 +58,9 @@ function encodeLeaves(leaves: Leaf[]): Uint8Array[] {
 }
 
 interface Options extends Partial<ResultList> {
-  readonly isNeutral?: boolean;
+  readonly reserved?: boolean;
+  /** Whether the result is the one before the reconcile function, and the seal has no resolution. */
+  readonly isUnresolved?: boolean;
   /** Leaves that follow the sealed ones in the file. */
   readonly unsealed?: Leaf[];
 }
@@ -65,7 +68,7 @@ interface Options extends Partial<ResultList> {
 /** Seals a result, and returns it with this table. Under a reconcile function, the result is the resolution. */
 function tableOf(consortium: Consortium, leaves: Leaf[], table: string, options: Options = {}) {
   const { manifest } = consortium;
-  const { isNeutral = false, unsealed = [], ...changes } = options;
+  const { reserved = false, isUnresolved = false, unsealed = [], ...changes } = options;
   const encoded = encodeLeaves(leaves);
   const base = {
     root: rootOfLeaves(hashLeaves(manifest, range(encoded.length), encoded)),
@@ -87,10 +90,10 @@ function tableOf(consortium: Consortium, leaves: Leaf[], table: string, options:
   resolution.claim.root = root;
   const seal = sealOf(
     consortium,
-    manifest.parameters.reconcileFunction ? { base, resolution } : { base, root },
+    manifest.parameters.reconcileFunction && !isUnresolved ? { base, resolution } : { base, root },
   );
 
-  const frames = [`0${Number(isNeutral)}${toHex(encode(resultListCodec(manifest.schema), listed))}`];
+  const frames = [`0${Number(reserved)}${toHex(encode(resultListCodec(manifest.schema), listed))}`];
   encoded.push(...encodeLeaves(unsealed).slice(1));
   while (encoded.length > 0) frames.push(toHex(encode(list(bytes(65_697), 4096), encoded.splice(0, 4096))));
   const tree = lineOf(1) + frames.map(frame).join('');
@@ -180,7 +183,7 @@ const texts = consortiumOf('texts', 'a', {
     fields: { text: { type: 'string' } },
   }),
 });
-/** Texts in the order of UTF-16, each with its plain cell and its neutral one. */
+/** Texts in the order of UTF-16, each with its plain cell and one that is escaped for spreadsheets. */
 const CELLS = [
   ['\ta', '"\ta"', "'\ta"],
   ['\va\x85', '<U+000B>a<U+0085>', '<U+000B>a<U+0085>'],
@@ -200,11 +203,16 @@ valid(
   'Its texts need quotes and escapes, and sort by UTF-16.',
   tableOf(texts, textLeaves, textTable(1)),
 );
-valid(
-  'neutral',
-  'The same texts are escaped for spreadsheets.',
-  tableOf(texts, textLeaves, textTable(2), { isNeutral: true }),
-);
+for (const [name, column] of [
+  ['reserved-byte', 1],
+  ['escaped-cells', 2],
+] as const)
+  damaged(
+    name,
+    'NOT_VERIFIED',
+    `The unsigned first byte of the header is 1${column === 2 ? ', and the cells are escaped for spreadsheets' : ''}.`,
+    tableOf(texts, textLeaves, textTable(column), { reserved: true }),
+  );
 
 const one = tableOfLength(1);
 const onlyLeaf = leafOf(solo, [0n, 1250n]);
@@ -298,3 +306,24 @@ function withRowOfLength(length: number) {
 }
 valid('row-at-limit', 'A row of the base takes 65,536 bytes.', withRowOfLength(65_536));
 wellSigned('row-too-long', REFUSED, 'A row of the base takes 65,537 bytes.', withRowOfLength(65_537));
+
+const unresolved = tableOf(four, [], 'id,balance,#unresolved\n1,,balance\n', {
+  rows: [listedRow(four, [1n, undefined])],
+  isUnresolved: true,
+});
+const { base, root } = readSeal(unresolved.seal, four.manifest);
+const resolvedSeal = sealOf(four, { ...resolvedBy([0, 1, 2]), base, root });
+valid(
+  'unresolved',
+  'The seal has no resolution, so it verifies the table before the reconcile function.',
+  unresolved,
+);
+wellSigned(
+  'unresolved-under-resolution',
+  REFUSED,
+  'The seal has a resolution, but the table is the one before the reconcile function.',
+  {
+    ...unresolved,
+    seal: sealDocument(four.manifest, resolvedSeal),
+  },
+);

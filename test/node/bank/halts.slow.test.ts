@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { ConcordatError, isConcordatError } from '../../../src/crypto/encoding/error.js';
+import type { ErrorCode } from '../../../src/index.js';
 import { orderTopUp } from '../../../src/node/oprf/top-ups.js';
 import type { Halt } from '../../../src/node/reconciliation/diagnosis.js';
 import { ReconciliationJob } from '../../../src/node/reconciliation/job.js';
@@ -38,7 +39,7 @@ async function afterFirstEpoch(...options: ConstructorParameters<typeof ServedCl
   return cluster;
 }
 
-const errorsOf = (cluster: ServedCluster, bank: string, code = 'EPOCH_HALTED') =>
+const errorsOf = (cluster: ServedCluster, bank: string, code: ErrorCode = 'EPOCH_HALTED') =>
   cluster.reports.flatMap((each) =>
     each.bank === bank && isConcordatError(each.error, code) ? [each.error] : [],
   );
