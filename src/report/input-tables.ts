@@ -33,7 +33,18 @@ export function collectTables(
 ): BankTables {
   const bad = results.flatMap(({ table }) => table?.badRows ?? []);
   const maySkip = policy.skipBadRows && schema.absence === 'abstain';
-  expectReadable(results, check, { maySkip, advice: adviceFor(schema, policy) });
+  const failed = results.filter(({ table }) => table === null);
+  const errors = failed.length + (maySkip ? 0 : bad.length);
+  if (errors > 0) {
+    const listed = check === null ? '' : `, which ${check} lists`;
+    const more = errors === 1 ? '' : `; ${counted(errors - 1, 'more fault')}${listed}`;
+    const [first] = failed;
+    if (first && errors === 1) throw first.failure;
+    if (first) unreadable(first.file, `${failureLine(first.failure)}${more}`, null, { cause: first.failure });
+    const { file, line, column, reason } = bad[0]!;
+    const advice = adviceFor(schema, policy);
+    unreadable(file, `${formatPosition(file, line, column)}: ${reason}${advice}${more}`, line);
+  }
   const rows = results.reduce((sum, { table }) => sum + table!.dataset.size, bad.length);
   if (policy.isTooMany(bad.length, rows))
     usageError(
@@ -51,29 +62,6 @@ export function collectTables(
       results.map(({ bank, table }) => [bank, table!.badRows.length] as const).filter(([, bad]) => bad > 0),
     ),
   };
-}
-
-/**
- * Throws the first error of reading, with a count of the others: an unreadable file, or a bad row.
- * @param check the command that lists all errors in these files, or null if there is none to suggest
- * @param badRows whether bad rows are accepted, and the advice that follows the error of one
- */
-function expectReadable(
-  results: readonly TableReadResult[],
-  check: string | null,
-  badRows: { readonly maySkip: boolean; readonly advice: string },
-): void {
-  const bad = badRows.maySkip ? [] : results.flatMap(({ table }) => table?.badRows ?? []);
-  const failed = results.filter(({ table }) => table === null);
-  const errors = failed.length + bad.length;
-  if (errors === 0) return;
-  const listed = check === null ? '' : `, which ${check} lists`;
-  const more = errors === 1 ? '' : `; ${counted(errors - 1, 'more fault')}${listed}`;
-  const [first] = failed;
-  if (first && errors === 1) throw first.failure;
-  if (first) unreadable(first.file, `${failureLine(first.failure)}${more}`, null, { cause: first.failure });
-  const { file, line, column, reason } = bad[0]!;
-  unreadable(file, `${formatPosition(file, line, column)}: ${reason}${badRows.advice}${more}`, line);
 }
 
 function adviceFor({ absence }: Schema, { skipBadRows, setting = '--skip-bad-rows' }: BadRowPolicy): string {

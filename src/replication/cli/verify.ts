@@ -1,8 +1,7 @@
-import { Option } from 'commander';
+import { type Command, Option } from 'commander';
 import {
   expectSchema,
   followSuccessors,
-  type JobVerifier,
   type Verified,
   type VerifyFlags,
   type VerifyInput,
@@ -32,12 +31,12 @@ interface Input extends VerifyInput {
 }
 
 /** The part of `concordat verify` for decisions and audit logs. */
-export const REPLICATION_VERIFIER: JobVerifier = {
+export const REPLICATION_VERIFIER = {
   documents: [
     { flag: 'decision', format: 'concordat-decision', name: 'a decision' },
     { flag: 'audit', format: 'concordat-audit', name: 'an audit log' },
   ],
-  addOptions(command) {
+  addOptions(command: Command) {
     command
       .option('--decision', 'the file is a decision; a valid one may be a rejection')
       .option('--allow-weak-rule', 'accept a decision with fewer votes than the manifest’s quorum')
@@ -58,7 +57,8 @@ export const REPLICATION_VERIFIER: JobVerifier = {
     const other = (['partitions', 'receipt', 'result'] as const).find((name) => flags[name] !== undefined);
     if (other && (flags.audit || flags.decision)) usageError(`--${other} excludes --audit and --decision`);
   },
-  verify(input: Input, trusted) {
+  /** Returns null unless the options select one of these documents. */
+  verify(input: Input, trusted: Manifest) {
     if (input.flags.decision) return verifyDecisionFile(input, trusted);
     return input.flags.audit ? verifyAuditLog(input, trusted) : null;
   },

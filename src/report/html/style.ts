@@ -88,19 +88,11 @@ details .scroll { margin-top: .6rem; }
 .search label { display: flex; gap: .5rem; align-items: center; } .search input { width: 14rem; max-width: 100%; min-width: 0; }
 .search output { color: var(--soft); }
 table { border-collapse: collapse; }
-/* Shows a shadow on each side where the table continues. The first two backgrounds scroll and cover the other two. */
-.scroll {
-  overflow-x: auto;
-  background: linear-gradient(to right, var(--card) 1rem, transparent) 0 / 2rem 100% local,
-    linear-gradient(to left, var(--card) 1rem, transparent) 100% / 2rem 100% local,
-    linear-gradient(to right, var(--shade), transparent) 0 / .8rem 100%,
-    linear-gradient(to left, var(--shade), transparent) 100% / .8rem 100%;
-  background-repeat: no-repeat;
-}
 .scroll + .scroll { margin-top: 1.4rem; }
-/* Shows the same shadow at the bottom of a table that scrolls vertically. */
-.long {
-  max-height: 34rem; overflow-y: auto;
+.long { max-height: 34rem; }
+/* Shows a shadow on each side where the table continues. The local backgrounds scroll, and cover the shadows. */
+.scroll {
+  overflow: auto;
   background: linear-gradient(to top, var(--card) 1rem, transparent) 0 100% / 100% 2rem local,
     linear-gradient(to top, var(--shade), transparent) 0 100% / 100% .8rem,
     linear-gradient(to right, var(--card) 1rem, transparent) 0 / 2rem 100% local,
@@ -128,18 +120,14 @@ td[data-id] { min-width: 10rem; }
 .sides { list-style: none; margin: 0; padding: 0; min-width: 13rem; }
 /* With a column for each bank, the columns share the width, and the reason takes a line of its own below them. */
 @media screen and (min-width: 40.01rem) {
-  .by-bank table, .by-bank thead, .by-bank tbody { display: block; min-width: 62rem; font-size: .85rem; }
-  .by-bank thead { position: sticky; top: 0; background: var(--card); }
+  #breaks, #breaks thead, #breaks tbody { display: block; min-width: 62rem; font-size: .85rem; }
+  #breaks thead { position: sticky; top: 0; background: var(--card); }
   .by-bank tr { display: flex; flex-wrap: wrap; column-gap: .5rem; padding: .35rem 0; border-bottom: 1px solid var(--line); }
   .by-bank #breaks tr > * { flex: 1 1 0; min-width: 0; padding: 0; border: 0; }
   .by-bank #breaks tr > :first-child { flex-grow: 1.4; }
   .by-bank #breaks tr > :last-child { flex-basis: 100%; color: var(--soft); font-size: .8rem; }
   .by-bank td, .by-bank .word { white-space: normal; overflow-wrap: anywhere; }
-}
-/* With a list of sides, the values get the remaining width, and the reason stands below the key. */
-@media screen and (min-width: 40.01rem) {
-  .by-side table, .by-side thead, .by-side tbody { display: block; min-width: 52rem; font-size: .85rem; }
-  .by-side thead { position: sticky; top: 0; background: var(--card); }
+  /* With a list of sides, the values get the remaining width, and the reason stands below the key. */
   .by-side tr { display: grid; grid-template: auto 1fr / 12rem 10.5rem 5rem 1fr; grid-auto-flow: column; gap: 0 .6rem; padding: .3rem 0; border-bottom: 1px solid var(--line); }
   .by-side #breaks tr > * { min-width: 0; padding: 0; border: 0; white-space: normal; overflow-wrap: anywhere; }
   .by-side #breaks tr > :nth-child(4) { grid-row: span 2; }

@@ -4,9 +4,8 @@
 import { parseSchema } from '../../data/definition/schema-json.js';
 import { FIELD_NAME, MAX_STRING_BYTES } from '../../data/schema/field.js';
 import { columnKey } from '../../data/schema/normalise.js';
-import type { Schema } from '../../data/schema/schema.js';
 import { inputError } from '../../system/errors.js';
-import { type BankTables, dialectBeside, parseDialect, type TableFile } from '../bank-tables.js';
+import { dialectBeside, parseDialect } from '../bank-tables.js';
 import { defineDialect } from '../dialects/dialect.js';
 import { openSource } from '../open.js';
 import { fieldName } from './layout.js';
@@ -15,15 +14,9 @@ import { withDialectOf } from './read-sample.js';
 const SCHEMA_ADVICE =
   'to rename or ignore columns, use --schema, for which `concordat schema infer` writes a draft';
 
-/** The schema and the files of a run, with notices about what was assumed for them. */
-export interface RunInputs {
-  readonly schema: Schema;
-  readonly files: readonly TableFile[];
-  readonly notices: BankTables['notices'];
-}
-
 /**
- * Returns a schema that compares every column as text, and under which a missing row is a break.
+ * Returns a schema that compares every column as text, and under which a missing row is a break. With it come the files,
+ * each with its dialect, and notices about what was assumed.
  * @param keyColumns the headers of the key, in any case
  * @throws `INPUT_UNREADABLE` if a column has no name of its own, or is missing from a file; the errors of `openSource`
  */
@@ -31,7 +24,7 @@ export async function textSchemaOf(
   paths: readonly string[],
   banks: readonly string[],
   keyColumns: readonly string[],
-): Promise<RunInputs> {
+) {
   const tables = [];
   for (const [i, file] of paths.entries())
     tables.push({ bank: banks[i]!, file, ...(await readHeader(file)) });
