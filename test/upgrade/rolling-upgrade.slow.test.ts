@@ -45,6 +45,8 @@ const SCHEMA = {
   key: ['account'],
   fields: { account: { type: 'integer' }, balance: { type: 'integer' } },
 };
+/** The dialect of north. Its export is valid without it too, so only the values would show that it was lost. */
+const DIALECT = { negate: ['balance'] };
 /** Rounds a disputed balance down to one that no bank holds. A call lasts for as long as the file `hold` exists. */
 const RECONCILE_FUNCTION = `
 import { existsSync } from 'node:fs';
@@ -82,7 +84,8 @@ function writeExports(epoch: number): void {
       `4,${roundBalanceOf(epoch) + i + 1}`,
       ...(i < 2 ? rowsOfTwoBanks : []),
     ];
-    replaceText(`${bank}.csv`, `account,balance\n${rows.join('\n')}\n`);
+    const text = `account,balance\n${rows.join('\n')}\n`;
+    replaceText(`${bank}.csv`, bank === 'north' ? text.replaceAll(/,(?=[1-9])/g, ',-') : text);
   }
 }
 
@@ -110,6 +113,8 @@ async function awaitResults(epoch: number): Promise<SealDocument> {
     if (seal.inputs.includes(bank))
       expect(folder.text(`${resultOf(bank, epoch)}/changes.csv`)).toContain(`,4,${roundBalanceOf(epoch)}`);
   }
+  // Account 1 is unanimous only if north has read its export under its dialect.
+  if (seal.inputs.includes('north')) expect(seal.totals.unanimous).toBeGreaterThanOrEqual(2);
   return seal;
 }
 
@@ -146,6 +151,7 @@ async function createConsortium(profile: 'shared' | 'private', absence = 'vote')
   const addresses = await freeAddresses(2 * BANKS.length);
   folder.write('schema.json', { ...SCHEMA, absence });
   writeExports(0);
+  folder.write('north.dialect.json', DIALECT);
   folder.write('machine.mjs', COUNTING_MACHINE);
   folder.write('consortium.json', {
     schema: 'schema.json',
@@ -318,8 +324,18 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
     await expectService(NEW, NEW, NEW, OLD);
   });
 
-  it('lets a bank roll back and sign at once', async () => {
-    await switchRelease(OLD, 'north');
+  it('lets a bank roll back and sign at once, after moving its dialect from node.json to a file', async () => {
+    const { data } = JSON.parse(folder.text('north/node.json'));
+    await stopNode('north');
+    rmSync(folder.at('north.dialect.json'));
+    folder.alter('north/node.json', { data: { ...data, dialect: DIALECT } });
+    await startNode(NEW, 'north');
+    await expectService(NEW, NEW, NEW, OLD);
+    await stopNode('north');
+    expect(await outputOf(start(OLD, startLine!, 'north'), 2)).toContain('dialect');
+    folder.alter('north/node.json', { data });
+    folder.write('north.dialect.json', DIALECT);
+    await startNode(OLD, 'north');
     await stopNode('west');
     await expectService(OLD, NEW, NEW, null);
   });
