@@ -120,8 +120,8 @@ td[data-id] { min-width: 10rem; }
 .sides { list-style: none; margin: 0; padding: 0; min-width: 13rem; }
 /* With a column for each bank, the columns share the width, and the reason takes a line of its own below them. */
 @media screen and (min-width: 40.01rem) {
-  #breaks, #breaks thead, #breaks tbody { display: block; min-width: 62rem; font-size: .85rem; }
-  #breaks thead { position: sticky; top: 0; background: var(--card); }
+  table#breaks, table#breaks > :is(thead, tbody) { display: block; min-width: 62rem; font-size: .85rem; }
+  table#breaks thead { position: sticky; top: 0; background: var(--card); }
   .by-bank tr { display: flex; flex-wrap: wrap; column-gap: .5rem; padding: .35rem 0; border-bottom: 1px solid var(--line); }
   .by-bank #breaks tr > * { flex: 1 1 0; min-width: 0; padding: 0; border: 0; }
   .by-bank #breaks tr > :first-child { flex-grow: 1.4; }
