@@ -383,3 +383,19 @@ describe('a run of reconcile', () => {
     await expect(reconcile({ ...options, ...wrong })).rejects.toThrow(text);
   });
 });
+
+it('gives a reconcile function the values of an enum in their declared order', async () => {
+  const values = ['AAA', 'AA', 'A', 'BBB'] as const;
+  const fields = { id: { type: 'integer' }, rating: { type: 'enum', values } } as const;
+  const received: string[] = [];
+  await reconcile({
+    schema: defineSchema({ name: 'bonds', version: 1, absence: 'vote', key: ['id'], fields }),
+    datasets: Object.fromEntries(values.toSorted().map((rating) => [rating, [{ id: 1, rating }]])),
+    reconcileFunction: {
+      name: 'worst',
+      version: 1,
+      run: perField('rating', (ratings) => void received.push(...ratings)),
+    },
+  });
+  expect(received).toEqual(values);
+});

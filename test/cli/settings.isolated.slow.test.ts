@@ -1,4 +1,4 @@
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { openKeystore } from '../../src/cli/keystore.js';
 import { run } from '../../src/cli/program.js';
@@ -60,12 +60,24 @@ afterAll(() => {
 });
 
 const manifest = (...args: string[]) =>
-  concordat(folder.path, 'manifest', '--schema', 'schema.json', ...args);
+  concordat(
+    folder.path,
+    'manifest',
+    '--schema',
+    'schema.json',
+    ...(args.includes('--profile') ? [] : ['--profile', 'private']),
+    ...args,
+  );
 const proposal = () => readSetupFile(folder.at('manifest.proposal.json'), ['proposal']).proposal;
 
 function writeConsortium(settings: object, banks = BANKS): void {
   const addresses = Object.fromEntries(banks.map((bank, i) => [bank, `127.0.0.1:${i + 1}`]));
-  folder.write('consortium.json', { schema: 'schema.json', banks: addresses, ...settings });
+  folder.write('consortium.json', {
+    schema: 'schema.json',
+    profile: 'private',
+    banks: addresses,
+    ...settings,
+  });
 }
 
 const initArguments = (bank: string, more: readonly string[] = []): string[] => [
@@ -89,8 +101,22 @@ async function init(banks = BANKS, more: Record<string, string[]> = {}): Promise
   return said;
 }
 
-describe('a consortium that takes the defaults', () => {
-  it('is private, opens no statistics, and needs no sizing', async () => {
+it('a consortium that names no profile gets a line for each choice, and nothing is written', async () => {
+  writeConsortium({ profile: undefined });
+  const before = readdirSync(folder.path);
+  for (const [setting, args] of [
+    ['--profile', ['manifest', '--schema', 'schema.json', ...KEYS]],
+    ['"profile"', initArguments('a')],
+  ] as const) {
+    const { code, stderr } = await concordat(folder.path, ...args);
+    expect(code).toBe(2);
+    expect(stderr).toMatch(new RegExp(`name its ${setting}:\\n  shared .*\\n  guarded .*\\n  private `));
+  }
+  expect(readdirSync(folder.path)).toEqual(before);
+});
+
+describe('a private consortium that takes the defaults', () => {
+  it('opens no statistics, and needs no sizing', async () => {
     const { stdout } = await manifest('--json', ...KEYS);
     expect(proposal()).toMatchObject({
       profile: 'private',

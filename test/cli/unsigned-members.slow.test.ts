@@ -115,9 +115,11 @@ describe.each([
   it('is marked as not confirmed if the recovery skipped its epoch', async () => {
     const link = recover(old, EPOCH + 1);
     expect(await verify(line)).toMatchObject({
-      code: 0,
+      code: 3,
       stdout: expect.stringContaining('! skipped, not confirmed'),
+      stderr: expect.stringMatching(/may be honest.*a later epoch/s),
     });
+    expect((await verify(`${line} --json`)).code).toBe(3);
     expect(JSON.parse((await verify(`${line} --json`)).stdout)).toMatchObject({ valid: true, skipped: true });
     expect(await inLibrary(link)).toHaveProperty('skipped', true);
     expect(await inLibrary()).not.toHaveProperty('skipped');
@@ -151,7 +153,11 @@ it('an audit log by retired keys is marked or refused, whichever manifest it nam
   folder.write(LINK, reconfigurationDocument(link, null));
   expect(refusal(await verifyNaming(link.successor.consortiumId), 1)).toContain('did not sign');
   for (const id of [consortiumId, bytesOf('unknown'), undefined]) {
-    expect((await verifyNaming(id)).stdout).toMatch(/! the audit log .* retired at epoch 3/);
+    expect(await verifyNaming(id)).toMatchObject({
+      code: 3,
+      stdout: expect.stringMatching(/! the audit log .* retired at epoch 3/),
+      stderr: expect.stringContaining('a new export'),
+    });
     expect(JSON.parse((await verifyNaming(id, '--audit --json')).stdout).retiredAt).toBe(EPOCH);
   }
 });
@@ -163,10 +169,10 @@ describe('a history with the seal of a skipped epoch', () => {
     folder.write('results/000000/seal.json', sealIn(solo, 0));
   });
 
-  it('names that epoch', async () => {
-    expect((await verify('--history results')).stdout).toMatch(
-      /1 seal skipped, not confirmed.*Skipped +epoch 0/s,
-    );
+  it('names that epoch, and succeeds', async () => {
+    const { code, stdout } = await verify('--history results');
+    expect(code).toBe(0);
+    expect(stdout).toMatch(/1 seal skipped, not confirmed.*Skipped +epoch 0/s);
   });
 
   it('is refused if a placeholder stands for the link', async () => {

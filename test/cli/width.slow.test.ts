@@ -24,7 +24,10 @@ const commands = (): [string, string[]][] => [
   ['simulate naive', ['simulate', '--protocol', 'naive', '--banks', '4', '--records', '30']],
   ['verify', ['verify', '--manifest', 'out/manifest.json', 'out/seal.json']],
   ...BANKS.map((id): [string, string[]] => ['keygen', ['keygen', '--id', id, '--kdf-cost', '10']]),
-  ['manifest, proposed', ['manifest', '--schema', 'schema.json', '--out', 'm.json', ...each('pub')]],
+  [
+    'manifest, proposed',
+    ['manifest', '--schema', 'schema.json', '--profile', 'private', '--out', 'm.json', ...each('pub')],
+  ],
   ...BANKS.map((id): [string, string[]] => [
     'reveal',
     ['reveal', '--keystore', `${id}.keystore.json`, 'm.proposal.json'],

@@ -90,6 +90,7 @@ describe.skipIf(!OLDER)('nodes on two Unicode versions (needs OLDER_UNICODE_NODE
     folder.write('schema.json', SCHEMA);
     folder.write('consortium.json', {
       schema: 'schema.json',
+      profile: 'private',
       banks: Object.fromEntries(BANKS.map((bank, i) => [bank, addresses[i]])),
       // These two only let a slow machine include every bank.
       delta: 6000,

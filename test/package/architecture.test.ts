@@ -10,9 +10,10 @@ const linesOf = (files: readonly string[]): number =>
 /** Returns a source file and all that it imports, directly or not. Imports of types count, because a reader follows them. */
 function withImports(start: string): string[] {
   const files = new Set([start]);
+  // The generated list of error codes is no source.
   for (const file of files)
     for (const [, path] of textOf(file).matchAll(/(?:\bfrom |\bimport\()'(\.[^']+)\.js'/g))
-      files.add(`${posix.join(posix.dirname(file), path!)}.ts`);
+      if (!path!.endsWith('/api/error-codes')) files.add(`${posix.join(posix.dirname(file), path!)}.ts`);
   return [...files];
 }
 

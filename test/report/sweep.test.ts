@@ -120,7 +120,7 @@ describe('the page of a sweep', () => {
 
   it('plots the messages and delays of each epoch that reached agreement, and repeats no plot', () => {
     const figures = figuresOf([1, 2, 3].map((epoch) => sampleRow(4, 10, { epoch, agreement: epoch < 3 })));
-    expect(Object.keys(figures)).toHaveLength(3);
+    expect(Object.keys(figures)).toHaveLength(4);
     expect(figures['curves-messages'].lines[0].amounts).toEqual([40, 40, null]);
     expect(figures['curves-rounds'].lines[0].amounts).toEqual([6, 6, null]);
   });
@@ -133,6 +133,33 @@ describe('the page of a sweep', () => {
       'records',
       'banks',
       'banks',
+    ]);
+  });
+
+  it('draws every profile in the first plots, beside naive broadcast', () => {
+    const rows = (['shared', 'guarded', 'private'] as const).flatMap((profile, i) =>
+      [4, 7].map((banks) =>
+        sampleRow(banks, 10, { profile, statistics: i === 0 ? 'on' : 'none', bytes: banks + i }),
+      ),
+    );
+    const linesOf = (name: string) => figuresOf(rows)[`curves-${name}`].lines;
+    expect(linesOf('lead-0').slice(0, 4)).toMatchObject([
+      { name: 'Concordat, shared', amounts: [4, 7] },
+      { name: 'Concordat, guarded', amounts: [5, 8] },
+      { name: 'Concordat, private', amounts: [6, 9] },
+      { name: 'Naive broadcast' },
+    ]);
+    expect(linesOf('messages')[3]).toMatchObject({ name: 'Naive broadcast', amounts: [24, 84] });
+    expect(linesOf('rounds')[3].amounts).toEqual([2, 2]);
+  });
+
+  it('plots the largest message of all epochs, and not their sum', () => {
+    const rows = [4, 7, 10].flatMap((banks) =>
+      [1, 2].map((epoch) => sampleRow(banks, 10, { epoch, largestMessageBytes: banks / epoch })),
+    );
+    expect(figuresOf(rows)['curves-largestMessageBytes'].lines).toMatchObject([
+      { amounts: [4, 7, 10] },
+      { amounts: [1000, 1000, 1000] },
     ]);
   });
 

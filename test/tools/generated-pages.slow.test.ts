@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { commandsPage, descendantsOf, fullProgram, pathOf } from '../../tools/docs/commands.js';
+import { CODES_FILE, codesDeclaration } from '../../tools/docs/error-codes.js';
 import { FEATURE_TESTS, unprovenTests } from '../../tools/docs/features.js';
 import { generatedPage, PAGES } from '../../tools/docs/pages.js';
 
@@ -8,6 +9,9 @@ it.each(Object.keys(PAGES))('docs/generated/%s.md is up to date', async (name) =
   const text = readFileSync(new URL(`../../docs/generated/${name}.md`, import.meta.url), 'utf8');
   expect(text, 'run npm run docs:generate').toBe(await generatedPage(name));
 });
+
+it('the type ErrorCode has exactly the codes of the sources', () =>
+  expect(readFileSync(CODES_FILE, 'utf8'), 'run npm run docs:generate').toBe(codesDeclaration()));
 
 describe('the command reference', () => {
   it('has a section for every command, which describes each argument and option', async () => {

@@ -71,7 +71,10 @@ const banks = Object.fromEntries(BANKS.map((bank, index) => [bank, `127.0.0.1:${
 // The default allowance suits a table of which a small part changes in a day. Here it would run out within two hours.
 const oprfAllowances = Object.fromEntries(BANKS.map((bank) => [bank, 50 * ROWS]));
 const epochs = { cron: '*/2 * * * * *' };
-write('consortium.json', JSON.stringify({ schema: 'schema.json', banks, oprfAllowances, epochs }));
+write(
+  'consortium.json',
+  JSON.stringify({ schema: 'schema.json', profile: 'private', banks, oprfAllowances, epochs }),
+);
 writeExports(0);
 
 const init = (bank) => [COMMAND, 'node', 'init', 'consortium.json', '--bank', bank, '--data', `${bank}.csv`];

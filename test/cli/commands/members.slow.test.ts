@@ -45,6 +45,7 @@ beforeAll(async () => {
   const banks = Object.fromEntries(FOUNDERS.map((bank, i) => [bank, addresses[i]]));
   folder.write('consortium.json', {
     schema: 'schema.json',
+    profile: 'private',
     banks,
     epochs: { gatherMs: 600_000 },
   });

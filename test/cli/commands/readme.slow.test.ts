@@ -34,6 +34,7 @@ it('the evaluators’ command prints at most 40 lines, with each fact once and e
     total!,
     ' MB',
     'the largest',
+    '(guarded profile)',
     'to agree',
     '“differs much”',
     'proven faulty',
@@ -63,7 +64,26 @@ it('the evaluators’ command for mixed types gives a table with a value of ever
   expect(table).toContain('2024-12-30,1234.50,2024-12-30T07:30:00.123Z,Müller & Söhne,true');
 });
 
+it('another command of the evaluators shows the totals', async () => {
+  const [, section] = readFileSync(join(ROOT, 'docs/evaluation.md'), 'utf8').split('## Rounds, bytes');
+  const { stdout } = await concordat(cwd, .../^npx concordat (.*)/m.exec(section!)![1]!.split(' '));
+  expect(stdout).toMatch(/Statistics +totals of 7 banks/);
+});
+
 describe('the README', () => {
+  it('first compares two files by their key, which have a wrong balance and a missing row', async () => {
+    const { code, stdout } = await concordat(
+      cwd,
+      .../^npx concordat (.*)/m.exec(readme)![1]!.split(' ').map(located),
+    );
+    expect(code).toBe(0);
+    expect(linesOf(stdout)).toBeLessThanOrEqual(MAX_LINES);
+    expect(readFileSync(join(cwd, 'out/breaks.csv'), 'utf8').match(/^\d+,\w*/gm)).toEqual([
+      '1002,balance',
+      '1004,',
+    ]);
+  });
+
   it('leads to a guide with every option of a command, and only to files that exist', async () => {
     for (const command of ['reconcile', 'simulate', 'verify']) {
       const { stdout } = await concordat(cwd, command, '--help');

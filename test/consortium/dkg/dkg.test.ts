@@ -44,7 +44,15 @@ const banks = four.map((bank) => ({
 }));
 const oprfTerms = { version: 1, ...limits };
 const proposal = proposeManifest(
-  { name: 'x', faults: 1, schema: LEDGER, parameters: DEFAULT_PARAMETERS, banks, oprf: oprfTerms },
+  {
+    name: 'x',
+    profile: 'private',
+    faults: 1,
+    schema: LEDGER,
+    parameters: DEFAULT_PARAMETERS,
+    banks,
+    oprf: oprfTerms,
+  },
   suite.bls,
 );
 const reveals = four.map((bank, i) => revealShare(proposal, banks[i]!, suite.bls, bank.secrets, bank));

@@ -39,10 +39,15 @@ const banks = [...'abcd'].map((id, i) => {
 });
 const withoutOffers = banks.map(({ keyOffer: _, ...bank }) => bank);
 const propose = (options: Partial<ManifestProposalOptions>) =>
-  proposeManifest({ name: 'x', faults: 1, schema, banks, ...options }, suite.bls);
+  proposeManifest({ name: 'x', faults: 1, schema, banks, profile: 'private', ...options }, suite.bls);
 
 describe('a proposal', () => {
-  it('is private and opens no statistics by default', () =>
+  it('must name its profile, even if all keys were made for one', () =>
+    expect(() => propose({ profile: undefined })).toThrow(
+      /"profile":\n {2}shared .*\n {2}guarded .*\n {2}private /,
+    ));
+
+  it('opens no statistics by default under private', () =>
     expect(propose({ parameters: { delta: 5 } })).toMatchObject({
       profile: 'private',
       parameters: { delta: 5, statistics: 'none' },

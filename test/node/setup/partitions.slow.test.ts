@@ -15,7 +15,7 @@ function consortium(terms: object) {
   const folder = new World();
   onTestFinished(() => folder.remove());
   folder.write('schema.json', textOf('examples/partitions/schema.json'));
-  folder.write('consortium.json', { schema: 'schema.json', banks: BANKS, ...terms });
+  folder.write('consortium.json', { schema: 'schema.json', profile: 'private', banks: BANKS, ...terms });
   chmodSync(folder.write('password', 'correct horse battery'), 0o600);
   const options = '--data part-{partition}.csv --password-file password --kdf-cost 10 --json'.split(' ');
   const init = (bank: string) =>

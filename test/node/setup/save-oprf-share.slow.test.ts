@@ -28,7 +28,7 @@ function startSetup(bank: string): Promise<ManifestSetup> {
   const mnemonic = generateMnemonic();
   folder.write(`${bank}.keystore.json`, createKeystore(mnemonic, password, { cost: 10 }));
   chmodSync(keystoreOf(bank), 0o600);
-  const terms = { name: 'Four', banks, schema, parameters: { delta: 30_000 } };
+  const terms = { name: 'Four', banks, schema, profile: 'private' as const, parameters: { delta: 30_000 } };
   return ManifestSetup.start({ ...terms, bank, secrets: deriveSecrets(mnemonic) });
 }
 

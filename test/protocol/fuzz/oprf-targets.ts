@@ -46,7 +46,10 @@ function createConsortium(schema: Schema, suite: Suite) {
   }));
   const oprf = { version: 1 };
   const parameters = DEFAULT_PARAMETERS;
-  const proposal = proposeManifest({ name: 'oprf', faults: 1, schema, parameters, banks, oprf }, suite.bls);
+  const proposal = proposeManifest(
+    { name: 'oprf', profile: 'private', faults: 1, schema, parameters, banks, oprf },
+    suite.bls,
+  );
   const reveals = members.map((member, i) =>
     revealShare(proposal, banks[i]!, suite.bls, member.secrets, member),
   );

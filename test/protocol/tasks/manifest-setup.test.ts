@@ -49,12 +49,12 @@ function complete(setups: readonly ManifestSetup[]): Manifest {
 const refusal = (detail: object) => expect.objectContaining({ detail: expect.objectContaining(detail) });
 
 describe('the setup of a manifest', () => {
-  it('is private by default, gives each bank its share, and keeps the OPRF key in a successor', async () => {
+  it('gives each bank its share, and keeps the profile and the OPRF key in a successor', async () => {
     const expectShares = (manifest: Manifest, setups: readonly ManifestSetup[]) => {
       for (const [i, { oprfShare }] of setups.entries())
         expect(isShareOf(manifest.oprf!, manifest.indexOf(BANKS[i]!), oprfShare!)).toBe(true);
     };
-    const first = await startAll(() => ({ rows: 1500 }));
+    const first = await startAll(() => ({ profile: 'private', rows: 1500 }));
     expect(first[0]!.privacyNotice[1]).toContain('5,100,000 guesses in 30 days');
     const manifest = await loadManifest(manifestDocument(complete(first)));
     expect(manifest).toMatchObject({ name: 'Four', faults: 1, profile: 'private', dryRun: false });
@@ -77,6 +77,7 @@ describe('the setup of a manifest', () => {
   });
 
   it.each([
+    ['PROFILE_MISSING', {}],
     ['TOO_MANY_FAULTS', { ...SHARED, faults: 2 }],
     ['SETUP_BANK_UNKNOWN', { ...SHARED, bank: 'centre' }],
   ])('refuses bad terms with %s before anything is sent', async (code, terms) => {

@@ -23,7 +23,8 @@ describe('the columns of the banks', () => {
 
   it('show what each bank holds, and mark the one that differs', () => {
     const markup = pageOf(4, '7', '<9');
-    expect(markup).toMatch(/>Agreed<.*>a<.*>b \(mine\)<.*>c<.*>d<.*>Difference</);
+    expect(markup).toMatch(/>Agreed<.*>a<.*>b \(mine\)<.*>c<.*>d</);
+    expect(markup).not.toContain('>Difference<');
     expect(cellsOf(markup)).toEqual(['<q>7</q>', '<mark><q>&lt;9</q></mark>', '<q>7</q>', 'no input']);
   });
 
@@ -32,9 +33,10 @@ describe('the columns of the banks', () => {
   });
 
   it.each([
-    [5, 100, 5],
-    [7, 8, 7],
-    [7, 9, 0],
+    [5, 12, 5],
+    [5, 13, 0],
+    [7, 10, 7],
+    [7, 11, 0],
     [8, 1, 0],
   ])('of %i banks with values of %i characters are %i in number', (banks, length, columns) => {
     expect(cellsOf(pageOf(banks, '7', '9'.repeat(length)))).toHaveLength(columns);
@@ -55,20 +57,21 @@ it('the grid counts the keys of each bank and field, and shades them in proporti
 describe('the breaks', () => {
   /** The text of "Who holds what" of one break. */
   const sidesOf = (changes: object): string => {
-    const markup = outside(page(consortium(8), { breaks: [{ ...aBreak, ...changes }] }));
+    const markup = outside(page(consortium(8), { breaks: [{ ...aBreak, dissenters: [], ...changes }] }));
     return /<ul class="sides">(.*?)<\/ul>/
       .exec(markup)![1]!
+      .replace(/<\/?mark[^>]*>/g, '*')
       .replace(/<[^>]+>/g, ' ')
       .replace(/\s+/g, ' ')
       .trim();
   };
 
-  it('list every side with its banks', () => {
+  it('list every side with its banks, and mark the less common one', () => {
     const sides = [
       { banks: ['a', 'b'], holds: 'other', hasRecord: true, value: '2.50' },
       { banks: ['c'], holds: 'none', hasRecord: false, value: null },
     ];
-    expect(sidesOf({ field: 'amount', state: 'unresolved', sides })).toBe('2.50 : a, b no record: c');
+    expect(sidesOf({ field: 'amount', state: 'unresolved', sides })).toBe('2.50 : a, b *no record*: c');
   });
 
   it('say "another record" only if a different side also has a record', () => {
@@ -84,8 +87,13 @@ describe('the breaks', () => {
     expect(sidesOf({ sides: late })).toBe('another record, hidden: a the agreed record: b no record: c');
     const open = [side('a', 'other', true), side('b', 'other', true)];
     expect(sidesOf({ state: 'unresolved', sides: open })).toBe(
-      'a record, hidden: a another record, hidden: b',
+      '*a record, hidden*: a *another record, hidden*: b',
     );
+  });
+
+  it('are counted by state, with the number of their keys, even if the keys are masked', () => {
+    const breaks = [...'112'].map((id) => ({ ...aBreak, id, key: '***', state: 'unresolved' }));
+    expect(page(undefined, { breaks })).toContain('<b>3 unresolved</b>, on 2 keys');
   });
 
   it('count for each bank the keys on which it differs, each once', () => {
@@ -100,7 +108,7 @@ describe('the breaks', () => {
     expect(text.match(/differs on/g)).toHaveLength(1);
   });
 
-  it('show the agreed value and the largest difference, or that no value was agreed', () => {
+  it('show the agreed value and the largest difference, and which side is the reader’s', () => {
     const sides = [
       { banks: ['a'], holds: 'agreed', hasRecord: true, value: '7.00' },
       { banks: ['b'], holds: 'other', hasRecord: true, value: '9007.00' },
@@ -116,15 +124,15 @@ describe('the breaks', () => {
     const text = outside(
       page(consortium(8), { breaks: [each, { ...each, agreed: null, state: 'unresolved' }] }),
     );
-    expect(text).toContain('<td class="value"><q>7.00</q></td>');
+    expect(text).toContain('<li><q>7.00</q>, as agreed');
     expect(text).toContain('<td class="number" data-value="9000">9,000.00</td>');
-    expect(text).toContain('<td class="value"><b class="odd">open</b></td>');
+    expect(sidesOf({ ...each, agreed: '8.00', sides: sides.slice(1) })).toMatch(/agreed: 8.00$/);
     expect(text).toContain('<li>hidden: <span');
-    expect(text).not.toContain('>Mine<');
+    expect(text).not.toContain('(mine)');
     const own = (reportOf: string) => outside(page(consortium(8), { breaks: [each], reportOf }));
-    expect(own('b')).toContain('<td class="value"><q>9007.00</q></td><td class="value"><q>7.00</q></td>');
+    expect(own('b')).toContain('<mark><q>9007.00</q></mark> <b>(mine)</b>');
     expect(own('b')).toContain('The report of b: its own records');
-    expect(own('away')).toContain('<td class="value">no input</td>');
+    expect(own('away')).not.toContain('(mine)');
     expect(text).toContain('this run has the datasets of all banks');
   });
 
