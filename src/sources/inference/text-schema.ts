@@ -4,7 +4,7 @@
 import { parseSchema } from '../../data/definition/schema-json.js';
 import { FIELD_NAME, MAX_STRING_BYTES } from '../../data/schema/field.js';
 import { columnKey } from '../../data/schema/normalise.js';
-import { inputError } from '../../system/errors.js';
+import { asInput, inputError } from '../../system/errors.js';
 import { dialectBeside, parseDialect } from '../bank-tables.js';
 import { defineDialect } from '../dialects/dialect.js';
 import { openSource } from '../open.js';
@@ -13,6 +13,7 @@ import { withDialectOf } from './read-sample.js';
 
 const SCHEMA_ADVICE =
   'to rename or ignore columns, use --schema, for which `concordat schema infer` writes a draft';
+const LAYOUT_ADVICE = 'if they are misread, declare "skipLines", "delimiter" or "columns" in a dialect';
 
 /**
  * Returns a schema that compares every column as text, and under which a missing row is a break. With it come the files,
@@ -27,14 +28,8 @@ export async function textSchemaOf(
 ) {
   const tables = [];
   for (const [i, file] of paths.entries())
-    tables.push({ bank: banks[i]!, file, ...(await readHeader(file)) });
-  const keys = keyColumns.map(columnKey);
-  for (const { file, columns } of tables) {
-    const lacking = keyColumns.find((name) => !columns.has(columnKey(name)));
-    const advice = `if these are not its headers, declare "skipLines" or "columns" in ${dialectBeside(file)}`;
-    if (lacking)
-      inputError(file, `--key "${lacking}" is not among ${JSON.stringify([...columns.values()])}; ${advice}`);
-  }
+    tables.push({ bank: banks[i]!, file, ...(await readHeader(file, keyColumns)) });
+  const keys = [...new Set(keyColumns.map(columnKey))];
   for (const { file, columns } of tables)
     for (const other of tables)
       for (const [column, header] of other.columns)
@@ -48,10 +43,11 @@ export async function textSchemaOf(
     const name = FIELD_NAME.test(header) && !(header in fields) ? header : fieldName(header, fields);
     const isKey = keys.includes(column);
     fields[name] = { type: 'string', maxLength: MAX_STRING_BYTES, columns: [header], optional: !isKey };
-    if (isKey) key.push(name);
+    if (isKey) key[keys.indexOf(column)] = name;
     if (name !== header) renamed.push(`"${header}" is called ${name}`);
   }
-  const schema = parseSchema({ name: 'records', version: 1, absence: 'vote', key, fields });
+  const definition = { name: 'records', version: 1, absence: 'vote', key, fields };
+  const schema = asInput(paths[0]!, () => parseSchema(definition));
   const files = tables.map((table) => ({
     ...table,
     dialect: parseDialect(schema, table.declaredIn ?? table.file, '', table.dialect),
@@ -71,13 +67,20 @@ export async function textSchemaOf(
 }
 
 /** Returns a file's dialect, and its headers by their {@link columnKey}. A constant of the dialect counts as a column. */
-function readHeader(file: string) {
+function readHeader(file: string, keyColumns: readonly string[]) {
   return withDialectOf(file, async (syntax) => {
     const dialect = defineDialect(syntax.dialect);
     const source = await openSource(file, { dialect });
     await source.close();
+    if (source.hasBalances)
+      inputError(file, '--key would ignore its balances: see docs/guides/bank-statements.md');
+    const headers = [...source.header.cells, ...Object.keys(dialect.constants)];
+    const lacking = keyColumns.find((name) => !headers.map(columnKey).includes(columnKey(name)));
+    const hint = source.footer ? LAYOUT_ADVICE : source.hint?.();
+    const advice = hint ? `; ${hint}, the file ${dialectBeside(file)}` : '';
+    if (lacking) inputError(file, `--key "${lacking}" is not among ${JSON.stringify(headers)}${advice}`);
     const columns = new Map<string, string>();
-    for (const [c, header] of [...source.header.cells, ...Object.keys(dialect.constants)].entries()) {
+    for (const [c, header] of headers.entries()) {
       const column = columnKey(header);
       if (column === '' || columns.has(column))
         inputError(file, `column ${c + 1}, "${header}", has no name of its own; ${SCHEMA_ADVICE}`);

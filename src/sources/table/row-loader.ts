@@ -11,7 +11,7 @@ import type { Dialect } from '../dialects/dialect.js';
 import type { SourceRow, TableInfo } from '../source-row.js';
 import { type BadCell, type BadRow, tableError } from '../table-error.js';
 import { readCellAt } from './cell.js';
-import { ColumnSummariser, type ColumnSummary } from './column-summary.js';
+import { ColumnSummariser, type ColumnSummary, DECLARED_EMPTY } from './column-summary.js';
 import type { ColumnMapping } from './header.js';
 import { MAX_NUMBERED_ROWS, RowNumberer, unreadableDuplicate } from './row-numberer.js';
 import { SignedAmount } from './signed-amount.js';
@@ -105,7 +105,7 @@ export class RowLoader {
   }
 
   get columns(): ColumnSummary[] {
-    const ignoresColumns = this.header.unknown.some((name) => name.trim() !== '');
+    const ignoresColumns = this.header.unknown.length > 0;
     const columns = this.#columns.map((column, i) => column.summary(this.#columnName(i), ignoresColumns));
     if (!hasSensitive(this.schema)) return columns;
     const bad = new Set(this.#bad.map(({ line }) => line));
@@ -115,6 +115,7 @@ export class RowLoader {
   #columnName(field: number): string | null {
     const { columnOf, names, constants, numbered } = this.header;
     if (field === numbered) return '(numbered)';
+    if (constants[field] === null) return DECLARED_EMPTY;
     return constants[field] === undefined ? (names[columnOf[field]!]?.trim() ?? null) : '(constant)';
   }
 

@@ -44,12 +44,15 @@ describe('reconcile --key', () => {
   it.each([[['--key', 'id,value date']], [['--key', 'id', '--key', 'Value Date']]])(
     'takes the key %j',
     async (key) => {
-      const table = (last: string) => `id,Value Date,Сумма\n1,Mon,5\n1,Tue,${last}\n`;
+      const table = (last: string) => `Value Date,id,Сумма\nMon,1,5\nTue,1,${last}\n`;
       const { breaks, said } = await compare({ 'a.csv': table('6'), 'b.csv': table('7') }, key);
       expect(breaks()).toEqual([expect.stringMatching(/^1.+Tue field$/)]);
       expect(said).toContain('"Value Date" is called value_date, "Сумма" is called field');
     },
   );
+
+  it('does not take a key for the only header, if their case differs', async () =>
+    expect((await compare({ 'a.csv': 'id\nEN\nID\nid\n', 'b.csv': 'id\nEN\n' })).breaks()).toEqual(['ID ']));
 
   it('compares long texts in a wide table', async () => {
     const table = (last: string) =>
@@ -74,6 +77,9 @@ describe('reconcile --key', () => {
     ['b.csv', 'id,v,w\n1,a,b\n', 'a.csv: it lacks the column "w" of b.csv'],
     ['b.csv', 'id\n1\n', 'b.csv: it lacks the column "v" of a.csv'],
     ['b.csv', 'no,v\n1,a\n', '--key "id" is not among ["no","v"]'],
+    ['b.csv', 'Report,,\nid,v\n1,a\n', 'declare "skipLines"'],
+    ['b.json', '{"rows":[{"id":1,"v":"a"}]}', 'name their "array" in a dialect, the file b.dialect.json'],
+    ['b.sta', ':20:1\n:25:A\n:28C:1\n:60F:C260302EUR1,\n:62F:C260302EUR1,\n-\n', 'would ignore its balances'],
     ['b.csv', 'id,v\n1,a,b\n', 'the row has 3 cells'],
     ['b.csv', 'id,v\n1,a\n1,b\n', 'has the key "1" too'],
     ['b.jsonl', '{"id":1,"v":"a"}\n{"id":2,"w":{"x":1}}', 'it lacks the column "w.x"'],

@@ -82,7 +82,7 @@ describe('cells that a spreadsheet would run', () => {
     };
     expect(await written()).toEqual([false, "'=1+1"]);
     expect(await written('--neutralise', 'none')).toEqual([false, '=1+1']);
-    expect(refusal(await run('--neutralise', 'all'), 2)).toContain('one of none, breaks.');
+    expect(refusal(await run('--neutralise', 'all'), 2)).toContain('one of none, breaks;');
   });
 });
 

@@ -101,6 +101,7 @@ async function sourceOf(
     name: diagnostics.file,
     header,
     dialect,
+    hasBalances: true,
     // The first notice about the encoding stands for all members of an archive.
     notices: [...notices.slice(0, 1), ...diagnostics.notices],
     batches: () => inBatches(rows),
