@@ -21,6 +21,15 @@ const RECORDS_TEXTS = `
     (window.drawnTexts[this.canvas.dataset.figure] ??= []).push(text);
     return fillText.call(this, text, ...place);
   };`;
+/** An expression for the words in the table of breaks that take more than one line. */
+const BROKEN_WORDS = `[...document.querySelectorAll('#breaks *')]
+  .flatMap((element) => [...element.childNodes].filter((node) => node instanceof Text))
+  .flatMap((node) => [...node.data.matchAll(/[^ -]+/g)].flatMap(({ 0: word, index }) => {
+    const range = new Range();
+    range.setStart(node, index);
+    range.setEnd(node, index + word.length);
+    return range.getClientRects().length > 1 && !node.parentElement.matches('caption') ? word : [];
+  }))`;
 const breaks = Array.from({ length: 12 }, (_, i) => ({
   key: i < 5 ? `${i}`.padStart(16, i % 2 === 0 ? '9' : 'a') : String(15 - i),
   id: String(i),
@@ -116,6 +125,30 @@ describe('in a browser the page', () => {
     await page.close();
     return complaints.filter((text) => !text.endsWith(`/${file}`));
   }
+
+  it.each([
+    [1280, 'Landesbank-Nordwestfalen', 'Internationale Maschinenbaugesellschaft'],
+    [390, 'Landesbank-Nordwestfalen', 'Internationale Maschinenbaugesellschaft'],
+    [1280, 'bank', '92345678.91'],
+    [1280, 'bank', '923456.91'],
+  ])(
+    'breaks no word at %i pixels, among five banks such as %s with the value %s',
+    async (width, name, value) => {
+      const banks = [...'12345'].map((number) => name + number);
+      const sides = [
+        { banks: banks.slice(1), holds: 'agreed', hasRecord: true, value: '1.00' },
+        { banks: banks.slice(0, 1), holds: 'other', hasRecord: true, value },
+      ] as const;
+      const shown = { ...breaks[7]!, field: 'amount', agreed: '1.00', sides, dissenters: sides[1].banks };
+      const report = sampleReport({ banks: 5, perBank: banks.map((id) => sampleBank(id)) });
+      writeFileSync(join(directory, 'five.html'), reportPage({ ...contents, report, breaks: [shown] }));
+      const check = async (page: Page) => {
+        expect(await page.evaluate(BROKEN_WORDS)).toEqual([]);
+        expect(await page.locator('#breaks mark').allTextContents()).toEqual([value]);
+      };
+      expect(await withPage({ width, height: 800 }, 'light', check, { file: 'five.html' })).toEqual([]);
+    },
+  );
 
   /** Counts the colours in a figure. A figure that is not drawn has only the transparent one. */
   const coloursOf = (page: Page, name: string): Promise<number> =>

@@ -144,7 +144,7 @@ describe('the page of a sweep', () => {
     );
     const linesOf = (name: string) => figuresOf(rows)[`curves-${name}`].lines;
     expect(linesOf('lead-0').slice(0, 4)).toMatchObject([
-      { name: 'Concordat, shared', amounts: [4, 7] },
+      { name: 'Concordat, shared, with statistics', amounts: [4, 7] },
       { name: 'Concordat, guarded', amounts: [5, 8] },
       { name: 'Concordat, private', amounts: [6, 9] },
       { name: 'Naive broadcast' },

@@ -133,6 +133,10 @@ async function run(flags: KeygenFlags): Promise<void> {
       'Profile',
       offer ? 'private; keep the folder of shares, which has a one-time secret' : profileInWords(profile),
     ],
+    [
+      'Warning',
+      !flags.profile && 'without --profile, this file cannot create a shared or guarded consortium',
+    ],
     ...['bls', 'identity', 'vrf', 'x25519'].map((name): Fact => [name, hex[name]]),
     ['Written', `${created ? `${files.keystore} (encrypted, never send it); ` : ''}${files.keys} (public)`],
     ['Next', 'send the public-key file to the bank that makes the proposal'],

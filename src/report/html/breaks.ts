@@ -33,10 +33,10 @@ const MAX_OPEN_MARKUP = 4_000_000;
 const MAX_NAMES = 6;
 /** The most characters of a key or a value that are shown. */
 const MAX_TEXT = 200;
-/** The width of the table of breaks on a desktop screen, in characters. */
-const TABLE_WIDTH = 140;
+/** The width of the table of breaks on a desktop screen, in bold digits. */
+const TABLE_WIDTH = 110;
 /** The least width of a bank's column, in characters. */
-const MIN_BANK_WIDTH = 12;
+const MIN_BANK_WIDTH = 9.5;
 /** The width of the key's column, as a multiple of a bank's. The style sheet has the same. */
 const KEY_SHARE = 1.4;
 
@@ -137,8 +137,11 @@ function bankColumnsFit(
   const width = TABLE_WIDTH / (KEY_SHARE + 3 + banks.length + Number(hasDistances));
   const fits = (text: string | null, space = width): boolean =>
     !text || (text.length <= 2 * space && text.split(/[ -]/).every((word) => word.length <= space));
-  const fitsRow = ({ key, isId, field, sides }: ShownBreak): boolean =>
-    (isId || fits(key, KEY_SHARE * width)) && fits(field) && sides.every(({ value }) => fits(`“${value}”`));
+  const fitsRow = ({ key, isId, field, sides, difference }: ShownBreak): boolean =>
+    (isId || fits(key, KEY_SHARE * width)) &&
+    fits(field) &&
+    fits(difference ? distance(difference.text) : null) &&
+    sides.every(({ value }) => fits(`“${value}”`));
   return width >= MIN_BANK_WIDTH && banks.every((bank) => fits(bank)) && breaks.every(fitsRow);
 }
 

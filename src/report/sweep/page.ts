@@ -52,8 +52,8 @@ const LINES = [
 /** The looks of Concordat's lines in a plot of several profiles. The first two often coincide, so the upper one is dashed. */
 const PROFILE_LOOKS = {
   shared: { colour: 'blue', mark: '●', point: 'circle', dash: [6, 6] },
-  guarded: { colour: 'result', mark: '✳', point: 'star' },
-  private: { colour: 'slices', mark: '■', point: 'rectRounded' },
+  guarded: { colour: 'draft', mark: '✳', point: 'star' },
+  private: { colour: 'slices', mark: '━', point: 'line' },
 };
 
 /** The measures beside the bytes, each with the member that naive broadcast has for it. */
@@ -215,8 +215,9 @@ const profileSeries = (rows: readonly SweepRow[], axis: PlotAxis): Series[] =>
 /** Returns Concordat's line for each profile, from its rows. */
 const ownLines = (profiles: readonly (readonly SweepRow[])[], amountOf: (row: SweepRow) => number | null) =>
   profiles.map((rows) => {
-    const { profile } = rows[0]!;
-    const looks = profiles.length > 1 && { ...PROFILE_LOOKS[profile], name: `Concordat, ${profile}` };
+    const { profile, statistics } = rows[0]!;
+    const name = `Concordat, ${profile}${statistics === 'on' ? ', with statistics' : ''}`;
+    const looks = profiles.length > 1 && { ...PROFILE_LOOKS[profile], name };
     return { ...LINES[0], ...looks, amounts: rows.map(amountOf) };
   });
 

@@ -170,6 +170,10 @@ const CSV_COLUMNS = [
   'statistics',
   'epoch',
   'naiveChangesBytes',
+  'largestMessageBytes',
+  'naiveLargestMessageBytes',
+  'naiveMessages',
+  'naiveRounds',
 ] as const;
 
 /** Returns the rows as CSV. The columns are named as in the JSON, and `violations` is their number. */

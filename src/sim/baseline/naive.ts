@@ -8,15 +8,9 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import type { NetworkModel } from '../../virtual/network.js';
 import type { Random } from '../../virtual/random.js';
+import type { TraceEvent } from '../../virtual/trace.js';
 import type { Traffic } from '../../virtual/traffic.js';
-import {
-  NO_EFFECTS,
-  type NodeEffects,
-  SILENT_NODE,
-  type SimNode,
-  type StopReason,
-  World,
-} from '../../virtual/world.js';
+import { NO_EFFECTS, type NodeEffects, SILENT_NODE, type SimNode, World } from '../../virtual/world.js';
 import { NaiveMessages } from './naive-messages.js';
 import { NaiveUnion, type UnionResult } from './naive-union.js';
 
@@ -49,6 +43,8 @@ export interface NaiveOptions {
   readonly falsifying?: readonly number[];
   /** Transforms an encoded message of records for the wire. By default it is sent unchanged. */
   readonly pack?: (message: Uint8Array) => Uint8Array;
+  /** Called for every event. */
+  readonly onTrace?: (event: TraceEvent) => void;
 }
 
 /** The outcome and the cost of a naive broadcast. */
@@ -122,6 +118,7 @@ export function runNaive(options: NaiveOptions): NaiveResult {
     label: (bytes) => messages.read(bytes).type,
     onTrace: (event) => {
       if (event.kind === 'deliver') largestBytes = Math.max(largestBytes, event.bytes.length);
+      options.onTrace?.(event);
     },
   });
   const end = world.run({ maxTimeMs: Number.MAX_SAFE_INTEGER, maxEvents: MAX_EVENTS });

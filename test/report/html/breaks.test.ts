@@ -33,10 +33,10 @@ describe('the columns of the banks', () => {
   });
 
   it.each([
-    [5, 12, 5],
-    [5, 13, 0],
-    [7, 10, 7],
-    [7, 11, 0],
+    [5, 9, 5],
+    [5, 10, 0],
+    [7, 7, 7],
+    [7, 8, 0],
     [8, 1, 0],
   ])('of %i banks with values of %i characters are %i in number', (banks, length, columns) => {
     expect(cellsOf(pageOf(banks, '7', '9'.repeat(length)))).toHaveLength(columns);

@@ -41,6 +41,9 @@ describe('sweep', () => {
       });
       expect(row).toMatchObject({
         agreement: true,
+        largestMessageBytes: report.largestMessage!.bytes,
+        naiveLargestMessageBytes: report.largestMessage!.naiveBytes,
+        naiveMessages: report.naive.messages,
         violations: [],
         bytes: report.bytes.total,
         messages: report.messages.total,
