@@ -11,6 +11,7 @@ const ERRORS: Record<OptionalCheck, RegExp> = {
   leaders: /^SEALED_EPOCH_INVALID (schedule|opening)/,
   oprf: /^OPRF_NOT_PROVEN/,
   partitions: /^VALUE_INVALID belongs to partition/,
+  proofs: /^MANIFEST_MALFORMED .*(proof|ceremony)/,
   spelling: /^RECEIPT_SPELLING_UNCHECKED/,
   terms: /^(TERMS_INVALID|SCHEMA_|MANIFEST_KEY_INVALID|RECONFIGURATION_OPRF_KEY)/,
 };

@@ -137,7 +137,7 @@ async function recordComplaint(): Promise<void> {
   const filesOf = (kind: string) => TABLE_BANKS.map((bank) => `${bank}.${kind}.json`).join(' ');
   write('setup/schema.json', TABLE_SCHEMA);
   for (const bank of TABLE_BANKS) await concordat(`keygen --id ${bank} --kdf-cost 10`, 'setup');
-  await concordat(`manifest --schema schema.json ${filesOf('pub')}`, 'setup');
+  await concordat(`manifest --schema schema.json --profile private ${filesOf('pub')}`, 'setup');
   for (const bank of TABLE_BANKS)
     await concordat(`reveal --keystore ${bank}.keystore.json manifest.proposal.json`, 'setup');
 

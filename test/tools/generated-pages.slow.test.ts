@@ -33,7 +33,7 @@ describe('the command reference', () => {
     for (const text of [
       '2  bad usage or unreadable input',
       '| `-n, --banks <n>` | number of banks (default: 7) |',
-      '| the fields, key and rules of a record (required) |',
+      '| the manifest of the consortium that signed it (required) |',
       'which is encrypted and stays with the bank',
       '`--max-breaks <N\\|P%>`',
       '\\<id>.keystore.json',

@@ -282,7 +282,7 @@ describe('node recover', () => {
   });
 
   it('refuses a consortium without a table, and names the remedy', async () => {
-    await init({ s: 's:7400' }, { schema: undefined, name: 'log', replication: {} }, '');
+    await init({ s: 's:7400' }, { schema: undefined, profile: undefined, name: 'log', replication: {} }, '');
     expect(await outputOf(start(position, 's'), 2)).toMatch(/without a table.*--log lost/);
   });
 });

@@ -166,7 +166,11 @@ describe('simulate', () => {
     const { adversaries } = JSON.parse(
       (await concordat(cwd, 'simulate', '--list-adversaries', '--json')).stdout,
     );
-    expect(adversaries).toContainEqual({ name: 'falsify', description: expect.any(String) });
+    expect(adversaries).toContainEqual({
+      name: 'falsify',
+      description: expect.any(String),
+      target: 'the data and its comparison',
+    });
     expect((await concordat(cwd, 'simulate', '--help')).stdout).not.toContain('withhold-slices');
   });
 

@@ -359,7 +359,10 @@ describe('the results', () => {
     const results = bank.results();
     expect((await results.next()).value).toMatchObject({ epoch: 0 });
     await expect(results.next()).rejects.toBe(failure);
-    expect(world.errors).toContainEqual({ bank: 'a', error: failure });
+    expect(world.errors).toContainEqual({
+      bank: 'a',
+      error: expect.objectContaining({ code: 'INTERNAL', cause: failure }),
+    });
     expect(bank.status()).toMatchObject({ state: 'failed', problems: ['internal error: a bug'] });
     await expect(bank.requestEpoch()).rejects.toMatchObject({ code: 'BANK_CLOSED', cause: failure });
     await bank.close();
