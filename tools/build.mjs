@@ -92,7 +92,8 @@ async function emitJavaScript() {
     target: 'es2023',
     charset: 'utf8',
     legalComments: 'inline',
-    tsconfig: 'tsconfig.build.json',
+    // With the project's `strict`, esbuild would begin every module with a needless "use strict".
+    tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true, useDefineForClassFields: true } },
     logLevel: 'error',
   });
   removeStaleOutput('');
