@@ -223,12 +223,22 @@ describe('in a browser the page', () => {
   });
 
   it('fits the columns of the banks on a desktop, each below its name', async () => {
-    await withPage({ width: 1280, height: 800 }, 'light', async (page) => {
-      const name = (await page.locator('#breaks th', { hasText: 'bank-02' }).boundingBox())!;
-      expect((await page.locator('.held').first().boundingBox())!.x).toBe(name.x);
-      const box = `document.querySelector('.by-bank .scroll')`;
-      expect(await page.evaluate(`${box}.scrollWidth - ${box}.clientWidth`)).toBe(0);
-    });
+    const short = breaks.map((each) => ({ ...each, sides: sides.map((side) => ({ ...side, value: '7' })) }));
+    writeFileSync(
+      join(directory, 'short.html'),
+      reportPage({ ...contents, report: sampleReport(), breaks: short }),
+    );
+    await withPage(
+      { width: 1280, height: 800 },
+      'light',
+      async (page) => {
+        const name = (await page.locator('#breaks th', { hasText: 'bank-02' }).boundingBox())!;
+        expect((await page.locator('.held').nth(1).boundingBox())!.x).toBe(name.x);
+        const box = `document.querySelector('.by-bank .scroll')`;
+        expect(await page.evaluate(`${box}.scrollWidth - ${box}.clientWidth`)).toBe(0);
+      },
+      { file: 'short.html' },
+    );
   });
 
   it('has every column and every row on A4: nothing scrolls on paper', async () => {

@@ -174,7 +174,7 @@ describe('the output of a sweep', () => {
     ]);
     expect(sweepLines(result, plain).join(' ')).toMatch(/These runs failed.*100 records.*<wrong>/);
     expect(sweepPage(result, '')).toMatch(/1 run failed.*&lt;wrong&gt;/);
-    expect(sweepCsv(result)).toMatch(/,none,0,none,1,12000\n.*,none,1,none,1,120000\n$/);
+    expect(sweepCsv(result)).toMatch(/,none,0,none,1,12000,2000,1000,24,2\n.*,none,1,none,1,120000,.*\n$/);
   });
 
   it('fits 80 columns when every setting varies', () => {

@@ -135,7 +135,7 @@ async function run(flags: KeygenFlags): Promise<void> {
     ],
     [
       'Warning',
-      !flags.profile && 'without --profile, this file cannot create a shared or guarded consortium',
+      flags.profile ? null : 'without --profile, this file cannot create a shared or guarded consortium',
     ],
     ...['bls', 'identity', 'vrf', 'x25519'].map((name): Fact => [name, hex[name]]),
     ['Written', `${created ? `${files.keystore} (encrypted, never send it); ` : ''}${files.keys} (public)`],

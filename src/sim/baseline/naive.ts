@@ -10,7 +10,14 @@ import type { NetworkModel } from '../../virtual/network.js';
 import type { Random } from '../../virtual/random.js';
 import type { TraceEvent } from '../../virtual/trace.js';
 import type { Traffic } from '../../virtual/traffic.js';
-import { NO_EFFECTS, type NodeEffects, SILENT_NODE, type SimNode, World } from '../../virtual/world.js';
+import {
+  NO_EFFECTS,
+  type NodeEffects,
+  SILENT_NODE,
+  type SimNode,
+  type StopReason,
+  World,
+} from '../../virtual/world.js';
 import { NaiveMessages } from './naive-messages.js';
 import { NaiveUnion, type UnionResult } from './naive-union.js';
 
