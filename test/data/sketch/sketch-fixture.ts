@@ -1,5 +1,6 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { concatBytes, toHex, uint64, utf8 } from '../../../src/crypto/encoding/bytes.js';
+import { getOrInsert } from '../../../src/data/maps.js';
 import { Sketch } from '../../../src/data/sketch/sketch.js';
 import { type DigestPair, SketchItems } from '../../../src/data/sketch/sketch-items.js';
 import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
@@ -15,8 +16,13 @@ export const record = (i: number, version = 0): DigestPair => ({
   digest: digest(`record ${i}`, version),
 });
 
+/** Tests draw many sketches of the same records, which are hashed only once. */
+const knownRecords = new Map<string, DigestPair>();
+
 export const records = (from: number, to: number, version = 0): DigestPair[] =>
-  Array.from({ length: to - from }, (_, i) => record(from + i, version));
+  Array.from({ length: to - from }, (_, i) =>
+    getOrInsert(knownRecords, `${from + i} ${version}`, () => record(from + i, version)),
+  );
 
 export const sketch = (under: SketchKey, of: readonly DigestPair[]): Sketch =>
   new Sketch(SketchItems.fromRecords(under, of));
