@@ -13,7 +13,8 @@ const ERRORS: Record<OptionalCheck, RegExp> = {
   partitions: /^VALUE_INVALID belongs to partition/,
   proofs: /^MANIFEST_MALFORMED .*(proof|ceremony)/,
   spelling: /^RECEIPT_SPELLING_UNCHECKED/,
-  terms: /^(TERMS_INVALID|SCHEMA_|MANIFEST_KEY_INVALID|RECONFIGURATION_OPRF_KEY)/,
+  terms:
+    /^(TERMS_INVALID|SCHEMA_|MANIFEST_KEY_INVALID|PROFILE_(PROTECTS_NOTHING|HASH_PARTITION)|RECONFIGURATION_OPRF_KEY)/,
 };
 
 /** Returns the vectors that need none of these checks. */
