@@ -155,6 +155,7 @@ describe.skipIf(!hasSoftHsm)('a private consortium in which north has a token', 
     const banks = Object.fromEntries(FOUNDERS.map((bank, i) => [bank, addresses[i]]));
     world.write('consortium.json', {
       schema: 'schema.json',
+      profile: 'private',
       banks,
       epochs: { gatherMs: 600_000 },
     });
