@@ -4,6 +4,7 @@ import { compareBytes, equalBytes, toHex } from '../../../crypto/encoding/bytes.
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { MerkleTree } from '../../../crypto/merkle/merkle.js';
 import type { LeafProof } from '../../../data/base/opening.js';
+import { optionError } from '../../../data/option-error.js';
 import { findRow, type OutcomeRow, type Result, type UndecidedKey } from '../../../data/outcome/result.js';
 import { ResultTree } from '../../../data/outcome/result-tree.js';
 import { partitionPoint } from '../../../data/schema/integer.js';
@@ -106,7 +107,7 @@ export class ReceiptIssuer {
    * key without a row also needs `transcript`, the proof of its OPRF output; the error gives the `digest` to
    * request it for.
    * @throws {@link ReceiptError} `RECEIPT_KEY_ABSENT`, `RECEIPT_NEEDS_TRANSCRIPT`, `RECEIPT_NOT_PROVEN` or
-   * `RECEIPT_SPELLING_UNCHECKED`; `OprfProtocolError`; `ValueError`
+   * `RECEIPT_SPELLING_UNCHECKED`; `OprfProtocolError`; `ValueError`; `OPTION_INVALID`
    */
   receipt(
     key: readonly string[],
@@ -114,6 +115,7 @@ export class ReceiptIssuer {
   ): ReceiptDocument {
     const { manifest } = this.#sealed;
     const { absent = false, transcript } = options;
+    if (typeof absent !== 'boolean') optionError('absent', 'is neither true nor false');
     const digest = digestOfKey(manifest.schema, key);
     const row = findRow(this.#result, digest);
     if (row) {
