@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { loadBls } from '../../src/crypto/bls/load.js';
 import { edwardsKeyFault } from '../../src/crypto/keys/public-key.js';
-import { oncePerProcess, oncePerRun } from './cache.js';
+import { oncePerProcess, oncePerRun, withCachedMethods } from './cache.js';
 
 it('computes once for equal arguments, and never confuses different ones', () => {
   const point = { X: 1n, Y: 2n, Z: 3n };
@@ -34,6 +34,13 @@ it('computes every time if the cache is turned off', () => {
   let calls = 0;
   const cached = oncePerRun('off', () => calls++);
   expect([cached(), cached()]).toEqual([0, 1]);
+});
+
+it('shares the named methods among the backends of one library, and with no other library', () => {
+  let calls = 0;
+  const create = withCachedMethods(() => ({ next: () => calls++ }), ['next']);
+  const library = {};
+  expect([library, library, {}].map((each) => create(each).next())).toEqual([0, 0, 1]);
 });
 
 it('is applied to the sources', () => {

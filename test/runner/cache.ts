@@ -64,6 +64,24 @@ export function oncePerProcess<F extends PureFunction>(pure: F, identify?: Ident
   return intercept(pure, resultOf, identify);
 }
 
+/** Wraps a function that makes a backend from a library, so that all backends of one library share the results of these methods. */
+export function withCachedMethods<Library extends object, Name extends string>(
+  create: (library: Library) => Record<Name, PureFunction>,
+  names: readonly Name[],
+  identify?: Identify,
+): typeof create {
+  const methods = new WeakMap<Library, object>();
+  return (library) => {
+    const backend = create(library);
+    if (!isCaching()) return backend;
+    if (!methods.has(library)) {
+      const entries = names.map((name) => [name, oncePerProcess(backend[name], identify)]);
+      methods.set(library, Object.fromEntries(entries));
+    }
+    return { ...backend, ...methods.get(library) };
+  };
+}
+
 /** Waits while another process holds a claim. Banks that start together all need the same results at the same moment. */
 function waitForRelease(claim: string): void {
   for (let waited = 0; waited < MAX_WAIT_MS && existsSync(claim); waited += POLL_MS)
