@@ -1,5 +1,6 @@
 // Follows docs/guides/load-results.md with the real psql and duckdb, on the files of a dry run and of a node.
 import { execFileSync } from 'node:child_process';
+import { chmodSync } from 'node:fs';
 import { delimiter, dirname } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { defineSchema } from '../../src/index.js';
@@ -134,5 +135,29 @@ describe.each([
     expect(sql('SELECT key_text, state FROM breaks ORDER BY 1;')).toBe(
       'A|unresolved\nB|unresolved\nC|unresolved\n',
     );
+  });
+
+  if (name !== 'postgres') return;
+
+  it.runIf(programs)('loads a text with the line \\. from a file on the server', async () => {
+    const { folder, shell, expectRows } = await createMirror();
+    const file = folder.write(
+      'table.csv',
+      ['account,owner,balance', ...STEADY, 'A,"a\n\\.\nb",1\n'].join('\n'),
+    );
+    // The server may run as another user.
+    for (const path of [folder.path, file]) chmodSync(path, 0o755);
+    folder.write('load.sh', block(name).replace('\\copy', 'COPY').replace('pstdin', `'${file}'`));
+    shell('sh load.sh table.csv 0 null');
+    expectRows(['A|a\n\\.\nb|1.00|-|false']);
+  });
+
+  it.runIf(programs)('exports JSON that keeps its backslashes, as read-files.md advises', async () => {
+    const { folder, shell, sql } = await createMirror();
+    sql(`CREATE TABLE t AS SELECT 'A' AS account, 'a\\b\n"c"' AS owner, 1 AS balance;`);
+    folder.write('schema.json', SCHEMA);
+    folder.write('a.jsonl', shell(/`(psql -At .*?)`/.exec(textOf('docs/guides/read-files.md'))![1]!));
+    await concordat(folder.path, 'reconcile', '--schema', 'schema.json', 'a.jsonl');
+    expect(folder.text('out/reconciled.csv')).toContain('A,"a\\b\n""c""",1.00');
   });
 });
