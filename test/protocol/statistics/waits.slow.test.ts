@@ -107,6 +107,14 @@ it('an input that deals and falls silent costs the proving time once', () => {
   expect(net.now).toBeLessThan(PROVING_TIME + 15 * DELTA);
 });
 
+it.each([1.5, 10])('more than f dealers whose proofs take %d proving times cost no view', (factor) => {
+  const net = run([0, 1, 2, 3], {
+    work: (bank, { type }) => (type === 'prove' && [third, last].includes(bank) ? factor * PROVING_TIME : 0),
+  });
+  expect(views(net)).toEqual([0]);
+  expect(net.now).toBeLessThan(PROVING_TIME + 15 * DELTA);
+});
+
 describe('honest banks that use all of the proving time', () => {
   const ALL = [0, 1, 2, 3];
   const work = () => PROVING_TIME / 2 - DELTA / 10;
