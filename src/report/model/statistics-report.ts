@@ -31,7 +31,7 @@ export function statisticsWithheld(
       ? 'no totals: the figures of a bank in the sum were not proven'
       : `no totals: ${AS_DECLARED}, they were impossible for the agreed data, so some bank’s figures are false`;
   return banks.length < least
-    ? `no totals: with ${banks.length} banks they would reveal one bank’s figures; they are opened over ${least} or more`
+    ? `no totals: with so few banks they would reveal one bank’s figures; they are opened over ${least} or more`
     : `no totals: the statistics of fewer than ${least} banks were available, so their sum would reveal one bank’s figures`;
 }
 
