@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
-import { parseWarningsFor, parseWarningsOf } from '../../../src/report/text/parse-warnings.js';
+import { parseWarningsOf } from '../../../src/report/text/parse-warnings.js';
 import type { BankColumns } from '../../../src/sources/bank-tables.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 import { differences } from './findings-fixture.js';
@@ -49,15 +49,16 @@ describe('a field gets a parse warning', () => {
   });
 
   it('in a bank’s report only for that bank’s own file', () => {
-    const warnings = parseWarningsOf([plain, without('b'), without('c'), zeros], differing('limit'));
-    expect(parseWarningsFor('a', warnings)).toEqual([]);
-    expect(parseWarningsFor('b', warnings)).toEqual([
+    const warningsFor = (reader: string) =>
+      parseWarningsOf([plain, without('b'), without('c'), zeros], differing('limit'), reader);
+    expect(warningsFor('a')).toEqual([]);
+    expect(warningsFor('b')).toEqual([
       {
         field: 'limit',
         banks: ['b'],
-        text: 'Check whether limit has another name in your file: no column was taken for it',
+        text: 'Check whether limit has another name in the files of b: none of their columns was taken for it',
       },
     ]);
-    expect(parseWarningsFor('z', warnings)[0]!.text).toContain('"5.000" became 5.00');
+    expect(warningsFor('z')[0]!.text).toContain('"5.000" became 5.00');
   });
 });
