@@ -28,5 +28,5 @@ export const REDUNDANT_CHECKS = {
   'verifyHistory: seals.length > 0': 'Reading the epoch of a missing last seal throws.',
 };
 
-/** This check is not redundant, but its vector has 1,002 seals, so only skipped-seals.long.test.ts builds it. */
+/** This check is not redundant, but its vector has 1,002 seals, so only skipped-seals.isolated.slow.test.ts builds it. */
 export const SKIPPED_SEALS_CHECK = 'checkChain: documents.length - linked <= 1000';

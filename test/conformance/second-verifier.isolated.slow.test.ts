@@ -4,6 +4,7 @@ import { tableOfLength } from './generator/tables.js';
 import { REDUNDANT_CHECKS, SKIPPED_SEALS_CHECK } from './redundant-checks.js';
 import { removeEachCheck } from './removed-checks.js';
 import { CACHED_MODULES, loadSecondVerifier, OMITTED } from './second-verifier.isolated.js';
+import { DOCUMENT_KINDS } from './vectors.js';
 import { ours, verdictOf } from './verifiers.js';
 
 const second = await loadSecondVerifier();
@@ -32,4 +33,22 @@ describe('the second verifier', () => {
     const { faults } = await compareVerifiers(second, { count: 300, seed: 2, omitted: OMITTED });
     expect(faults.slice(0, 3), `${faults.length} differences`).toEqual([]);
   });
+});
+
+it('the second verifier agrees with ours on 10,000 altered documents', {
+  tags: 'long',
+  timeout: 1_200_000,
+}, async () => {
+  const seed = Number(process.env.SEED ?? 3);
+  const { faults, counts } = await compareVerifiers(second, { count: 10_000, seed, omitted: OMITTED });
+  expect(faults.slice(0, 3), `${faults.length} differences with SEED=${seed}`).toEqual([]);
+  // Agreement would show little if every document failed at its form or its signatures.
+  for (const outcome of [
+    ...DOCUMENT_KINDS.map((kind) => `${kind} resigned valid`),
+    'seal resigned SEAL_HEADER_INVALID',
+    'seal summarised SEAL_COMMIT_INVALID',
+    'history resigned SEALED_EPOCH_INVALID',
+    'receipt resigned RECEIPT_NOT_PROVEN',
+  ])
+    expect(counts[outcome], outcome).toBeGreaterThan(0);
 });

@@ -14,3 +14,14 @@ describe('the resolution among four executors, in every state', () => {
     });
   });
 });
+
+it('the resolution keeps its guarantees in every state, even if the functions of honest banks differ', {
+  tags: 'long',
+}, () => {
+  expect(searchResolution(epoch, 2)).toEqual({
+    states: 394,
+    bankStates: 8138,
+    certified: [0, 1],
+    found: null,
+  });
+});

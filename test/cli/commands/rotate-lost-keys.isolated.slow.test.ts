@@ -6,7 +6,10 @@ import { APPROVE, INSTALL, SIGN, START, useRotatingNodes, verify } from './rotat
 const { world, must, startRotation, finishFirstRotation, sealUnderSuccessor } = useRotatingNodes();
 beforeAll(finishFirstRotation, 240_000);
 
-it('the commands of the guide readmit a bank that lost its keys', { timeout: 240_000 }, async () => {
+it('the commands of the guide readmit a bank that lost its keys', {
+  tags: 'long',
+  timeout: 240_000,
+}, async () => {
   await world.halt('b');
   for (const path of ['rotation', 'b/keystore.json']) rmSync(world.at(path), { recursive: true });
   await startRotation('b', START.replace(/--old \S+/, '--lost'));

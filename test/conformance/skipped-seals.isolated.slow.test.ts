@@ -22,7 +22,10 @@ function recomputingBls() {
   return { '@noble/curves/bls12-381.js': { bls12_381: { G1: cachedBls(bls12_381).G1, longSignatures } } };
 }
 
-it('both verifiers accept 1,000 skipped seals, and refuse 1,001', { timeout: 1_200_000 }, async () => {
+it('both verifiers accept 1,000 skipped seals, and refuse 1,001', {
+  tags: 'long',
+  timeout: 1_200_000,
+}, async () => {
   const input = historyWithSkippedSeals(1001);
   const above = { name: 'above the limit', kind: 'history', input, valid: false } as const;
   const at = { ...above, name: 'at the limit', input: { ...input, seals: input.seals.slice(0, -1) } };
