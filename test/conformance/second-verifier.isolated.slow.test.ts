@@ -17,7 +17,9 @@ describe('the second verifier', () => {
     );
   });
 
-  it('fails a vector without any one of its checks, unless that check is listed with a reason', async () => {
+  it('fails a vector without any one of its checks, unless that check is listed with a reason', {
+    tags: 'long',
+  }, async () => {
     const { checks, unneeded } = await removeEachCheck(vectorsWithout(OMITTED), CACHED_MODULES);
     expect(checks.size).toBeGreaterThan(150);
     expect(unneeded.sort()).toEqual([...Object.keys(REDUNDANT_CHECKS), SKIPPED_SEALS_CHECK].sort());

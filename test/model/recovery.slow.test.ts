@@ -9,7 +9,7 @@ describe('the link of a recovery, in every state', () => {
     },
   );
 
-  it.each(RECOVERY_WEAKENINGS)('fails if %s', (_, members, rules, found) => {
+  it.each(RECOVERY_WEAKENINGS)('fails if %s', { tags: 'long' }, (_, members, rules, found) => {
     expect(searchRecovery(2, members, rules).found).toBe(found);
   });
 });

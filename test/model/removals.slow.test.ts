@@ -10,7 +10,7 @@ import { PAIR_BOUNDS, withChange, withoutRule } from './traces.js';
 const golden = (name: string): string =>
   readFileSync(new URL(`../golden/model-${name}.txt`, import.meta.url), 'utf8');
 
-describe('without one rule of consensus', () => {
+describe('without one rule of consensus', { tags: 'long' }, () => {
   it.each(REMOVALS.filter(({ redundant }) => !redundant))(
     '$name: two values are decided, or unattested contents are prepared',
     (removal) => {
@@ -29,7 +29,7 @@ describe('two honest banks among Byzantine ones', () => {
     },
   );
 
-  it.each(CHANGES)('one is omitted without this rule: $rule', (change) => {
+  it.each(CHANGES)('one is omitted without this rule: $rule', { tags: 'long' }, (change) => {
     expect(withChange(change).text).toBe(golden(`inclusion-${change.name}`));
   });
 });

@@ -17,10 +17,14 @@ it('a node whose link is too slow for Δ names the remedy', async () => {
 it.each([
   ['new bank', 3000],
   ['disputes', 300],
-] as const)('the task "%s" takes at most twice the bytes at the advised Δ', async (task, rows) => {
-  const terms = { task, profile: 'shared', banks: 4, rows } as const;
-  const fast = await runCase({ ...terms, kbit: Infinity, delta: 1000 });
-  const slow = await runCase({ ...terms, kbit: 256, delta: advisedDelta(256) });
-  expect(slow.bytes).toBeLessThanOrEqual(2 * fast.bytes);
-  expect(slow.warnings.has('link slow')).toBe(false);
-});
+] as const)(
+  'the task "%s" takes at most twice the bytes at the advised Δ',
+  { tags: 'long' },
+  async (task, rows) => {
+    const terms = { task, profile: 'shared', banks: 4, rows } as const;
+    const fast = await runCase({ ...terms, kbit: Infinity, delta: 1000 });
+    const slow = await runCase({ ...terms, kbit: 256, delta: advisedDelta(256) });
+    expect(slow.bytes).toBeLessThanOrEqual(2 * fast.bytes);
+    expect(slow.warnings.has('link slow')).toBe(false);
+  },
+);

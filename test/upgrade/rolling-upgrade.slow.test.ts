@@ -284,7 +284,7 @@ describe('a rolling upgrade from the shared profile to the guarded one', { timeo
   });
 });
 
-describe('a rolling upgrade under the private profile', { timeout: 300_000 }, () => {
+describe('a rolling upgrade under the private profile', { tags: 'long', timeout: 300_000 }, () => {
   useScheduledStory();
 
   it('begins with a consortium that the old release has created', async () => {
@@ -382,7 +382,7 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
   });
 });
 
-describe('a consortium that has halted under the old release', { timeout: 300_000 }, () => {
+describe('a consortium that has halted under the old release', { tags: 'long', timeout: 300_000 }, () => {
   useScheduledStory();
 
   it('is recovered by the new release, without first starting its nodes, and keeps its history', async () => {

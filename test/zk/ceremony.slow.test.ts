@@ -214,7 +214,9 @@ describe('a ceremony', () => {
       expect(refusal(await ceremony(copyWith({ steps: first(count) }), ...args), 2)).toMatch(reason);
   });
 
-  it('is unchanged by an aborted step, keeps a concurrent step, and records no step twice', async () => {
+  it('is unchanged by an aborted step, keeps a concurrent step, and records no step twice', {
+    tags: 'long',
+  }, async () => {
     const copy = copyWith({ steps: [] });
     const folder = copy.at('setup');
     const [stop, before] = [new AbortController(), readdirSync(folder)];
@@ -229,7 +231,9 @@ describe('a ceremony', () => {
     expect(readCeremonyState(folder).transcript.steps).toEqual(first(2));
   });
 
-  it('finds keys that are not its result, and writes them again when it is finished again', async () => {
+  it('finds keys that are not its result, and writes them again when it is finished again', {
+    tags: 'long',
+  }, async () => {
     const folder = copyWith({});
     writeFileSync(folder.at('setup/proving.zkey'), fileAt(4));
     expect(await objection(folder)).toMatch(/proving.zkey is not its result/);

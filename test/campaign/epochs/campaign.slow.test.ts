@@ -105,7 +105,7 @@ describe('agreement alone', () => {
   const campaign = new ConsensusCampaign();
 
   it('holds, whatever f banks do, and ends once everything has healed', () => {
-    const runs = seeds(1, sweep(300, 1800)).map((seed) => ({
+    const runs = seeds(1, sweep(100, 1800)).map((seed) => ({
       seed,
       ...campaign.run(drawConsensusScenario(seed)),
     }));
@@ -188,7 +188,7 @@ describe('whole epochs with real cryptography', () => {
     const small = seeds(1, 800)
       .map((seed) => drawScenario(seed))
       .filter(({ banks, records, epochs }) => banks === 4 && records <= 24 && epochs === 2)
-      .slice(0, sweep(12, 40));
+      .slice(0, sweep(4, 40));
     const runs = small.map((scenario) => ({ seed: scenario.seed, ...campaign.run(scenario) }));
     expect(runs.flatMap(({ seed, violations }) => violations.map((each) => `${seed}: ${each}`))).toEqual([]);
     expect(runs.some(({ viewChanged }) => viewChanged)).toBe(true);

@@ -78,7 +78,7 @@ describe('operators who follow the advice of their nodes recover', () => {
   });
 });
 
-describe('the checks notice', () => {
+describe('the checks notice', { tags: 'long' }, () => {
   async function expectViolation(guarantee: string, ...scenario: Parameters<typeof run>) {
     expect((await run(...scenario)).violations).toContainEqual(expect.stringMatching(`^${guarantee}: `));
   }

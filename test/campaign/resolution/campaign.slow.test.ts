@@ -34,7 +34,9 @@ describe('epochs with a reconcile function', () => {
     expect(campaign.run(campaign.draw(2000270)).violations).toEqual([]);
   });
 
-  it('allow further replies to a bank that crashes on each day of a long wait for the OPRF', () => {
+  it('allow further replies to a bank that crashes on each day of a long wait for the OPRF', {
+    tags: 'long',
+  }, () => {
     expect(campaign.run(campaign.draw(8000272)).violations).toEqual([]);
   });
 

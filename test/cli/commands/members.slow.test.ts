@@ -154,7 +154,7 @@ describe('the guide to changing members and terms, under the private profile', (
   });
 });
 
-describe('a consortium with a replicated log and no table', () => {
+describe('a consortium with a replicated log and no table', { tags: 'long' }, () => {
   it('removes a bank, and takes it back with new keys and an empty store', { timeout: 300_000 }, async () => {
     const [http, ...addresses] = await freeAddresses(5);
     const banks = Object.fromEntries([...'abcd'].map((bank, i) => [bank, addresses[i]]));

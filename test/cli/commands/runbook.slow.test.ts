@@ -176,7 +176,7 @@ describe('four banks that follow the runbook', { timeout: 400_000 }, () => {
     );
   });
 
-  it('recover without a member, and with a new one', async () => {
+  it('recover without a member, and with a new one', { tags: 'long' }, async () => {
     const staying = ['east', 'north', 'south'];
     const joining = await startJoining('central', addresses[4]!);
     await agreeOnEpoch(staying);
@@ -188,7 +188,7 @@ describe('four banks that follow the runbook', { timeout: 400_000 }, () => {
     expect(sealOf('central', 5).inputs).toEqual(['central', ...staying]);
   });
 
-  it('replace a member that is gone, with an ordinary successor', async () => {
+  it('replace a member that is gone, with an ordinary successor', { tags: 'long' }, async () => {
     const staying = ['central', 'east', 'north'];
     const removal = start('npx concordat node remove-bank south --config $BANK/node.json');
     expect(await outputOf(removal, 2)).toContain('--replaces');
@@ -211,7 +211,7 @@ describe('four banks that follow the runbook', { timeout: 400_000 }, () => {
   });
 });
 
-describe('a backup that is taken while epochs run', { timeout: 400_000 }, () => {
+describe('a backup that is taken while epochs run', { tags: 'long', timeout: 400_000 }, () => {
   it('restores a node that seals again', async () => {
     const banks = BANKS.map((bank) => `copy-${bank}`);
     // The others must not wait ten minutes for a bank that is away.

@@ -218,7 +218,7 @@ describe.skipIf(!hasSoftHsm)('a private consortium in which north has a token', 
     expect(existsSync(world.at('north/successors/2.succession.json'))).toBe(true);
   });
 
-  it('admits a bank that has a token too', async () => {
+  it('admits a bank that has a token too', { tags: 'long' }, async () => {
     await must(`${ENROL_NEW} --kdf-cost 10`, 'central');
     const joining = start('node join --bank central --data export.csv --pin-file pin');
     await said(joining, 'waiting for');
@@ -232,7 +232,7 @@ describe.skipIf(!hasSoftHsm)('a private consortium in which north has a token', 
     expect(world.json('south/results/000003/seal.json').inputs).toHaveLength(5);
   });
 
-  it('removes a bank', async () => {
+  it('removes a bank', { tags: 'long' }, async () => {
     const staying = ['north', 'central', 'south', 'east'];
     const removing = staying.map((bank) => start('node remove-bank west --config $BANK/node.json', bank));
     for (const run of removing) await said(run, 'for the node to switch');
@@ -240,7 +240,9 @@ describe.skipIf(!hasSoftHsm)('a private consortium in which north has a token', 
     await expectDone(removing);
   });
 
-  it('stops the nodes whose tokens are gone, and seals the epoch when they are back', async () => {
+  it('stops the nodes whose tokens are gone, and seals the epoch when they are back', {
+    tags: 'long',
+  }, async () => {
     const run = (bank: string) => start('node --config $BANK/node.json --until 5', bank);
     const nodes = ['north', 'central'].map(run);
     for (const node of nodes) await said(node, 'in service');

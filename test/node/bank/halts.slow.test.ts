@@ -343,7 +343,7 @@ describe('without a known cause', () => {
     await expectSealedAndReady(cluster);
   });
 
-  it('OPRF evaluations are no halt for as long as they advance', async () => {
+  it('OPRF evaluations are no halt for as long as they advance', { tags: 'long' }, async () => {
     const cluster = await afterFirstEpoch(PRIVATE);
     const evaluating = vi.spyOn(OprfParticipant.prototype, 'withOutputs').mockReturnValue(null);
     keepGrantingEvaluations(cluster);
@@ -354,7 +354,7 @@ describe('without a known cause', () => {
     expect(cluster.errors).toEqual([]);
   });
 
-  it('OPRF evaluations on which the epoch does not depend cannot hide a halt', async () => {
+  it('OPRF evaluations on which the epoch does not depend cannot hide a halt', { tags: 'long' }, async () => {
     const cluster = await afterFirstEpoch(PRIVATE);
     dropMessages('result');
     keepGrantingEvaluations(cluster);

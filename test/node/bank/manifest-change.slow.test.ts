@@ -9,6 +9,7 @@ const MINUTE = 60_000;
 
 describe('a change of manifest', () => {
   it('succeeds 20 times of 20 on a five-second schedule, with operators up to a minute apart', {
+    tags: 'long',
     timeout: 600_000,
   }, async () => {
     const cluster = new TableCluster({ config: { epochs: { cron: `*/${PERIOD_MS / 1000} * * * * *` } } });

@@ -58,7 +58,7 @@ async function afterCrashLoop({ seed, downMs, westReturns }: Outage) {
   return { view: repair.view, waitMs: scheduler.now - repair.at };
 }
 
-describe('an epoch after a crash loop of an hour', () => {
+describe('an epoch after a crash loop of an hour', { tags: 'long' }, () => {
   it.each<Outage>([
     { seed: 1, downMs: 110_000, westReturns: true },
     { seed: 2, downMs: 45_000, westReturns: false },

@@ -78,7 +78,9 @@ const linesOf = (bank: string, msg: string) =>
 const MEDIAN =
   'return input.disputes.map(({ key, sorted }) => ({ row: { ...key, price: sorted.price[1] } }));';
 
-it('certifies a function that takes 30 s and queries a database, although a node is killed during the call', async () => {
+it('certifies a function that takes 30 s and queries a database, although a node is killed during the call', {
+  tags: 'long',
+}, async () => {
   const sqlite = createRequire(import.meta.url).resolve('@photostructure/sqlite');
   await configure(
     120_000,

@@ -8,6 +8,7 @@ import { NodeProcesses, Submitters } from './node-processes.js';
 import { BANKS, founded, KEYS, newKeys, until } from './world.js';
 
 it('real nodes keep one ledger, and execute every acknowledged operation exactly once', {
+  tags: 'long',
   timeout: 300_000,
 }, async ({ onTestFinished, onTestFailed }) => {
   build();

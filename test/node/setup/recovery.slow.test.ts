@@ -190,7 +190,7 @@ describe('a recovery lets the banks seal again', () => {
 });
 
 describe('a power cut at any write can be resumed', () => {
-  it('in the second step', { timeout: 400_000 }, async () => {
+  it('in the second step', { tags: 'long', timeout: 400_000 }, async () => {
     const cluster = await running(1, PRIVATE);
     const rewind = checkpoint(cluster);
     const attempt = new RecoveryAttempt(cluster);

@@ -204,7 +204,9 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
     for (const alarm of ['evidence', 'second copy', 'amnesia']) expect(logged(alarm)).toEqual([]);
   });
 
-  it('a cancelled epoch waits for its node, mixed cuts are refused, and the next epoch has one cut again', async () => {
+  it('a cancelled epoch waits for its node, mixed cuts are refused, and the next epoch has one cut again', {
+    tags: 'long',
+  }, async () => {
     // West stays away from now on, so the others must not wait for it.
     const live = BANKS.slice(0, 3);
     const fileOf = (bank: string, index: number) => `${bank}/partitions/${index}/node.json`;
@@ -247,7 +249,9 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
     expect(existsSync(folder.at('south/seals/000001.json'))).toBe(false);
   });
 
-  it('combined seals go on after a removal with a new schema, and after a key rotation', async () => {
+  it('combined seals go on after a removal with a new schema, and after a key rotation', {
+    tags: 'long',
+  }, async () => {
     const live = BANKS.slice(0, 3);
     const at = async (bank: string, command: string) =>
       JSON.parse((await concurrently(folder.at(bank), ...`${command} --json`.split(' '))).stdout);

@@ -31,7 +31,7 @@ describe('the size of messages', () => {
     }
   });
 
-  it('thirty-one banks agree on a thousand records, ten of them lying', async () => {
+  it('thirty-one banks agree on a thousand records, ten of them lying', { tags: 'long' }, async () => {
     const report = await simulationReport({ banks: 31, records: 1000, adversaries: ['falsify'] });
     expectSound(report);
     expect(ratio(report)).toBeGreaterThan(40);
