@@ -64,21 +64,19 @@ describe('the command line', () => {
     ]);
   });
 
-  it(
-    'loads only the named command, and the simulator only if that command simulates',
-    { tags: 'long' },
-    async () => {
-      const { stdout } = await concordat(ROOT, '--help');
-      const names = [...stdout.matchAll(/^ {2}(?!help)([a-z]+) /gm)].map(([, name]) => name!);
-      expect(names).toEqual(expect.arrayContaining([...SIMULATING, 'reconcile', 'node']));
-      for (const name of names) {
-        const loaded = loadedBy('help', name);
-        expect(loaded.filter(isCommand)).toEqual([JOB_COMMANDS[name] ?? `cli/commands/${name}.js`]);
-        if (!SIMULATING.includes(name)) expect(simulatorIn(loaded), name).toEqual([]);
-      }
-    },
-    300_000,
-  );
+  it('loads only the named command, and the simulator only if that command simulates', {
+    tags: 'long',
+    timeout: 300_000,
+  }, async () => {
+    const { stdout } = await concordat(ROOT, '--help');
+    const names = [...stdout.matchAll(/^ {2}(?!help)([a-z]+) /gm)].map(([, name]) => name!);
+    expect(names).toEqual(expect.arrayContaining([...SIMULATING, 'reconcile', 'node']));
+    for (const name of names) {
+      const loaded = loadedBy('help', name);
+      expect(loaded.filter(isCommand)).toEqual([JOB_COMMANDS[name] ?? `cli/commands/${name}.js`]);
+      if (!SIMULATING.includes(name)) expect(simulatorIn(loaded), name).toEqual([]);
+    }
+  });
 
   it('reconciles and verifies without the simulator, unless --baseline is given', () => {
     const reconcile = ['reconcile', '--schema', 'schema.json', ...writeConsortium(folder.path)];

@@ -21,13 +21,11 @@ afterAll(() => {
   folder.remove();
 });
 
-it(
-  'a missing development proving key is generated into the cache, and equals the repository’s copy',
-  { tags: 'long' },
-  async () => {
-    const file = await cacheDevelopmentZkey();
-    expect(developmentZkeyFile()).toBe(file);
-    expect(developmentZkey().equals(developmentZkey('circuits/development.zkey.br'))).toBe(true);
-  },
-  600_000,
-);
+it('a missing development proving key is generated into the cache, and equals the repository’s copy', {
+  tags: 'long',
+  timeout: 600_000,
+}, async () => {
+  const file = await cacheDevelopmentZkey();
+  expect(developmentZkeyFile()).toBe(file);
+  expect(developmentZkey().equals(developmentZkey('circuits/development.zkey.br'))).toBe(true);
+});

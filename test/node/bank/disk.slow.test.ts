@@ -25,73 +25,71 @@ function rowsOf(bank: string, k: number) {
   return (k < 990 ? 'cd' : 'd').includes(bank) ? [{ k, v: 'rare' }] : [];
 }
 
-it(
-  'an unchanged epoch with 1,000 open breaks keeps at most 10 kB, and pruning keeps seals and ledger',
-  { tags: 'long' },
-  async () => {
-    const world = new EmbeddedWorld();
-    const added = vi.spyOn(ResultWriter.prototype, 'add');
-    onTestFinished(async () => {
-      added.mockRestore();
-      await world.closeAll();
-      world.remove();
-    });
-    await world.configure();
-    const [listen] = await freeAddresses(1);
-    world.secret('a/token', TOKEN);
-    world.alter('a/node.json', { http: { listen, tokenFile: 'token' } });
-    const manifest = manifestDocument(founded(KEYS, schema));
-    for (const bank of BANKS) world.write(`${bank}/manifest.json`, manifest);
-    const open = async () => {
-      for (const bank of BANKS)
-        await world.open(bank, {
-          records: () => Array.from({ length: BREAKS }, (_, k) => rowsOf(bank, k)).flat(),
-        });
-    };
-    /** Sums a closed bank's files, except those of the current epoch, which the next one replaces. */
-    const keptBytes = (bank: string): number =>
-      readdirSync(world.at(bank), { recursive: true, encoding: 'utf8' })
-        .filter((name) => /^results|^state.(breaks|from-0.(bases|history)$)/.test(name))
-        .map((name) => statSync(world.at(`${bank}/${name}`)))
-        .reduce((sum, stats) => sum + (stats.isFile() ? stats.size : 0), 0);
-
-    await open();
-    await world.seal(0);
+it('an unchanged epoch with 1,000 open breaks keeps at most 10 kB, and pruning keeps seals and ledger', {
+  tags: 'long',
+  timeout: 300_000,
+}, async () => {
+  const world = new EmbeddedWorld();
+  const added = vi.spyOn(ResultWriter.prototype, 'add');
+  onTestFinished(async () => {
+    added.mockRestore();
     await world.closeAll();
-    const before = BANKS.map(keptBytes);
-    await open();
-    await world.seal(1);
-    expect((await world.seal(2)).map(({ breaks }) => breaks!.length)).toEqual(BANKS.map(() => BREAKS));
-    await world.closeAll();
-    for (const [i, bank] of BANKS.entries())
-      expect.soft((keptBytes(bank) - before[i]!) / 2).toBeLessThanOrEqual(10_000);
+    world.remove();
+  });
+  await world.configure();
+  const [listen] = await freeAddresses(1);
+  world.secret('a/token', TOKEN);
+  world.alter('a/node.json', { http: { listen, tokenFile: 'token' } });
+  const manifest = manifestDocument(founded(KEYS, schema));
+  for (const bank of BANKS) world.write(`${bank}/manifest.json`, manifest);
+  const open = async () => {
+    for (const bank of BANKS)
+      await world.open(bank, {
+        records: () => Array.from({ length: BREAKS }, (_, k) => rowsOf(bank, k)).flat(),
+      });
+  };
+  /** Sums a closed bank's files, except those of the current epoch, which the next one replaces. */
+  const keptBytes = (bank: string): number =>
+    readdirSync(world.at(bank), { recursive: true, encoding: 'utf8' })
+      .filter((name) => /^results|^state.(breaks|from-0.(bases|history)$)/.test(name))
+      .map((name) => statSync(world.at(`${bank}/${name}`)))
+      .reduce((sum, stats) => sum + (stats.isFile() ? stats.size : 0), 0);
 
-    const ledger = await ledgerAt(world.at('d/node.json'));
-    const { id } = ledger.breaks().find(({ key }) => key === '0')!;
-    for (const bank of 'ad') world.alter(`${bank}/node.json`, { keepResults: 1 });
-    await open();
-    await world.seal(3);
-    const [last] = await world.seal(4);
-    await until(() => [...'ad'].every((bank) => !existsSync(world.at(`${bank}/results/000003`))));
-    for (const each of [await ledger.refresh(), await ledgerAt(world.at('d/node.json'))]) {
-      expect(each.row(id)).toMatchObject({ first: 0, age: 5 });
-      expect(each.verify()).toMatchObject({ seals: 5, missing: 0 });
-    }
+  await open();
+  await world.seal(0);
+  await world.closeAll();
+  const before = BANKS.map(keptBytes);
+  await open();
+  await world.seal(1);
+  expect((await world.seal(2)).map(({ breaks }) => breaks!.length)).toEqual(BANKS.map(() => BREAKS));
+  await world.closeAll();
+  for (const [i, bank] of BANKS.entries())
+    expect.soft((keptBytes(bank) - before[i]!) / 2).toBeLessThanOrEqual(10_000);
 
-    const [direct] = added.mock.calls.find(([{ bank, sealed }]) => bank === 'a' && sealed.epoch === 4)!;
-    const ids = direct.sealed.outcome!.breaks.map((each) => Buffer.from(each.id).toString('hex'));
-    expect(last!.breaks!.map((each) => each.id).sort()).toEqual(ids.sort());
-    const files = bankFiles(direct);
-    const headers = { authorization: `Bearer ${TOKEN}` };
-    for (const name of ['breaks.csv', 'explain.jsonl', 'report.html']) {
-      const served = await (await fetch(`http://${listen}/epochs/4/${name}`, { headers })).text();
-      expect(served === [...files.get(name)!].join(''), name).toBe(true);
-    }
-    expect(statSync(world.at('a/state/breaks/node.sqlite')).mode & 0o077).toBe(0);
+  const ledger = await ledgerAt(world.at('d/node.json'));
+  const { id } = ledger.breaks().find(({ key }) => key === '0')!;
+  for (const bank of 'ad') world.alter(`${bank}/node.json`, { keepResults: 1 });
+  await open();
+  await world.seal(3);
+  const [last] = await world.seal(4);
+  await until(() => [...'ad'].every((bank) => !existsSync(world.at(`${bank}/results/000003`))));
+  for (const each of [await ledger.refresh(), await ledgerAt(world.at('d/node.json'))]) {
+    expect(each.row(id)).toMatchObject({ first: 0, age: 5 });
+    expect(each.verify()).toMatchObject({ seals: 5, missing: 0 });
+  }
 
-    await world.closeAll();
-    rmSync(world.at('a/results/observations'), { recursive: true });
-    await expect(ledgerAt(world.at('a/node.json'))).rejects.toThrow('restore that folder');
-  },
-  300_000,
-);
+  const [direct] = added.mock.calls.find(([{ bank, sealed }]) => bank === 'a' && sealed.epoch === 4)!;
+  const ids = direct.sealed.outcome!.breaks.map((each) => Buffer.from(each.id).toString('hex'));
+  expect(last!.breaks!.map((each) => each.id).sort()).toEqual(ids.sort());
+  const files = bankFiles(direct);
+  const headers = { authorization: `Bearer ${TOKEN}` };
+  for (const name of ['breaks.csv', 'explain.jsonl', 'report.html']) {
+    const served = await (await fetch(`http://${listen}/epochs/4/${name}`, { headers })).text();
+    expect(served === [...files.get(name)!].join(''), name).toBe(true);
+  }
+  expect(statSync(world.at('a/state/breaks/node.sqlite')).mode & 0o077).toBe(0);
+
+  await world.closeAll();
+  rmSync(world.at('a/results/observations'), { recursive: true });
+  await expect(ledgerAt(world.at('a/node.json'))).rejects.toThrow('restore that folder');
+});

@@ -33,43 +33,41 @@ function datasetOf(bank: number): Dataset {
   );
 }
 
-it(
-  'a payload whose n copies exceed 64 MiB opens from unasked slices, beside revealed and withdrawn ones',
-  { tags: 'long' },
-  async () => {
-    const fixture = await consortium(N, 2, { schema });
-    const banks = others(fixture);
-    const net = new Net(fixture, {
-      datasets: banks.map(datasetOf),
-      byzantine: {
-        [WITHDRAWING_DEALER]: (packet) => {
-          if (packet.message.type !== 'release') return [packet];
-          const { reveal: _reveal, ...message } = packet.message;
-          return [{ ...packet, message }];
-        },
+it('a payload whose n copies exceed 64 MiB opens from unasked slices, beside revealed and withdrawn ones', {
+  tags: 'long',
+  timeout: 120_000,
+}, async () => {
+  const fixture = await consortium(N, 2, { schema });
+  const banks = others(fixture);
+  const net = new Net(fixture, {
+    datasets: banks.map(datasetOf),
+    byzantine: {
+      [WITHDRAWING_DEALER]: (packet) => {
+        if (packet.message.type !== 'release') return [packet];
+        const { reveal: _reveal, ...message } = packet.message;
+        return [{ ...packet, message }];
       },
-    }).start();
-    net.run(100 * DELTA, () => net.sealed(banks));
+    },
+  }).start();
+  net.run(100 * DELTA, () => net.sealed(banks));
 
-    const dealt = net.packets('slices').find(({ from }) => from === LONG_DEALER)!;
-    expect(N * dealt.message.dispersal.dispersal!.length).toBeGreaterThan(64 << 20);
-    const releases = net.packets('release');
-    const revealing = releases.filter(({ message }) => message.reveal).map(({ from }) => from);
-    expect(new Set(revealing)).toEqual(new Set(others(fixture, LONG_DEALER, WITHDRAWING_DEALER)));
-    const sliced = releases.flatMap(({ message }) => message.slices.map(({ dealer }) => dealer));
-    expect(sliced.filter((dealer) => dealer !== WITHDRAWING_DEALER)).toEqual(
-      Array((N - 1) * (K - 1)).fill(LONG_DEALER),
-    );
-    for (const { to, message } of releases)
-      expect(message.slices.map(({ dealer }) => dealer)).not.toContain(to);
-    const requested = net.packets('release-request').flatMap(({ message }) => message.dealers);
-    expect(new Set(requested)).toEqual(new Set([WITHDRAWING_DEALER]));
-    for (const bank of others(fixture, WITHDRAWING_DEALER)) {
-      const { outcome, seal } = net.output(bank, 'sealed')[0]!;
-      expect(outcome!.root).toEqual(seal.root);
-      expect(net.output(bank, 'rebuilt').map(({ dealer }) => dealer)).toEqual([WITHDRAWING_DEALER]);
-      expect(net.output(bank, 'evidence')).toEqual([]);
-    }
-  },
-  120_000,
-);
+  const dealt = net.packets('slices').find(({ from }) => from === LONG_DEALER)!;
+  expect(N * dealt.message.dispersal.dispersal!.length).toBeGreaterThan(64 << 20);
+  const releases = net.packets('release');
+  const revealing = releases.filter(({ message }) => message.reveal).map(({ from }) => from);
+  expect(new Set(revealing)).toEqual(new Set(others(fixture, LONG_DEALER, WITHDRAWING_DEALER)));
+  const sliced = releases.flatMap(({ message }) => message.slices.map(({ dealer }) => dealer));
+  expect(sliced.filter((dealer) => dealer !== WITHDRAWING_DEALER)).toEqual(
+    Array((N - 1) * (K - 1)).fill(LONG_DEALER),
+  );
+  for (const { to, message } of releases)
+    expect(message.slices.map(({ dealer }) => dealer)).not.toContain(to);
+  const requested = net.packets('release-request').flatMap(({ message }) => message.dealers);
+  expect(new Set(requested)).toEqual(new Set([WITHDRAWING_DEALER]));
+  for (const bank of others(fixture, WITHDRAWING_DEALER)) {
+    const { outcome, seal } = net.output(bank, 'sealed')[0]!;
+    expect(outcome!.root).toEqual(seal.root);
+    expect(net.output(bank, 'rebuilt').map(({ dealer }) => dealer)).toEqual([WITHDRAWING_DEALER]);
+    expect(net.output(bank, 'evidence')).toEqual([]);
+  }
+});
