@@ -1,5 +1,5 @@
 // Loads the verifier of examples/ with cached cryptography. Only that verifier sees the cached modules.
-// It replaces modules, so only isolated and long tests may import it.
+// It replaces modules, so only isolated tests may import it.
 import { join } from 'node:path';
 import * as bls from '@noble/curves/bls12-381.js';
 import * as edwards from '@noble/curves/ed25519.js';

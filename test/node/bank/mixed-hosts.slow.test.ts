@@ -19,7 +19,6 @@ const ROWS = [
 const EXAMPLE = join(ROOT, 'examples/embedded');
 
 it('two embedded banks and two nodes seal three epochs under the private profile, and refuse no message', {
-  tags: 'long',
   timeout: 300_000,
 }, async ({ onTestFinished }) => {
   build();
