@@ -2,6 +2,7 @@
 //
 //   node tools/run.mjs tools/measurements/after-seal.ts BANKS STRATEGY…
 
+import type { QuorumCertificate } from '../../src/consortium/consensus/certificate.js';
 import { fromHex } from '../../src/crypto/encoding/bytes.js';
 import type { BaseSummary } from '../../src/data/base/base.js';
 import type { DecodedDraft } from '../../src/protocol/draft/decoded-draft.js';
@@ -10,7 +11,7 @@ import type { Message } from '../../src/protocol/wire/messages.js';
 import { byteSize } from '../../src/report/text/numbers.js';
 import { resolveAdversary } from '../../src/sim/adversaries/adversaries.js';
 import type { Adversary, AttackContext } from '../../src/sim/adversaries/adversary.js';
-import { decidedValue, signMessage } from '../../src/sim/adversaries/toolkit/attack-steps.js';
+import { receivedDecision, signMessage } from '../../src/sim/adversaries/toolkit/attack-steps.js';
 import { decodeDraft, keyedData, trackDrafts } from '../../src/sim/adversaries/toolkit/drafts.js';
 import { planOnGeneratedData } from '../../src/sim/simulate/generated-plan.js';
 import { MeasuredConsortium } from '../../src/sim/simulate/measured-consortium.js';
@@ -28,7 +29,7 @@ const FRACTIONS = [1, 1 / 4, 1 / 16];
 const MAX_REPEATS = 20;
 
 interface Decision {
-  readonly value: Uint8Array;
+  readonly certificate: QuorumCertificate;
   readonly decoded: DecodedDraft;
 }
 
@@ -43,25 +44,30 @@ const pooling = (strategy: Adversary, coalition: Coalition): Adversary => ({
   ...strategy,
   attack(outgoing, context) {
     const draft = [...trackDrafts(outgoing, context).values()].at(-1);
-    const value = decidedValue(context);
-    const decoded = value && draft && decodeDraft(context, draft);
-    if (decoded) coalition.decision = { value, decoded };
+    const certificate = receivedDecision(context);
+    const decoded = certificate && draft && decodeDraft(context, draft);
+    if (decoded) coalition.decision = { certificate, decoded };
     coalition.members.set(context.index, context);
     return strategy.attack?.(outgoing, context) ?? outgoing;
   },
 });
 
 /** Returns an attacker's requests for the draft, the slices, the records, the common sketch and the table. */
-function requestsOf(context: AttackContext, { value, decoded }: Decision, base: BaseSummary): Message[] {
+function requestsOf(
+  context: AttackContext,
+  { certificate, decoded }: Decision,
+  base: BaseSummary,
+): Message[] {
   const { epoch, inputs } = decoded.draft.header;
+  const { value } = certificate;
   const isInput = inputs.includes(context.index);
   const ids = isInput
     ? decoded.table.rows.map(({ id }) => id)
     : keyedData(context, decoded).ids.map((id) => fromHex(id));
   const sizes = (whole: number) => FRACTIONS.map((fraction) => Math.ceil(fraction * whole));
-  const requests = [
+  const requests: Message[] = [
     signMessage({ type: 'want', epoch, value }, context),
-    signMessage({ type: 'release-request', epoch, value }, context),
+    { type: 'release-request', certificate },
   ];
   for (const count of sizes(ids.length)) {
     requests.push(signMessage({ type: 'fetch', epoch, value, ids: ids.slice(0, count) }, context));

@@ -60,7 +60,7 @@ export interface SecretBytes {
   readonly vrf: Uint8Array;
   /** The X25519 secret key (RFC 7748). */
   readonly x25519: Uint8Array;
-  /** The vault key, from which the bank derives salts and blinding factors. */
+  /** The vault key, from which the bank derives blinding factors and other secrets. */
   readonly vault: Uint8Array;
 }
 
@@ -253,7 +253,7 @@ export class BankSecrets implements SecretBytes {
     return this.#trackedCopy('x25519');
   }
 
-  /** The vault key, from which the bank derives salts and blinding factors. It has no public key. */
+  /** The vault key, from which the bank derives blinding factors and other secrets. It has no public key. */
   get vault(): Uint8Array {
     return this.#trackedCopy('vault');
   }

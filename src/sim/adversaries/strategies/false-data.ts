@@ -69,16 +69,16 @@ const MISCLAIMED_SHARE = 0.25;
 export const falseAttestation = defineAdversary({
   name: 'false-attestation',
   description:
-    'for a quarter of its records, commits to one version and claims another in its sketch and its votes',
+    'for a quarter of its records, deals one version and claims another in its sketch and its votes',
   records: (dataset, { random }) => {
     const falsified = (): Entry[] => {
       const rows = dataset.entries.map(({ values }) => falsifyRecord(dataset.schema, values, random));
       return [...Dataset.fromRecords(dataset.schema, rows).entries];
     };
-    const committed = falsified();
+    const dealt = falsified();
     const claimed = falsified();
     const entries = dataset.entries.map((entry, i) =>
-      random.next() < MISCLAIMED_SHARE ? { ...committed[i]!, digest: claimed[i]!.digest } : entry,
+      random.next() < MISCLAIMED_SHARE ? { ...dealt[i]!, digest: claimed[i]!.digest } : entry,
     );
     return Dataset.unchecked(dataset.schema, entries);
   },

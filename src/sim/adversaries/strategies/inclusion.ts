@@ -252,3 +252,10 @@ export const silentAsker = defineAdversary({
     ];
   },
 });
+
+/** The protocol allows this: a bank's versions need to be fixed only before any record is disclosed. */
+export const commitAfterDraft = defineAdversary({
+  name: 'commit-after-draft',
+  description: 'withholds its commitment until it has read a draft, and then requests inclusion',
+  attack: (outgoing) => withhold(outgoing, 'commitment'),
+});
