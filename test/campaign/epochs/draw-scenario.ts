@@ -91,6 +91,14 @@ const NOTICES_SHARE = 0.1;
 const ON_REVEALS = ['withdraw', 'open-selectively', 'wrong-key'];
 /** The share of scenarios with disputed keys in which the Byzantine banks also attack the opening of their payloads. */
 const REVEALS_SHARE = 0.2;
+/** Strategies against disputes, which are drawn only where Byzantine banks hold minority versions. */
+const ON_DISPUTES = [
+  'serve-nothing',
+  'false-reveal',
+  'frame-dealer',
+  'early-release-request',
+  'commit-after-draft',
+];
 /** The number of consecutive losses that Δ allows for on lossy links. */
 const LOSSES_IN_DELTA = 3;
 
@@ -281,7 +289,7 @@ function drawByzantine(banks: number, faults: number, delta: number, random: Ran
         .shuffle(
           Object.keys(adversaries).filter(
             (name) =>
-              ![...OPRF_STRATEGIES, ...BASE_STRATEGIES, ...ON_NOTICES].includes(name) &&
+              ![...OPRF_STRATEGIES, ...BASE_STRATEGIES, ...ON_NOTICES, ...ON_DISPUTES].includes(name) &&
               ![...PROVING, ...ON_OPENINGS, ...ON_RESOLUTIONS, ...ON_REVEALS].includes(name) &&
               name !== 'stale-run',
           ),

@@ -39,7 +39,7 @@ export const freshness = [
   {
     name: 'sketch-of-any-run',
     fault: 'does not bind the digest of its records to the run',
-    file: 'protocol/commitment/records-digest.ts',
+    file: 'protocol/commitment/data-tree.ts',
     find: ', ...runParts(this.run)',
     replace: '',
     campaign: 'runs',
