@@ -58,12 +58,12 @@ export const garbageSketch = defineAdversary({
 });
 
 /**
- * The fraction of its records for which `false-attestation` claims a different version than it committed to.
+ * The fraction of its records for which `false-attestation` claims a different version than it deals.
  */
 const MISCLAIMED_SHARE = 0.25;
 
 /**
- * Commits to one version of a record, but claims another in its sketch and its column. Both versions are
+ * Deals one version of a record, but claims another in its sketch and its column. Both versions are
  * false, so the true version has the same number of holders either way.
  */
 export const falseAttestation = defineAdversary({
