@@ -6,7 +6,6 @@ import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { cumulative, runsOf } from '../dist/report/model/sweep.js';
 import { byteSize, grouped } from '../dist/report/text/numbers.js';
-import { RECEIPTS_NOTE } from '../dist/report/text/overview.js';
 import { launchChromium } from './chromium.mjs';
 
 /** Matches the README's block of sweeps, and the table that follows it. */
@@ -95,7 +94,6 @@ ${colours('dark')}
 <text x="16" y="58">${last.banks} banks, ${grouped(last.records)} records; ${100 * last.divergence}% differ, ${100 * result.churn}% change per epoch</text>
 ${[...grid, ...ticks, ...lines].join('\n')}
 <text x="${(PLOT.left + PLOT.right) / 2}" y="${PLOT.bottom + 49}" text-anchor="middle">epoch</text>
-<text x="16" y="${SIZE.height - 40}">${RECEIPTS_NOTE}</text>
 <text x="16" y="${SIZE.height - 16}">Guarded stops theft of records, but does not stop guessing.</text>
 </svg>
 `;

@@ -61,7 +61,6 @@ Peer.prototype.send = function (bytes) {
  * number of writes.
  */
 const written = {};
-const PURPOSES = { 'start-barrier': 'start barrier', receipts: 'receipts' };
 const readers = new WeakMap();
 const { write } = Link.prototype;
 Link.prototype.write = function (chunk) {
@@ -69,7 +68,8 @@ Link.prototype.write = function (chunk) {
   const state = readers.get(this);
   const frames = [...state.reader.read(chunk)].map(({ kind, value, body }) => {
     let what = 'other';
-    if (kind === 'message') what = PURPOSES[decodeFrame(body).channel] ?? 'messages';
+    if (kind === 'message')
+      what = decodeFrame(body).channel === 'start-barrier' ? 'start barrier' : 'messages';
     if (kind === 'ack') {
       what = value === state.acknowledged ? 'heartbeats' : 'acknowledgements';
       state.acknowledged = value;

@@ -35,14 +35,14 @@ const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
   simulations: {
     title: 'Simulated epochs',
     legend:
-      'Each row is the last epoch of `concordat simulate` with these options. The rounds, messages and bytes include the start barrier and the OPRF. They leave out the signatures for receipts, which [whole nodes](#whole-nodes) exchange after the seal.',
+      'Each row is the last epoch of `concordat simulate` with these options. The rounds, messages and bytes include the start barrier and the OPRF.',
     program: 'tools/run.mjs tools/measurements/simulations.ts',
   },
   'bad-days': {
     title: 'Bad days',
     legend: [
       'Each row is one epoch of `simulate` with its defaults: the `shared` profile, seed 1, a synchronous network, and an error at one bank on 1% of the keys. The random halves have no errors, and a missing record is a vote. The days on which most keys differ have fewer records, to keep the measurement short; fixed costs weigh more there.',
-      '"Concordat" counts the messages of every bank, including the start barrier, but leaves out the signatures for receipts. In naive broadcast, every bank that is not silent sends its table to all others; "compressed" adds brotli. Nobody attacks the broadcasts. An open key is unresolved or unvouched.',
+      '"Concordat" counts the messages of every bank, including the start barrier. In naive broadcast, every bank that is not silent sends its table to all others; "compressed" adds brotli. Nobody attacks the broadcasts. An open key is unresolved or unvouched.',
       'To find the costliest attacks, *f* of seven banks ran each built-in strategy for two epochs, between which 1% of the records changed. Strategies are ranked by the bytes that honest banks sent in the costlier epoch, because an attacker can itself send as many as it likes. The first three then ran among 31 banks. This is no upper bound: another size, seed or mix of strategies may cost more, and some strategies act only on disputed keys, as leaders, or with features that are off by default.',
     ].join('\n\n'),
     program: 'tools/run.mjs tools/measurements/bad-days.ts',
@@ -63,7 +63,7 @@ const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
   formulas: {
     title: 'Formulas and measurements',
     legend:
-      'All banks hold the same 24 records, and every message takes Δ/10. Votes go to the leader, except in the table of votes to all. The tables show the phases after the start barrier, and leave out the signatures for receipts.',
+      'All banks hold the same 24 records, and every message takes Δ/10. Votes go to the leader, except in the table of votes to all. The tables show the phases after the start barrier.',
     program: 'tools/run.mjs tools/measurements/analysis.ts --max-banks 31',
   },
   engines: {

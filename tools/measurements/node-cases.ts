@@ -1,6 +1,6 @@
 // Measures what whole nodes send, for nodes.ts and for the test of its table.
 
-import { type Channel, decodeFrame } from '../../src/host/transport/channels.js';
+import { decodeFrame } from '../../src/host/transport/channels.js';
 import { defineSchema } from '../../src/index.js';
 import { Bank } from '../../src/protocol/bank.js';
 import { grouped } from '../../src/report/text/numbers.js';
@@ -65,8 +65,7 @@ function observeNodes(): () => void {
 
 /** Prints the frames of the current measurement as one row. */
 function printTraffic(size: number, name: string, delays: number | null): void {
-  const framesOn = (channel: Channel) => frames.filter((frame) => decodeFrame(frame).channel === channel);
-  const groups = [frames, framesOn('start-barrier'), framesOn('receipts')];
+  const groups = [frames, frames.filter((frame) => decodeFrame(frame).channel === 'start-barrier')];
   const messages = groups.map((group) => group.length);
   const bytes = groups.map((group) => group.reduce((sum, frame) => sum + frame.length, 0));
   printRow([size, name, delays ?? '–', ...[...messages, ...bytes].map(grouped)]);
@@ -157,10 +156,8 @@ export async function printNodeTable(sizes: readonly number[]): Promise<void> {
     'delays to the seal',
     'messages',
     'messages of the start barrier',
-    'messages for receipts',
     'bytes',
     'bytes of the start barrier',
-    'bytes for receipts',
   ]);
   const restore = observeNodes();
   try {

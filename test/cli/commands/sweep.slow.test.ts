@@ -65,7 +65,6 @@ describe('concordat sweep', () => {
     const { code, stdout } = await concordat(folder.path, ...args, '--threads', '1');
     expect(code).toBe(0);
     expect(stdout).toContain(table!.code);
-    expect(stdout).toContain('leave out the signatures for receipts');
     for (const range of ['6 and 8', '10 and 15', '100 and 150'])
       expect(stdout).toContain(`between ${range} records`);
   });

@@ -6,17 +6,21 @@ import { SimulatedComputer } from '../../../src/testing/computer.js';
 import { createTestConsortium } from '../../../src/testing/index.js';
 import { SimulatedNetwork } from '../../../src/testing/network.js';
 
-const BANKS = ['a', 'b', 'c', 'd'];
-const PAIRS = BANKS.length * (BANKS.length - 1);
 /** Every message takes equally long, because a bank merges the changes of its status that fall close together. */
 const LATENCY_MS = 20;
 
-it.each(['shared', 'private'] as const)(
-  'the simulator counts the messages and the barrier’s bytes that nodes send in a quiet %s epoch',
-  async (profile) => {
-    const { schema, datasets, truth } = generateDatasets({ banks: BANKS, records: 3, divergence: 0 });
+it.each([
+  [4, 'shared'],
+  [4, 'private'],
+  [3, 'shared'],
+] as const)(
+  'the simulator counts all messages, and the barrier’s bytes, that %i nodes send in a quiet %s epoch',
+  async (size, profile) => {
+    const banks = ['a', 'b', 'c', 'd'].slice(0, size);
+    const pairs = size * (size - 1);
+    const { schema, datasets, truth } = generateDatasets({ banks, records: 3, divergence: 0 });
     const network = {
-      ...networkPreset('synchronous', { banks: 4 }),
+      ...networkPreset('synchronous', { banks: size }),
       latencyMs: { min: LATENCY_MS, max: LATENCY_MS },
       jitterMs: 0,
     };
@@ -29,7 +33,7 @@ it.each(['shared', 'private'] as const)(
     // The records arrive with the request, so that the nodes cannot fetch their OPRF outputs ahead of it.
     let isRequested = false;
     const records = () => (isRequested ? truth : []);
-    const nodes = await createTestConsortium({ schema, banks: BANKS, records, profile });
+    const nodes = await createTestConsortium({ schema, banks, records, profile });
     onTestFinished(() => nodes.close());
     // Nodes also send their status when a link comes up, which is no part of an epoch.
     await nodes.clock.advance(15_000);
@@ -47,12 +51,11 @@ it.each(['shared', 'private'] as const)(
       await nodes.runEpoch();
       await nodes.clock.advance(3000);
       const { report } = simulation.runEpoch();
-      // Only nodes collect signatures for receipts, which follows the epoch.
-      expect(sent, `epoch ${epoch}`).toEqual({ ...report.messages.byStep, receipts: expect.any(Number) });
+      expect(sent, `epoch ${epoch}`).toEqual(report.messages.byStep);
+      expect(Object.values(sent).reduce((sum, count) => sum + count)).toBe(report.messages.total);
       expect(sizes['start-barrier']).toBe(report.bytes.byStep['start-barrier']);
-      if (profile === 'shared') expect(sizes['start-barrier']).toBe((epoch === 0 ? 78 : 86) * PAIRS);
-      // Each bank sends each other one its signature, and requests none.
-      expect(sizes.receipts).toBe(73 * PAIRS);
+      if (size === 4 && profile === 'shared')
+        expect(sizes['start-barrier']).toBe((epoch === 0 ? 78 : 86) * pairs);
     }
   },
 );

@@ -128,7 +128,7 @@ They can agree while fewer than a third are <em>Byzantine</em>, which means that
 <section><h2>Against naive broadcast, PBFT and Raft</h2>
 <div class="scroll" tabindex="0" role="group" aria-label="Comparison"><table id="comparison"><thead><tr><th>Protocol</th><th>Outcome</th><th>Bytes sent</th><th>Messages</th><th>Records shown to others</th></tr></thead>
 ${rows('Reconciling the same datasets', PROTOCOLS.slice(0, 2))}${rows('Another job: putting transfers in order', PROTOCOLS.slice(2))}</table></div>
-<p class="hint">All four are run here; no figure comes from a formula. Concordat’s totals leave out the signatures for receipts. Compare within a pair, not across. PBFT and Raft, in this project’s implementations, order as many small
+<p class="hint">All four are run here; no figure comes from a formula. Compare within a pair, not across. PBFT and Raft, in this project’s implementations, order as many small
 transfers as a dataset has payments, among as many banks, on links of 50 ms of their own, not counting the messages that hand transfers to the leader. They do not meet your Byzantine banks, but a fault of their own: <strong id="fault"></strong>.</p>
 </section>
 <section><h2>What is real here</h2><ul class="notes">

@@ -51,7 +51,7 @@ export function partsOf({
       id: 'reconciliation',
       title: 'Reconciliation',
       setting: `Each bank has ${counted(p.records, 'record')}, and on 1 % of the keys one bank has an error. One epoch runs, without statistics.`,
-      note: 'In the formulas, n is the number of banks, D is the size of one bank’s records, and d is the size of the differing ones. With more than 16 banks, votes go only to the leader, which saves messages and adds two delays. Concordat’s formula for messages assumes n = 3f + 1, and its totals leave out the signatures for receipts. Naive broadcast is not compressed here. It shows every record to every bank and produces no certificate.',
+      note: 'In the formulas, n is the number of banks, D is the size of one bank’s records, and d is the size of the differing ones. With more than 16 banks, votes go only to the leader, which saves messages and adds two delays. Concordat’s formula for messages assumes n = 3f + 1. Naive broadcast is not compressed here. It shows every record to every bank and produces no certificate.',
       measures: COMMON,
       ...sorted(reconciliation),
     },
