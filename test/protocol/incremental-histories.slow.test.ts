@@ -11,7 +11,6 @@ import { sortedRows } from '../../src/data/outcome/result.js';
 import { Dataset } from '../../src/data/records/dataset.js';
 import { keyDigest } from '../../src/data/schema/record.js';
 import { checkReceipt } from '../../src/protocol/seal/receipts/check-receipt.js';
-import { signRoot } from '../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../src/protocol/seal/receipts/issuer.js';
 import type { SealedOutput } from '../../src/protocol/wire/effects.js';
 import { createPrivateConsortium } from '../mutation/attacks/private-consortium.js';
@@ -100,9 +99,8 @@ function learnt({ outcome, seal, inputs }: SealedOutput) {
 }
 
 /** Returns the verified claim of each key's receipt. Under `private`, it is null for a key without a row. */
-function receiptsOf({ manifest, secrets, suite }: Fixture, { seal, outcome }: SealedOutput) {
-  const signatures = BANKS.map((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite));
-  const issuer = new ReceiptIssuer({ manifest, seal, ...outcome! }, signatures, suite);
+function receiptsOf({ manifest, suite }: Fixture, { seal, outcome }: SealedOutput) {
+  const issuer = new ReceiptIssuer({ manifest, seal, ...outcome! });
   const present = sortedRows(outcome!).map(({ values }) => Number(values[0]));
   return KEYS.map((key) => {
     const issue = () => issuer.receipt([`${key}`], { absent: true });

@@ -13,7 +13,6 @@ import { allPartitions, partition } from '../../src/data/schema/partition.js';
 import type { Schema } from '../../src/data/schema/schema.js';
 import { Bank } from '../../src/protocol/bank.js';
 import { checkReceipt } from '../../src/protocol/seal/receipts/check-receipt.js';
-import { signRoot } from '../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../src/protocol/seal/receipts/issuer.js';
 import type { Output } from '../../src/protocol/wire/effects.js';
 import type { SimulatedConsortiumOptions } from '../../src/sim/hosts/consortium-options.js';
@@ -155,10 +154,9 @@ it.each([
   ['undecided', [[NAME, 'Eve']]],
 ])('a receipt cannot show that the look-alike of a present key is %s', (state, planted) => {
   const honest = [[REORDERED, 'Ada']];
-  const { manifest, secrets, sealed } = runEpoch([honest, honest, honest, [...honest, ...planted]]);
+  const { manifest, sealed } = runEpoch([honest, honest, honest, [...honest, ...planted]]);
   const { seal, outcome } = sealed[0]!;
-  const signatures = secrets.map((own, bank) => signRoot(manifest, seal, bank, own, suite));
-  const issuer = new ReceiptIssuer({ ...outcome!, manifest, seal }, signatures, suite);
+  const issuer = new ReceiptIssuer({ ...outcome!, manifest, seal });
   const receipt = issuer.receipt([NAME], { absent: true });
   expect(checkReceipt(manifest, receipt, suite).claim.state).toBe(state);
   isNewer = true;

@@ -200,13 +200,7 @@ export async function oprf(testbed, options) {
   }
   const folder = 'disk/results/000001';
   const manifest = '--manifest=manifest.json';
-  const signers = join(killed.folder, `${folder}.signers.json`);
-  await testbed.until(
-    'signatures',
-    () =>
-      existsSync(signers) &&
-      JSON.parse(readFileSync(signers)).signatures.length >= testbed.consortium.manifest.quorum,
-  );
+  await testbed.until('the result', () => existsSync(join(killed.folder, folder)));
   await killed.command('receipt', folder, manifest, '--key=7', '--absent', '--node=node.json');
   testbed.log((await killed.command('verify', '--receipt', 'receipt.json', manifest)).trim().split('\n')[0]);
   await testbed.stopAndVerify();

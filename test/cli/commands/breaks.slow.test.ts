@@ -201,11 +201,6 @@ it('nodes seal a correction, and resolutions take two people', async () => {
   expect(await epoch(1)).toContain('1,,v\n');
   expect(await said('a', `show ${own}`)).toContain('divergent, resolved');
   const run = (line: string) => concordat(world.path, ...line.split(' '), '--manifest', 'd/manifest.json');
-  await until(
-    () =>
-      existsSync(world.at('d/results/000001.signers.json')) &&
-      world.json('d/results/000001.signers.json').signatures!.length >= 3,
-  );
   expect((await run('receipt d/results/000001 --key 2')).stderr).toBe('');
   expect(await run('verify --receipt receipt.json')).toMatchObject({ code: 0, stderr: '' });
   const exportTo = (out: string) => concordat(world.path, 'export', '--config', 'd/node.json', '--out', out);

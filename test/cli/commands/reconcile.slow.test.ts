@@ -36,7 +36,6 @@ const OUTPUTS = [
   'reconciled.csv',
   'report.html',
   'seal.json',
-  'signers.json',
   'tree.bin',
 ];
 
@@ -141,7 +140,6 @@ describe('reconcile', () => {
         'explain.jsonl',
         'seal.json',
         'manifest.json',
-        'signers.json',
         'report.html',
       ].map((name) => `elsewhere/${name}`),
     );

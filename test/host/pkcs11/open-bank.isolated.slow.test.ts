@@ -210,7 +210,6 @@ describe.skipIf(!hasSoftHsm)('a bank with a token, among banks without one', () 
     const ballot = { id: 'q', subject: 'Adopt it', choice: 'approve' } as const;
     await Promise.all([...'abc'].map((bank) => world.bank(bank).decisions.vote(ballot)));
     expect(await decisions.decided('q')).toMatchObject({ outcome: 'approved' });
-    await vi.waitFor(() => expect(world.text('b/results/000000.signers.json')).toContain('"a"'), 60_000);
   });
 
   it('stops if the token fails in an epoch, and has that epoch and the next after a restart', async () => {

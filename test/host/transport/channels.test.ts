@@ -48,11 +48,8 @@ it('every channel keeps its byte, and carries any message unchanged', () => {
     oprf: 1,
     'start-barrier': 2,
     succession: 3,
-    receipts: 4,
-    log: 5,
-    decisions: 6,
-    matching: 7,
-    consents: 8,
+    log: 4,
+    decisions: 5,
   });
   for (const channel of CHANNELS)
     expect(decodeFrame(encodeFrame(channel, message))).toEqual({ channel, message });
@@ -77,7 +74,7 @@ it('a node answers on the channel of epochs only, and reports every other frame 
     sent.map(decodeFrame).filter(({ message }) => fixture.decode(message).type === 'history-response');
   deliver(1, Uint8Array.of(CHANNELS.length, ...question));
   deliver(2, new Uint8Array(0));
-  deliver(3, encodeFrame('matching', question));
+  deliver(3, encodeFrame('log', question));
   deliver(3, encodeFrame('oprf', question));
   await node.settled();
   expect(refusals).toEqual([

@@ -65,11 +65,9 @@ function setPublished(folder: string, published: number): void {
   writer.state.close();
 }
 
-/** Checks that a bank's own files yield a valid receipt, once it has the signatures of f + 1. */
+/** Checks that a bank's own files yield a valid receipt. */
 async function expectReceipt(bank: string, epoch: number): Promise<void> {
   const folder = `${bank}/results/00000${epoch}`;
-  const signers = `${folder}.signers.json`;
-  await until(() => existsSync(world.at(signers)) && world.json(signers).signatures!.length >= 3);
   const manifest = ['--manifest', `${bank}/manifest.json`];
   expect((await concordat(world.path, 'receipt', folder, '--key', '1', ...manifest)).stderr).toBe('');
   const { stdout } = await concordat(
@@ -130,18 +128,8 @@ describe('nodes in service', () => {
     world.write('c/node.json', { ...world.json('c/node.json'), keepResults: 1 });
     await world.start('abcd', { once: true });
     for (const { ended } of world.nodes.values()) expect(await ended).toBe(true);
-    expect(readdirSync(world.at('c/results')).filter((name) => !name.endsWith('.signers.json'))).toEqual([
-      '000001',
-      'observations',
-      'seals',
-    ]);
-    expect(readdirSync(world.at('d/results'))).toEqual([
-      '000000',
-      '000000.signers.json',
-      '000001',
-      '000001.signers.json',
-      'observations',
-    ]);
+    expect(readdirSync(world.at('c/results'))).toEqual(['000001', 'observations', 'seals']);
+    expect(readdirSync(world.at('d/results'))).toEqual(['000000', '000001', 'observations']);
     await expectReceipt('d', 1);
     expect(world.lines.filter(({ msg }) => msg === 'epoch begun')).toHaveLength(8);
   });
@@ -195,9 +183,7 @@ describe('nodes in service', () => {
     setPublished('d/state', 1);
     await world.start('d');
     await world.sealed('ad', 1);
-    expect(readdirSync(world.at('d/results')).filter((name) => !name.endsWith('.signers.json'))).toEqual([
-      '000001',
-    ]);
+    expect(readdirSync(world.at('d/results'))).toEqual(['000001']);
   });
 
   it('switch to a manifest with new keys without stopping, and bring along a bank that was offline', async () => {
@@ -310,7 +296,6 @@ describe('results', () => {
     const others = ['000003.kept', '000009', '2024'];
     for (const name of ['000000', '000001', '000002', '000007', ...others])
       mkdirSync(world.at(`results/${name}/inner`), { recursive: true });
-    for (const name of ['000001', '000002']) world.write(`results/${name}.signers.json`, {});
     setPublished('.', 8);
     const pruned = (keepResults?: number): number[] => {
       const results = new ResultWriter({
@@ -323,9 +308,7 @@ describe('results', () => {
       return epochs;
     };
     expect([pruned(), pruned(4), pruned(2)]).toEqual([[], [], [0, 1]]);
-    expect(readdirSync(world.at('results')).sort()).toEqual(
-      ['000002', '000002.signers.json', '000007', ...others].sort(),
-    );
+    expect(readdirSync(world.at('results')).sort()).toEqual(['000002', '000007', ...others].sort());
   });
 });
 

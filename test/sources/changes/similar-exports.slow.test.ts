@@ -134,7 +134,7 @@ describe('`concordat reconcile` of files that are large enough for a second thre
   }
 
   it('writes under one seed the bytes of a run that reads one file after the other', async () => {
-    const names = ['reconciled.csv', 'breaks.csv', 'explain.jsonl', 'seal.json', 'signers.json', 'tree.bin'];
+    const names = ['reconciled.csv', 'breaks.csv', 'explain.jsonl', 'seal.json', 'tree.bin'];
     const written = () => names.map((name) => readFileSync(folder.at(`out/${name}`), 'latin1'));
     expect((await reconcile(copies, '--state', 'state')).code).toBe(0);
     expect(requests).not.toHaveBeenCalled();

@@ -1,21 +1,31 @@
+import { getOrInsert } from '../../../../src/data/maps.js';
 import type { Result } from '../../../../src/data/outcome/result.js';
 import { resultRoot } from '../../../../src/data/outcome/result-tree.js';
-import { signRoot } from '../../../../src/protocol/seal/receipts/cose.js';
+import { Dataset } from '../../../../src/data/records/dataset.js';
 import { ReceiptIssuer } from '../../../../src/protocol/seal/receipts/issuer.js';
 import type { ReceiptDocument } from '../../../../src/protocol/seal/receipts/receipt.js';
-import type { Seal } from '../../../../src/protocol/seal/seal.js';
-import type { Fixture } from '../../fixtures/network.js';
+import { executorsOf, resultStatement, type Seal } from '../../../../src/protocol/seal/seal.js';
+import { type Fixture, Net } from '../../fixtures/network.js';
 
-/** Returns a receipt for the key 0 of a result that nobody has sealed, signed by the first `keys` banks only. */
-export function forgedReceipt(
-  { manifest, secrets, suite }: Pick<Fixture, 'manifest' | 'secrets' | 'suite'>,
-  { base, list }: Result,
-  keys: number,
-): ReceiptDocument {
-  const seal = { root: resultRoot({ base, list }), header: { epoch: 0 } } as Seal;
-  const signatures = secrets.map((own, bank) => signRoot(manifest, seal, bank, own, suite));
-  // The issuer refuses too few signatures, so the others are taken out afterwards.
-  const receipt = new ReceiptIssuer({ manifest, seal, base, list }, signatures, suite).receipt(['0']);
-  const leaves = receipt.leaves.map((leaf) => ({ ...leaf, receipts: leaf.receipts.slice(0, keys) }));
-  return { ...receipt, leaves };
+const realSeals = new Map<Fixture, Seal>();
+
+function sealEmptyTable(fixture: Fixture): Seal {
+  const datasets = fixture.secrets.map(() => Dataset.fromRecords(fixture.manifest.schema, []));
+  return new Net(fixture, { datasets }).start().run().output(0, 'sealed')[0]!.seal;
+}
+
+/** Returns a seal of any result, which the first `signers` executors sign under the real commit certificate of epoch 0. */
+export function sealFor(fixture: Fixture, result: Result, signers = fixture.manifest.quorum): Seal {
+  const real = getOrInsert(realSeals, fixture, () => sealEmptyTable(fixture));
+  const seal = { ...real, root: resultRoot(result), base: result.base.summary };
+  const statement = resultStatement(0, { ...seal, value: real.commit.value });
+  const executors = executorsOf(real.header, signers).sort((a, b) => a - b);
+  const signature = fixture.suite.bls.aggregate(executors.map((bank) => fixture.sign(bank, statement)));
+  return { ...seal, executors, signature };
+}
+
+/** Returns a receipt for the key 0 of a result that the banks never computed, and that only `signers` executors sign. */
+export function forgedReceipt(fixture: Fixture, { base, list }: Result, signers: number): ReceiptDocument {
+  const seal = sealFor(fixture, { base, list }, signers);
+  return new ReceiptIssuer({ manifest: fixture.manifest, seal, base, list }).receipt(['0']);
 }

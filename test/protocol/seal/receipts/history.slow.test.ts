@@ -8,10 +8,8 @@ import { type Outcome, reconcileOutcome } from '../../../../src/data/outcome/out
 import { findRow } from '../../../../src/data/outcome/result.js';
 import { ResultTree } from '../../../../src/data/outcome/result-tree.js';
 import { checkReceipt } from '../../../../src/protocol/seal/receipts/check-receipt.js';
-import { encodeCose, signRoot } from '../../../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../../../src/protocol/seal/receipts/issuer.js';
 import type { ReceiptDocument } from '../../../../src/protocol/seal/receipts/receipt.js';
-import type { Seal } from '../../../../src/protocol/seal/seal.js';
 import {
   anyHistory,
   digestOf,
@@ -22,19 +20,17 @@ import {
   schema,
 } from '../../../data/outcome/history-fixture.js';
 import { consortium } from '../../fixtures/network.js';
+import { sealFor } from './forged-receipt.js';
 
-const { manifest, suite, secrets } = await consortium(4, 1, { schema });
-const BANKS = [0, 1, 2, 3];
-const EPOCH = 1;
+const fixture = await consortium(4, 1, { schema });
+const { manifest, suite } = fixture;
 const verdictOn = (receipt: object): string =>
   refusalOf(() => checkReceipt(manifest, receipt, suite))?.code ?? 'accepted';
 
 function sealed(outcome: Outcome) {
-  const header = { epoch: EPOCH, schedule: BANKS, inputs: BANKS };
-  const seal = { root: outcome.root, header } as unknown as Seal;
-  const signatures = [0, 1, 2].map((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite));
-  const issuer = new ReceiptIssuer({ manifest, seal, ...outcome }, signatures, suite);
-  return { issuer, signatures, receiptOf: (key: number) => issuer.receipt([`${key}`], { absent: true }) };
+  const seal = sealFor(fixture, outcome);
+  const issuer = new ReceiptIssuer({ manifest, seal, ...outcome });
+  return { issuer, receiptOf: (key: number) => issuer.receipt([`${key}`], { absent: true }) };
 }
 
 /**
@@ -49,15 +45,14 @@ function withLeafOf(outcome: Outcome, number: number, old: ReceiptDocument): Rec
     const sibling = base.subtreeHashes(height, (number >> height) ^ 1, 1);
     if (sibling.length > 0) proof.push(sibling);
   }
-  const inclusion = { size, index: baseOffset + number, proof: [...proof, listRoot] };
-  const receipts = sealed(outcome).signatures.map((each) =>
-    toHex(encodeCose({ manifest, epoch: EPOCH, root: outcome.root }, { ...each, ...inclusion })),
-  );
+  const path = [...proof, listRoot].map((hash) => toHex(hash));
+  const entry = toHex(entryOfLeaf(base.format, number, leaf!));
   return {
     ...old,
+    seal: sealed(outcome).receiptOf(0).seal,
     resultRoot: toHex(outcome.root),
     salt: toHex(digestAt(leaf!, AT.rowSalt)),
-    leaves: [{ entry: toHex(entryOfLeaf(base.format, number, leaf!)), receipts }],
+    leaves: [{ entry, size, index: baseOffset + number, proof: path }],
   };
 }
 
@@ -107,7 +102,7 @@ describe('receipts of a result on a base', () => {
       closed: new Map([...honest.closed, ...planted.closed]),
       table: { ...honest.table, rows: [...honest.table.rows, ...madeUp] },
     });
-    const { issuer, receiptOf, signatures } = sealed(outcome);
+    const { issuer, receiptOf } = sealed(outcome);
     expect(outcome.list.undecidedIds).toHaveLength(2);
     expect(KEYS.slice(0, 2).map((key) => checkReceipt(manifest, receiptOf(key), suite).claim.state)).toEqual([
       'present',
@@ -118,16 +113,9 @@ describe('receipts of a result on a base', () => {
     const tree = new ResultTree(outcome);
     const index = 1 + outcome.list.undecidedIds.findIndex(({ name }) => name === madeUp[0]!.id);
     const proof = [...new MerkleTree(tree.listHashes).proof(index), ...tree.pathAboveList];
-    const receipts = signatures.map((each) =>
-      toHex(
-        encodeCose(
-          { manifest, epoch: EPOCH, root: outcome.root },
-          { ...each, size: tree.size, index, proof },
-        ),
-      ),
-    );
+    const place = { size: tree.size, index, proof: proof.map((hash) => toHex(hash)) };
     const { gap, leaves, ...rest } = receiptOf(1);
-    const shown = [leaves[0]!, { entry: toHex(tree.entry(index)), receipts }];
+    const shown = [leaves[0]!, { entry: toHex(tree.entry(index)), ...place }];
     const forged = { ...rest, key: ['0'], salt: toHex(tree.salt(index)), leaves: shown };
     expect(verdictOn(forged)).toBe('RECEIPT_NOT_PROVEN');
     expect(verdictOn({ ...forged, gap, leaves: [...shown, leaves[2]] })).toBe('RECEIPT_NOT_PROVEN');
