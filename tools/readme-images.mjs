@@ -22,7 +22,7 @@ const LINES = [
 ];
 
 /** The picture is narrow and its text large, so that it stays legible on a phone. */
-const SIZE = { width: 600, height: 524 };
+const SIZE = { width: 600, height: 500 };
 const PLOT = { left: 88, right: 392, top: 96, bottom: 406 };
 /** The height of a line's label, which has its name and its last value. */
 const LABEL_HEIGHT = 42;
