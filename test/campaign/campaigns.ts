@@ -118,7 +118,7 @@ async function nodes(banks?: number, isGuarded = false): Promise<Campaign<NodeSc
   await speedUpKeyGeneration();
   const cryptography = await loadCryptography();
   return {
-    draw: (seed) => drawFullScenario(seed, banks ?? drawSize(seed), isGuarded),
+    draw: (seed) => drawFullScenario(seed, banks ?? drawSize(seed, 0.4), isGuarded),
     run: (scenario) => runNodes(scenario, cryptography),
     smaller: smallerNodeScenarios,
     maxShrinkRuns: 15,
@@ -159,7 +159,7 @@ function decisions(): Campaign<DecisionScenario> {
 async function barrier(banks?: number): Promise<Campaign<BarrierScenario>> {
   const cryptography = await loadCryptography();
   return {
-    draw: (seed) => drawBarrierScenario(seed, banks ?? drawSize(seed)),
+    draw: (seed) => drawBarrierScenario(seed, banks ?? drawSize(seed, 0.25)),
     run: (scenario) => runBarrier(scenario, cryptography),
     smaller: smallerBarrierScenarios,
     maxShrinkRuns: 15,

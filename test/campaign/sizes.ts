@@ -1,12 +1,17 @@
-/** Consortia of five and six banks, whose quorum exceeds 2f + 1. The start barrier announces more in them. */
+/** Consortia of five and six banks, whose quorum exceeds 2f + 1. Their start barrier announces more, and their seals need more signers. */
 
+import { maxFaults } from '../../src/consortium/manifest/quorum.js';
 import { Random } from '../../src/virtual/random.js';
 
-/** Draws five or six banks for some seeds, and leaves the size of the others to their scenario. */
-export function drawSize(seed: number): number | undefined {
+/** Draws five or six banks for this share of the seeds, and leaves the size of the others to their scenario. */
+export function drawSize(seed: number, share: number): number | undefined {
   const random = new Random(seed).fork('size');
-  return random.chance(0.25) ? random.pick([5, 6]) : undefined;
+  return random.chance(share) ? random.pick([5, 6]) : undefined;
 }
 
 /** Returns the coverage of these sizes. It has no minimum, because `--banks` may fix the size. */
-export const sizeCoverage = (size: number) => ({ 'five banks': size === 5, 'six banks': size === 6 });
+export const sizeCoverage = (size: number) => ({
+  'five banks': size === 5,
+  'six banks': size === 6,
+  'more than 3f + 1 banks': size > 3 * maxFaults(size) + 1,
+});

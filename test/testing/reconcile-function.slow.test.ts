@@ -109,8 +109,9 @@ describe.each(Object.entries(FAULTS))('a function that %s', (_, [createRun, caus
     ]);
     for (const bank of BANKS)
       expect(errors.find((error) => error.startsWith(`${bank}: epoch 0: no output`))).toMatch(cause);
-    const receipt = await consortium.banks.north.receipt({ epoch: 0, key: { id: 2 } });
-    expect(await verifyReceipt(manifest, receipt)).toMatchObject({ undecidedFields: ['price'] });
+    const receiptOf = (id: number) => consortium.banks.north.receipt({ epoch: 0, key: { id } });
+    await expect(receiptOf(2)).rejects.toMatchObject({ code: 'RECEIPT_NOT_SIGNED' });
+    expect(await verifyReceipt(manifest, await receiptOf(1))).toMatchObject({ claim: { row: AGREED } });
 
     await consortium.runEpoch();
     expect(await rowsAt(BANKS, 1)).toEqual(BANKS.map(() => [AGREED, RESOLVED]));

@@ -1,6 +1,6 @@
 // The runs of the harness. Each also checks that the faults it injects really happened.
 
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

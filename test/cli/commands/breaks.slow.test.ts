@@ -1,4 +1,4 @@
-import { cpSync, existsSync, rmSync } from 'node:fs';
+import { cpSync, rmSync } from 'node:fs';
 import { readSheet } from 'read-excel-file/node';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { exportBreaks } from '../../../src/node/ledger/export.js';
@@ -8,7 +8,7 @@ import { signStatement } from '../../../src/node/ledger/statements.js';
 import { breakDialog } from '../../../src/node/operator/breaks-panel.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
 import { createTestManifest } from '../../../src/sim/simulate/test-manifest.js';
-import { until, World } from '../../node/service/world.js';
+import { World } from '../../node/service/world.js';
 import { build, concordat } from '../built.js';
 import { Folder } from '../folder.js';
 import { ledgerAt, worked } from './breaks-fixture.js';

@@ -3,7 +3,7 @@ import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { fromHex, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { publicKeys } from '../../../src/crypto/keys/keys.js';
 import { partition } from '../../../src/data/schema/partition.js';
@@ -13,6 +13,7 @@ import {
   openTokenKeystore,
   type TokenKeystore,
 } from '../../../src/host/pkcs11/token-keystore.js';
+import { tlsTransport } from '../../../src/node/index.js';
 import { signPartitions } from '../../../src/protocol/tasks/partition-setup.js';
 import { build, ROOT } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
@@ -196,7 +197,7 @@ describe.skipIf(!hasSoftHsm)('a bank with a token, among banks without one', () 
     await expect(world.open('a', { pin: PIN })).rejects.toThrow('its mode is 660');
   });
 
-  it('seals an epoch, signs the root for receipts, submits to the log, and votes', async () => {
+  it('seals an epoch, submits to the log, and votes', async () => {
     await world.configure({ replication: { machine: '../machine.mjs' } });
     world.write('machine.mjs', COUNTING_MACHINE);
     useToken();
@@ -235,17 +236,20 @@ describe.skipIf(!hasSoftHsm)('a bank with a token, among banks without one', () 
     expect(world.lines.filter(({ msg }) => ['evidence', 'amnesia'].includes(msg as string))).toEqual([]);
   });
 
-  it('stops too if the token fails after the seal, where a failed signature is otherwise retried', async () => {
+  it('stops too if the token fails to renew an endorsement, which its links would only retry', async () => {
     await world.configure();
     useToken();
-    // The protocol signs digests. Only the root for receipts is signed as a longer message.
-    await replaceInLibrary('C_Sign', (real, session, message, output) => {
-      if ((message as Uint8Array).length > 32) throw new Error('CKR_DEVICE_ERROR');
-      return real(session, message, output);
+    let isBroken = false;
+    await replaceInLibrary('C_Sign', (real, ...args) => {
+      if (isBroken) throw new Error('CKR_DEVICE_ERROR');
+      return real(...args);
     });
-    await world.open('a', { pin: PIN });
-    await world.open('bcd');
-    await world.seal(0, 'bcd');
+    const limits = { endorsementMs: 2000, heartbeatMs: 50 };
+    await world.open('a', {
+      pin: PIN,
+      transport: tlsTransport({ listen: '127.0.0.1:0', peers: {}, limits }),
+    });
+    isBroken = true;
     await expect(world.bank('a').closed).rejects.toMatchObject({ detail: { reason: 'CKR_DEVICE_ERROR' } });
   });
 });

@@ -1,6 +1,6 @@
 /**
  * The availability of a sealed base: f + 1 honest banks hold it durably, and the seal can always be completed.
- * The model restates the rules for the 3f + 1 executors, of which f are Byzantine and sign or withhold at will.
+ * The model restates the rules for n = 3f + 1 executors, of which f are Byzantine and sign or withhold at will.
  */
 
 import { breadthFirst, type Search } from './breadth-first.js';

@@ -165,7 +165,7 @@ describe('a Byzantine leader', () => {
 
   it('cannot withhold the seal from a bank that is not an executor', () => {
     const leader = leaderOf(six, 0);
-    const outsiders = new Net(six).banks[0]!.chain.schedule.slice(6 - 2);
+    const outsiders = new Net(six).banks[0]!.chain.schedule.slice(six.manifest.executors);
     const net = new Net(six, {
       // The leader collects the votes and gives the seal to executors only.
       delay: ({ from, to, message }) =>

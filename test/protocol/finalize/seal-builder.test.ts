@@ -88,6 +88,40 @@ describe('a seal', () => {
   });
 });
 
+describe.each([
+  { banks: 2, faults: 0, isSealed: false },
+  { banks: 3, faults: 0, isSealed: true },
+  { banks: 5, faults: 1, isSealed: true },
+  { banks: 6, faults: 1, isSealed: true },
+  { banks: 6, faults: 0, isSealed: true },
+])('among $banks banks with f = $faults', ({ banks, faults, isSealed }) => {
+  it.each(['stops', 'computes another result'])(
+    `the others ${isSealed ? 'seal their result' : 'cannot seal'} if any one bank %s after the decision`,
+    async (fault) => {
+      const members = await consortium(banks, faults);
+      const datasets = members.secrets.map(() => sampleDataset({}, 2));
+      for (const faulty of others(members)) {
+        const net = new Net(members, { datasets });
+        const input = net.input.bind(net);
+        net.input = (bank, given) => {
+          if (bank !== faulty || given.type !== 'reconciled') return input(bank, given);
+          if (fault === 'stops') net.crash(bank);
+          return input(bank, { ...given, outcome: { ...given.outcome, root: new Uint8Array(32) } });
+        };
+        net.start().run(20 * DELTA);
+        for (const bank of others(members, faulty)) {
+          const sealed = net.output(bank, 'sealed');
+          expect(sealed).toHaveLength(isSealed ? 1 : 0);
+          for (const { seal, outcome } of sealed) {
+            expect(seal.root).toEqual(outcome!.root);
+            expect(seal.executors).not.toContain(faulty);
+          }
+        }
+      }
+    },
+  );
+});
+
 describe('an executor that was left out and lacks the data', () => {
   /** Two banks are left out of the inputs and cannot catch up, and what two others vote is up to the test. */
   function leftOut(options: Pick<NetOptions, 'byzantine'> = {}, silent: readonly number[] = []): Net {

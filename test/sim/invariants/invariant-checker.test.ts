@@ -95,7 +95,7 @@ describe('integrity', () => {
 });
 
 describe('a seal', () => {
-  it('breaks integrity when fewer than 2f + 1 executors signed it, or fewer than a quorum decided', () => {
+  it('breaks integrity when fewer than a quorum signed its result or its decision', () => {
     expect(judge({ sealed: { 1: { executors: [0, 1] } } })).toEqual([
       'integrity: epoch 0: east accepted a seal that 2 executors signed',
     ]);
