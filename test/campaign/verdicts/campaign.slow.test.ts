@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { concordat } from '../../cli/built.js';
-import { throughCommand, throughLibrary } from './dry-runs.js';
+import { throughCommand, throughInference, throughLibrary } from './dry-runs.js';
 import { throughNodes } from './nodes.js';
 import { type Day, drawDryRun, type Scenario } from './scenario.js';
 
@@ -34,6 +34,7 @@ describe.each<[string, Scenario]>([
   ],
   ['an empty file abstains', { ...PLAIN, absence: 'abstain', days: [dayOf('none', 'empty', 'none')] }],
   ['two files have no common key', { ...PLAIN, absence: 'abstain', days: [dayOf('none', 'disjoint')] }],
+  ['a cut file abstains', { ...PLAIN, absence: 'abstain', days: [dayOf('none', 'cut')] }],
   ['a rate limit is given', { ...PLAIN, rule: 'median', rateLimit: 3, days: [dayOf('none', 'yesterday')] }],
   ['the files are equal', { ...PLAIN, days: [THREE] }],
   ['the files are drawn from a seed', drawDryRun(10)],
@@ -41,6 +42,15 @@ describe.each<[string, Scenario]>([
   it('the library tells the truth', async () => expect(await throughLibrary(scenario)).toEqual([]));
   it('the command tells the truth', async () =>
     expect(await throughCommand(scenario, concordat)).toEqual([]));
+});
+
+it.each([
+  dayOf('none', 'none'),
+  dayOf('none', 'cut'),
+  dayOf('none', 'none', 'cut'),
+  dayOf('none', 'none', 'yesterday', 'empty', 'cut', 'slips'),
+])('an inferred schema finds what a plain diff finds in files with the faults $faults', async (day) => {
+  expect(await throughInference({ ...PLAIN, days: [day] }, concordat)).toEqual([]);
 });
 
 it.each<[string, Partial<Scenario>, Day[]]>([

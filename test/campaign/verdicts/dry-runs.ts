@@ -50,14 +50,22 @@ const spawnCommand = async (cwd: string, ...args: string[]) => {
   return { code: status, stdout, stderr };
 };
 
-/** Changes a header in one of the folder's files. That column is then not read, so no gate may pass. */
+/** Writes each bank's file as CSV, and returns the paths. */
+function writeFiles(folder: Folder, files: Files): string[] {
+  return [...files].map(([bank, table]) => {
+    const lines = [...table].map(([key, cells]) => `${key},${lineOf(cells)}\n`);
+    return folder.write(`${bank}.csv`, `id,${FIELDS}\n${lines.join('')}`);
+  });
+}
+
+/** Changes a header in one of the folder's files. The read must then stop, and name that column. */
 async function judgeRenaming(folder: Folder, bank: string, run: () => ReturnType<typeof spawnCommand>) {
   const schema = JSON.parse(folder.text('schema.json'));
   schema.fields.currency = { type: 'string', optional: true, empty: 'abstain' };
   folder.write('schema.json', schema);
   folder.write(`${bank}.csv`, folder.text(`${bank}.csv`).replace('currency', 'ccy'));
-  const { code, stdout } = await run();
-  const isTold = code === 1 && !stdout.includes('✔ agreed') && /whether\s+currency\s+has/.test(stdout);
+  const { code, stderr } = await run();
+  const isTold = code === 2 && stderr.includes('"ccy"');
   return isTold ? [] : [`gates: the currencies of ${bank} were not read, and the exit code is ${code}`];
 }
 
@@ -67,12 +75,7 @@ export async function throughCommand(scenario: Scenario, run = spawnCommand): Pr
   const files = filesOf(scenario, 0);
   const folder = new Folder();
   try {
-    const paths = [...files].map(([bank, table]) =>
-      folder.write(
-        `${bank}.csv`,
-        `id,${FIELDS}\n${[...table].map(([key, cells]) => `${key},${lineOf(cells)}\n`).join('')}`,
-      ),
-    );
+    const paths = writeFiles(folder, files);
     folder.write('schema.json', schemaOf(scenario));
     const limit = rateLimit ? ` --disclosure-rate-limit ${rateLimit}` : '';
     const args = [
@@ -108,4 +111,48 @@ export async function throughCommand(scenario: Scenario, run = spawnCommand): Pr
   } finally {
     folder.remove();
   }
+}
+
+/**
+ * Runs `schema infer`, accepts its proposals, and reconciles the files. The breaks must then be the differences that a plain
+ * diff finds. The scenario's own terms do not apply.
+ */
+export async function throughInference(scenario: Scenario, run = spawnCommand): Promise<string[]> {
+  const files = filesOf(scenario, 0);
+  const folder = new Folder();
+  try {
+    const paths = writeFiles(folder, files);
+    const inferred = await run(folder.path, 'schema', 'infer', ...paths);
+    if (inferred.code !== 0) return [`inference: ${inferred.stderr}`];
+    const proposal = JSON.parse(inferred.stdout);
+    // Files without rows suggest no key, and the user then has to name one.
+    const key = proposal.key.length > 0 ? proposal.key : ['id'];
+    folder.write('schema.json', { ...proposal, key, questions: [] });
+    const options = ['--schema', 'schema.json', '--seed', String(scenario.seed), '--max-breaks', '0'];
+    const { code, stdout, stderr } = await run(folder.path, 'reconcile', ...options, ...paths);
+    if (!stdout) return [`command: ${stderr}`];
+    return [...judgeByDiff(files, recordsOf(folder.text('out/breaks.csv')), code)];
+  } finally {
+    folder.remove();
+  }
+}
+
+function* judgeByDiff(
+  files: Files,
+  breaks: readonly Record<string, string>[],
+  exitCode: number | null,
+): Generator<string> {
+  const keys = [...keysOf(files)];
+  const differs = (key: string) =>
+    new Set([...files.values()].map((table) => lineOf(table.get(key)))).size > 1;
+  for (const key of keys) {
+    const own = breaks.filter(({ key_text }) => key_text === key);
+    const holders = [...files].flatMap(([bank, table]) => (table.has(key) ? bank : []));
+    const isListed = own.some((each) => each.about === 'existence' && each.holders === holders.join(';'));
+    if (holders.length < files.size && !isListed)
+      yield `breaks: only ${holders} hold key ${key}, and no break says so`;
+    else if (differs(key) !== own.length > 0) yield `breaks: key ${key} has ${own.length}`;
+  }
+  const mustFail = keys.length === 0 || keys.some(differs);
+  if (exitCode !== Number(mustFail)) yield `gates: the exit code is ${exitCode}`;
 }

@@ -1,6 +1,7 @@
 // Compares what a user was told with the oracle.
 import type { ReconciledTable } from '../../../src/index.js';
 import {
+  acceptedLoneKeys,
   type Fate,
   FIELDS,
   type Files,
@@ -68,8 +69,15 @@ export function* judge(
   for (const bank of isolatedBanks(scenario, files))
     if (!unmatched.includes(bank)) yield `notCompared: no record of ${bank} met another, and nobody says so`;
   const keys = keysOf(files);
-  if (unmatched.length > 0 && [...files.values()].every(({ size }) => size > 0.7 * keys.size))
-    yield `notCompared: ${unmatched} have most keys in common`;
+  const isMostlyShared = [...files.values()].every(({ size }) => size > 0.7 * keys.size);
+  for (const bank of files.keys()) {
+    const lone = acceptedLoneKeys(scenario, files, bank);
+    const listed =
+      told.notCompared.find((each) => each.bank === bank && each.cause === 'no-common-keys')?.keys ?? 0;
+    const isRight = isMostlyShared ? listed === lone : listed === 'all' || listed >= lone;
+    if (!isRight)
+      yield `notCompared: ${lone} accepted keys of ${bank} met no other, and ${listed} are listed`;
+  }
   for (const key of new Set([...keys, ...told.rows.keys()])) {
     const expected = expectedOf(key);
     const line = told.rows.get(key);
@@ -89,7 +97,7 @@ export function* judge(
       const isRight =
         reader === null || reader === bank
           ? `${accused.sort().map(quoted)}` === `${wrong.map(quoted)}`
-          : accused.length === 0 || wrong.length > 0 || isBlind;
+          : accused.length === 0 || wrong.length > 0;
       if (!isRight && isVisible)
         yield `breaks: on key ${key}, ${bank} is wrong in [${wrong.map(quoted)}] and accused of [${accused.map(quoted)}]`;
     }

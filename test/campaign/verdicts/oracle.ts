@@ -131,3 +131,11 @@ export function isolatedBanks({ absence }: Terms, files: Files): string[] {
     )
     .map(([bank]) => bank);
 }
+
+/** Returns the number of keys that only this bank holds, and that get a row nevertheless. */
+export function acceptedLoneKeys(terms: Terms, files: Files, bank: string): number {
+  const isLone = (key: string) => [...files.values()].filter((table) => table.has(key)).length === 1;
+  return [...files.get(bank)!.keys()].filter(
+    (key) => isLone(key) && typeof fateOf(terms, files, key) === 'object',
+  ).length;
+}
