@@ -39,8 +39,9 @@ const written = (name: string) => join(import.meta.dirname, 'written/programs', 
 const example = (name: string) =>
   JSON.parse(readFileSync(join(import.meta.dirname, `../../examples/exports/${name}.json`), 'utf8'));
 const schema = parseSchema(example('schema'));
+const constants = { bookedAt: '', name: '', settled: '' };
 const read = (bytes: Buffer, dialect: object = {}) =>
-  readCsv(schema, bytes, { file: 'a.csv', dialect: defineDialect(dialect) });
+  readCsv(schema, bytes, { file: 'a.csv', dialect: defineDialect({ constants, ...dialect }) });
 const columns = ['reference', 'booked', 'booked_at', 'amount', 'name', 'settled'];
 const zone = 'Europe/Berlin';
 const TEXT = example('postgres-text.dialect');
@@ -101,7 +102,7 @@ describe('a text export', () => {
 
   it('is advised a number of footer rows that includes the declared ones', () => {
     const bytes = Buffer.from('reference,booked,amount\nA,2024-12-30,1\ntotal\nend\n');
-    const dialect = defineDialect({ footerRows: 1 });
+    const dialect = defineDialect({ footerRows: 1, constants });
     const { badRows } = readCsv(schema, bytes, { file: 'a.csv', dialect, skipBadRows: true });
     expect(badRows[0]!.reason).toContain('"footerRows": 2');
   });

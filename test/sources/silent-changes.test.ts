@@ -171,7 +171,7 @@ describe('a second header', () => {
   it.each(['Nr,Staat\n"open\n--,--\n1,a\nNr,Staat\n2,b', 'Title\nID,Land\nkey,code\n1,a\nID,Land\n2,b'])(
     'is skipped if the dialect skips the first: %j',
     async (text) => {
-      const dialect = { skipLines: 3, columns: ['id', 'land'] };
+      const dialect = { skipLines: 3, columns: ['id', 'land'], constants: { rate: '' } };
       const { rows } = await read(PARTIES, 'a.csv', text, dialect);
       expect(rows.map(({ id }) => id)).toEqual(['1', '2']);
     },

@@ -106,11 +106,11 @@ describe('the command', () => {
       ]);
   });
 
-  it('fails a gate if no file has a field', async () => {
+  it('refuses files that all lack a field', async () => {
     const [gated] = await run('id,price,notes', (price) => [`1,1,${price}`], RECONCILE);
     expect(gated).toMatchObject({
-      code: 1,
-      stderr: expect.stringContaining('a column is missing for note'),
+      code: 2,
+      stderr: expect.stringContaining('no column for "note"'),
     });
   });
 

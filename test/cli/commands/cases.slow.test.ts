@@ -115,15 +115,14 @@ it('a row that cannot be read is not taken for one that does not exist', async (
   );
 });
 
-it('a field that no column was found for is noted, with the header most like it', async () => {
-  const { run } = await reconciled('optional-column-renamed');
-  expect(run.stdout.replace(/\s+/g, ' ')).toContain(
-    'bank-b, bank-c, bank-d: no column for the optional "limit", so every row lacks it (looked for "Limit")',
-  );
+it('an optional field without a column is refused, with the unused columns', async () => {
   const cwd = enter('optional-column-renamed');
+  expect(refusal(await reconcile(cwd), 2)).toContain(
+    'bank-b.csv:1: no column for "limit" (looked for "Limit")',
+  );
   writeFileSync(join(cwd, 'bank-b.csv'), 'account,Limits\nA1,100.00\n');
   const { stdout } = await concordat(cwd, 'check', '--schema', 'schema.json', 'bank-b.csv');
-  expect(stdout).toContain('the column most like it is "Limits"');
+  expect(stdout.replace(/\s+/g, ' ')).toContain('the unused columns ("Limits")');
 });
 
 it('surplus zeros are noted with an example, and are thousands where that is declared', async () => {

@@ -73,9 +73,13 @@ describe('a repeated row under "vote", without an occurrence field', () => {
     expect(JSON.stringify(run) + folder.text('out/report.html')).not.toMatch(/\b(rent|wage)\b/);
   });
 
-  it('is not shown to another bank', async () => {
-    expect((await reconcile(schema(false), '--for', 'bank-0', ...files)).breaks.join()).not.toContain(
-      'repeated',
-    );
+  it('is shown to its own bank, and prevents the report of another', async () => {
+    const run = (reader: string) =>
+      concordat(folder.path, 'reconcile', '--key', 'id', '--for', reader, ...files);
+    const other = await run('bank-0');
+    expect(other.code).toBe(2);
+    expect(other.stderr).toContain('the file of bank-1 has repeated or unreadable rows');
+    expect((await run('bank-1')).code).toBe(0);
+    expect(folder.text('out/breaks.csv')).toContain('the row is repeated');
   });
 });

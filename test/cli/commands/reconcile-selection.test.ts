@@ -76,7 +76,7 @@ describe('rows are chosen', () => {
     const table = new TableLoader(
       schema,
       head,
-      defineDialect({ nulls: ['NULL'], where: [condition] }),
+      defineDialect({ nulls: ['NULL'], where: [condition], constants: { sum: '' } }),
       false,
     );
     table.add(

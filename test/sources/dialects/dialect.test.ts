@@ -278,7 +278,10 @@ describe('a table in a dialect', () => {
     },
   });
   const read = (text: string, json: object = {}) =>
-    readCsv(schema, utf8(text), { file: 'b.csv', dialect: defineDialect(json) });
+    readCsv(schema, utf8(text), {
+      file: 'b.csv',
+      dialect: defineDialect({ constants: { name: '' }, ...json }),
+    });
   const rows = (text: string, json: object = {}) =>
     read(text, json)
       .dataset.entries.map(({ values }) => values)

@@ -23,7 +23,11 @@ const schema = defineSchema({
 async function load(content: string | Buffer, fixedWidth: object) {
   const file = join(folder, 'a.dat');
   writeFileSync(file, content);
-  const dialect = defineDialect({ fixedWidth, impliedDecimals: { amount: 2 } });
+  const dialect = defineDialect({
+    fixedWidth,
+    impliedDecimals: { amount: 2 },
+    constants: { name: '', day: '' },
+  });
   return readSource(schema, await openSource(file, { dialect }));
 }
 

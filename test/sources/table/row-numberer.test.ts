@@ -31,7 +31,7 @@ const plain = parseSchema({ ...json, occurrence: undefined });
 
 /** Reads a text in memory and on disk, and checks that both give the same. */
 async function read(text: string, settings = {}, schema: Schema = numbered) {
-  const dialect = defineDialect(settings);
+  const dialect = defineDialect({ constants: { note: '' }, ...settings });
   const file = folder.write('bank.csv', text);
   const tables = [
     readCsv(schema, new TextEncoder().encode(text), { file, dialect, skipBadRows: true }),
@@ -126,7 +126,12 @@ describe('a repeated row that is not numbered', () => {
 
   it('keeps a node from voting as if it had the row once', async () => {
     const onNode = (content: string, schema: Schema) => {
-      const data = { source: folder.write('export.csv', content), skipBadRows: true, where: [] };
+      const data = {
+        source: folder.write('export.csv', content),
+        dialect: { constants: { note: '' } },
+        skipBadRows: true,
+        where: [],
+      };
       return readRecords({ data, bank: 'a' }, { schema } as Manifest, 0);
     };
     expect((await onNode('ref,n,amount\nA,1,1\n', plain)).dataset.size).toBe(1);
@@ -149,7 +154,8 @@ describe('constants', () => {
   });
 
   it('are seen by conditions', async () => {
-    const where = (ref: string) => read('amount\n1\n', { constants: { ref: 'A' }, where: [`ref = ${ref}`] });
+    const where = (ref: string) =>
+      read('amount\n1\n', { constants: { ref: 'A', note: '' }, where: [`ref = ${ref}`] });
     expect((await where('A')).rows).toHaveLength(1);
     expect((await where('B')).rows).toHaveLength(0);
   });
