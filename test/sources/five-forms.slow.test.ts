@@ -485,7 +485,7 @@ describe.skipIf(!POSTGRES_BIN)('PostgreSQL', () => {
   it('is read by a node, by a URL with the number of the epoch', async () => {
     await written('postgres', 'epoch_7', sampleOf(3));
     vi.stubEnv('PGPASSWORD', password);
-    const data = { source: `${server.url}#epoch_{epoch}`, skipBadRows: false };
+    const data = { source: `${server.url}#epoch_{epoch}` };
     const read = (more = {}) =>
       readRecords(
         { bank: 'a', data: { ...data, ...more } },

@@ -122,7 +122,6 @@ describe('rows are chosen', () => {
   it('at a node by the scheduled day in its zone, also of a statement', async () => {
     const data = {
       source: `${ROOT}/examples/statements/servicer.xml`,
-      skipBadRows: false,
       asOf: 1,
       where: ['reversal = false'],
     };

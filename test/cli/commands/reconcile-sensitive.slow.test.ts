@@ -26,7 +26,7 @@ const schemaOf = (sensitive: boolean) => ({
 });
 
 /** Keys that are unanimous, settled, disputed, open and unvouched, a rule behind breaks, and rows that are bad in each way. */
-function exportOf(bank: number): Buffer {
+function exportOf(bank: number, hasBadRows = true): Buffer {
   const odd = bank === 0;
   const rows = [
     'iban,branch,owner,salary,born,city',
@@ -41,7 +41,8 @@ function exportOf(bank: number): Buffer {
     'Qz!twice,1,Qz!b,1,1931-01-01,Bern',
     'Qz!filtered,2,Qz!,1,1931-01-01,Bern',
   ];
-  return Buffer.from(rows.join('\n'), 'latin1');
+  const kept = rows.filter((row) => hasBadRows || !/^Qz!(shifted|bad|twice)/.test(row));
+  return Buffer.from(kept.join('\n'), 'latin1');
 }
 
 let world: World;
@@ -123,12 +124,12 @@ describe('canary values', () => {
   it('are not in what a node logs, writes for people or serves', async () => {
     await world.configure({
       epochs: { gatherMs: 600_000 },
-      data: { source: 'data.csv', skipBadRows: true, where: ['branch = 1'] },
+      data: { source: 'data.csv', where: ['branch = 1'] },
     });
     const manifest = manifestDocument(founded(KEYS, parseSchema(schemaOf(true))));
     for (const [i, bank] of BANKS.entries()) {
       world.write(`${bank}/manifest.json`, manifest);
-      writeFileSync(world.at(`${bank}/data.csv`), exportOf(i));
+      writeFileSync(world.at(`${bank}/data.csv`), exportOf(i, false));
     }
     const token = 'a1'.repeat(32);
     world.alter('a/node.json', { unmaskedBreaks: true });
@@ -163,6 +164,7 @@ describe('canary values', () => {
     await server.close();
     await world.halt();
     world.alter('a/node.json', { data: { source: 'data.csv' } });
+    writeFileSync(world.at('a/data.csv'), exportOf(0));
     all.check = await said('node', 'check', '--config', 'a/node.json');
     all.log = JSON.stringify(world.lines);
     expect(all['/view']).toContain('Basel');

@@ -32,6 +32,7 @@ export class TableCluster extends Cluster {
   /** The log events of all banks. */
   readonly events: string[] = [];
   readonly errors: Error[] = [];
+  #epochsOfRows = 0;
 
   constructor({
     banks = BANKS,
@@ -121,6 +122,22 @@ export class TableCluster extends Cluster {
   async seal(epoch: number, banks = BANKS): Promise<void> {
     await this.request(epoch, banks);
     await this.until(banks, (bank) => this.about(bank, epoch));
+  }
+
+  /** Seals the next epoch, in which each bank exports the given rows, or is down for null. Returns its number. */
+  async sealRows(rows: readonly (string | null)[]): Promise<number> {
+    const epoch = this.#epochsOfRows++;
+    const banks = [...this.nodes.keys()];
+    for (const [i, bank] of banks.entries()) {
+      this.node(bank).write('data.csv', `k,v\n${rows[i] ?? ''}\n`);
+      if (rows[i] === null) this.kill(bank);
+      else if (!this.node(bank).isRunning) await this.start(bank);
+    }
+    const running = banks.filter((_, i) => rows[i] !== null).join('');
+    await this.until(running, (bank) => this.node(bank).handle!.status().epoch === epoch);
+    for (const bank of running) await this.node(bank).handle!.requestEpoch();
+    await this.until(running, (bank) => this.about(bank, epoch));
+    return epoch;
   }
 
   /** Makes a successor, to which these banks consent. */

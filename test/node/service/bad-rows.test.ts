@@ -1,8 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
-import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { concordat } from '../../cli/built.js';
-import { founded, KEYS, World } from './world.js';
+import { World } from './world.js';
 
 let world: World;
 beforeEach(() => {
@@ -26,19 +24,15 @@ it('node check refuses an export below minRows', async () => {
 });
 
 describe('node check, of rows that cannot be read,', () => {
-  it('suggests data.skipBadRows, and neither --skip-bad-rows nor running node check', async () => {
+  it('suggests neither skipping them nor running node check', async () => {
     await world.configure();
     const text = await told();
-    expect(text).toContain('; data.skipBadRows leaves such rows out');
     expect(text).toContain('; 1 more fault\n');
-    expect(text).not.toMatch(/--skip-bad-rows|node check/);
+    expect(text).not.toMatch(/skip|node check/);
   });
 
-  it('refuses data.skipBadRows if absence is a vote', async () => {
+  it('refuses a setting that would skip them', async () => {
     await world.configure({ data: { source: 'data.csv', skipBadRows: true } });
-    const fields = { k: { type: 'integer' }, v: { type: 'string' } } as const;
-    const schema = defineSchema({ name: 'x', version: 1, absence: 'vote', key: ['k'], fields });
-    world.write('a/manifest.json', manifestDocument(founded(KEYS, schema)));
-    expect(await told()).toContain('; data.skipBadRows is refused');
+    expect(await told()).toContain('data.skipBadRows');
   });
 });
