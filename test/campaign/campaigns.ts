@@ -17,6 +17,7 @@ import { type BaseSituation, MIN_BASE_COVERAGE } from './epochs/base-coverage.js
 import { drawEpochScenario, VARIANTS, variantOf } from './epochs/draw-scenario.js';
 import { EpochCampaign } from './epochs/run.js';
 import type { Scenario } from './epochs/scenario.js';
+import { ledgerCampaign } from './ledger/run.js';
 import { loadCryptography, speedUpKeyGeneration } from './nodes/cryptography.js';
 import { drawFullScenario, MIN_GUARDED_COVERAGE, MIN_NODE_COVERAGE, runNodes } from './nodes/run.js';
 import { type NodeScenario, smallerNodeScenarios } from './nodes/scenario.js';
@@ -47,6 +48,7 @@ export const CAMPAIGNS: Readonly<
   barrier,
   budget: budgetCampaign,
   ...VERDICT_CAMPAIGNS,
+  ledger: ledgerCampaign,
   ...Object.fromEntries(Object.entries(ENGINES).map(([name, engine]) => [name, () => replication(engine)])),
 };
 

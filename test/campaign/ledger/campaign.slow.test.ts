@@ -1,0 +1,37 @@
+import { expect, it } from 'vitest';
+import { runScenario } from './run.js';
+import { drawScenario, type Scenario } from './scenario.js';
+
+const DAILY = { absence: 'vote', profile: 'shared', masterTable: false } as const;
+
+/** Wrong, missing, phantom and outdated rows of bank d, which leave the exports or are corrected. */
+const MISTAKES = [
+  'xxxy ---- ---- ----',
+  'xxx- ---- ---- ----',
+  '---x ---- ---- ----',
+  'xxxy ---- ---- xxxx',
+  'xxxy xxxy xxxy xxx-',
+  'xxxx ---x ---x ----',
+  'xxxx ---y ---y ----',
+  'xxxy ---y ---- ----',
+  'xx-x ---x ---- ----',
+];
+
+it.each<[string, Scenario]>([
+  ['two banks', { ...DAILY, outages: '.. .. ..', keys: ['xy -- --', 'xy -- xx', 'xx x- --'] }],
+  ['two banks that may lack rows', { ...DAILY, absence: 'abstain', outages: '.. ..', keys: ['xy x-'] }],
+  ['a daily table with an unreadable row', { ...DAILY, outages: '.... .... ...u ....', keys: MISTAKES }],
+  [
+    'a private master table with an outage',
+    {
+      absence: 'abstain',
+      profile: 'private',
+      masterTable: true,
+      outages: '.... .... ...d ....',
+      keys: MISTAKES,
+    },
+  ],
+  ['exports drawn from a seed', drawScenario(1)],
+])('no break vanishes, and no bank gets a false alarm, with %s', async (_, scenario) => {
+  expect((await runScenario(scenario)).violations).toEqual([]);
+});

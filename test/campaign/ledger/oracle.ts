@@ -1,0 +1,85 @@
+// Says what one bank's ledger must show for one key. It knows the raw cells and the sealed values, but no break.
+import type { LedgerBreak } from '../../../src/node/index.js';
+import { MISSING, type Scenario } from './scenario.js';
+
+/** The value of a row whose field is unresolved. */
+export const UNRESOLVED = '?';
+
+export class KeyOracle {
+  /** The banks that this bank saw differ, and that have corrected nothing since. */
+  readonly #uncorrected = new Set<string>();
+  /** The banks that differed, and have not been beyond all doubt since. They include the uncorrected ones. */
+  readonly #doubtful = new Set<string>();
+  /** The doubtful banks that have done nothing but keep an agreed row for too long. */
+  readonly #late = new Set<string>();
+  #sealed = MISSING;
+  /** Whether all banks were inputs of the last epoch, and none of them differed. */
+  #isQuiet = true;
+  #mustBeOpen = false;
+  /** The banks that differed when none of the uncorrected ones had yet gone away. */
+  #lastDiffering: readonly string[] = [];
+
+  constructor(
+    private readonly scenario: Scenario,
+    private readonly banks: readonly string[],
+    private readonly reader: string,
+  ) {}
+
+  /**
+   * Takes an epoch whose rows the bank has.
+   * @param cells the cell of each input
+   * @param sealed the sealed value, {@link UNRESOLVED} or {@link MISSING}
+   */
+  add(cells: ReadonlyMap<string, string>, sealed: string): void {
+    const { absence, masterTable } = this.scenario;
+    const inputs = [...cells.keys()];
+    const holders = inputs.filter((bank) => cells.get(bank) !== MISSING);
+    const isLackWrong = absence === 'vote' && 2 * holders.length >= inputs.length;
+    const differing = inputs.filter((bank) =>
+      holders.includes(bank) ? cells.get(bank) !== sealed : isLackWrong,
+    );
+    const isKnown = sealed !== MISSING || holders.includes(this.reader);
+    const isFewHolders = holders.length <= (absence === 'vote' ? (inputs.length - 1) / 2 : 1);
+    this.#isQuiet = differing.length === 0 && inputs.length === this.banks.length;
+    if (sealed !== MISSING || !isFewHolders) this.#late.clear();
+    for (const bank of inputs) {
+      const isHolder = holders.includes(bank);
+      if (differing.includes(bank)) {
+        const hasKeptRow = isHolder && sealed === MISSING && cells.get(bank) === this.#sealed;
+        if (hasKeptRow && isFewHolders && isKnown && !this.#doubtful.has(bank)) this.#late.add(bank);
+        // A bank that goes on holding a row that nobody seals has made no new mistake.
+        const isNew = sealed !== MISSING || !this.#doubtful.has(bank);
+        if (isKnown && isNew && !(hasKeptRow && isFewHolders)) this.#uncorrected.add(bank);
+        this.#doubtful.add(bank);
+      } else if (isHolder ? holders.length > 1 : masterTable) {
+        this.#uncorrected.delete(bank);
+        if (holders.length === this.banks.length) this.#doubtful.delete(bank);
+      }
+    }
+    if (this.#isQuiet && holders.length === 0)
+      for (const bank of masterTable ? inputs : this.#late) this.#doubtful.delete(bank);
+    if (holders.length === 0) this.#late.clear();
+    const isAwaited = [...this.#uncorrected].some(
+      (bank) => !cells.has(bank) && this.#lastDiffering.includes(bank),
+    );
+    this.#mustBeOpen = (isKnown && differing.length > 0) || (this.#mustBeOpen && isAwaited);
+    if (!isAwaited) this.#lastDiffering = differing;
+    this.#sealed = sealed;
+  }
+
+  /** Yields what is wrong with the key's entries in the ledger. */
+  *judge(entries: readonly LedgerBreak[]): Generator<string> {
+    const isOpen = entries.some(({ status }) => status === 'open');
+    const isCleared = entries.every(({ status }) => status === 'cleared');
+    const isListed = entries.some(({ isCurrent }) => isCurrent);
+    if (this.#uncorrected.size > 0 && isCleared)
+      yield `vanished: it is cleared without a correction by ${[...this.#uncorrected]}`;
+    if (this.#uncorrected.has(this.reader) && !isListed)
+      yield 'vanished: the bank that differed does not list it';
+    if (this.#mustBeOpen && !isOpen) yield 'vanished: it is not open';
+    if (!this.#isQuiet) return;
+    if (isOpen) yield 'false alarm: it is open although no bank differs or is away';
+    if (!this.#doubtful.has(this.reader) && isListed) yield 'false alarm: a bank that is right lists it';
+    if (this.#doubtful.size === 0 && !isCleared) yield 'false alarm: it is corrected, but not cleared';
+  }
+}

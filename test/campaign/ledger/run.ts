@@ -1,0 +1,158 @@
+// Runs a scenario's CSV exports through whole nodes in virtual time, and judges each bank's ledger after each epoch.
+import { loadSqlite } from '../../../src/host/storage/sqlite.js';
+import { defineSchema } from '../../../src/index.js';
+import { type LedgerBreak, openLedger } from '../../../src/node/index.js';
+import { epochFolder } from '../../../src/node/storage/result-folders.js';
+import { Cluster, type SimulatedNode } from '../../../src/testing/cluster.js';
+import { Random } from '../../../src/virtual/random.js';
+import { type Campaign, type Verdict, violationOf } from '../campaign.js';
+import { type Cryptography, loadCryptography } from '../nodes/cryptography.js';
+import { KeyOracle, UNRESOLVED } from './oracle.js';
+import { drawScenario, MISSING, type Scenario, smallerScenarios } from './scenario.js';
+
+const PATIENCE_MS = 600_000;
+/** A row that all banks hold alike, so that every export has a key in common with the others. */
+const COMMON_ROW = '-1,x';
+
+class Run {
+  readonly violations: string[] = [];
+  /** The statuses that any ledger has shown. */
+  readonly statuses = new Set<string>();
+  readonly cluster: Cluster;
+  readonly #banks: string[];
+  /** Each bank's oracles, one for each key, and the last epoch that they have taken. */
+  readonly #readers = new Map<string, { epoch: number; readonly oracles: KeyOracle[] }>();
+
+  constructor(
+    private readonly scenario: Scenario,
+    cryptography: Cryptography,
+  ) {
+    const { absence, profile, outages, keys } = scenario;
+    const banks = [...'abcdef'].slice(0, outages.split(' ')[0]!.length);
+    const fields = { k: { type: 'integer' }, v: { type: 'string' } } as const;
+    this.#banks = banks;
+    this.cluster = new Cluster({
+      banks,
+      ...cryptography(),
+      random: new Random(1),
+      startTime: Date.UTC(2030, 0, 1),
+      terms: {
+        schema: defineSchema({ name: 'table', version: 1, absence, key: ['k'], fields }),
+        parameters: { delta: 200, statistics: 'none' },
+        profile,
+        ...(profile === 'private' && { oprf: { allowances: banks.map(() => 100_000) } }),
+      },
+      configOf: () => ({ data: { source: 'export.csv' }, epochs: { gatherMs: 2000 } }),
+    });
+    for (const bank of banks)
+      this.#readers.set(bank, { epoch: -1, oracles: keys.map(() => new KeyOracle(scenario, banks, bank)) });
+  }
+
+  async runEpoch(epoch: number): Promise<void> {
+    const { outages, keys } = this.scenario;
+    const nodes = [...this.cluster.nodes.values()];
+    for (const node of nodes) {
+      const outage = this.#cell(outages, epoch, node.name);
+      const rows = keys
+        .map((history, key) => `${key},${this.#cell(history, epoch, node.name)}`)
+        .filter((row) => !row.endsWith(MISSING));
+      if (outage === 'u') rows.push('no number,x');
+      node.write('export.csv', `${['k,v', COMMON_ROW, ...rows].join('\n')}\n`);
+      if (outage === 'd') node.computer.crash('power');
+      else if (!node.isRunning) await node.start();
+    }
+    const running = nodes.filter(({ isRunning }) => isRunning);
+    const statuses = () => running.map(({ handle }) => handle!.status());
+    await this.#until(() => statuses().every((each) => each.epoch === epoch && each.problems.length === 0));
+    for (const { handle } of running) await handle!.requestEpoch();
+    await this.#until(() =>
+      running.every((node) => node.read(`${epochFolder('results', epoch)}/epoch.json`)),
+    );
+    for (const node of running) {
+      await this.#informOracles(node, epoch);
+      await this.#judgeLedger(node, epoch);
+    }
+  }
+
+  #cell(history: string, epoch: number, bank: string): string {
+    return history.split(' ')[epoch]![this.#banks.indexOf(bank)]!;
+  }
+
+  async #until(holds: () => unknown): Promise<void> {
+    const { scheduler } = this.cluster;
+    for (const end = scheduler.now + PATIENCE_MS; !holds(); await scheduler.advance(100))
+      if (scheduler.now > end) throw new Error('an epoch does not end');
+  }
+
+  /** Gives a bank's oracles its new results, also those of epochs that it has missed. */
+  async #informOracles(node: SimulatedNode, last: number): Promise<void> {
+    const { outages, keys } = this.scenario;
+    const reader = this.#readers.get(node.name)!;
+    for await (const result of node.handle!.results({ after: reader.epoch })) {
+      const { epoch } = result;
+      const inputs = this.#banks.filter((bank) => this.#cell(outages, epoch, bank) === '.');
+      if (`${[...result.seal.inputs].sort()}` !== `${inputs}`)
+        this.violations.push(`inputs: epoch ${epoch} has ${result.seal.inputs}, and not ${inputs}`);
+      if (result.state === 'complete') {
+        const sealed = new Map(result.partialRows.map(({ k }) => [Number(k), UNRESOLVED]));
+        for await (const { k, v } of result.rows) sealed.set(Number(k), String(v));
+        for (const [key, history] of keys.entries()) {
+          const cells = new Map(inputs.map((bank) => [bank, this.#cell(history, epoch, bank)]));
+          reader.oracles[key]!.add(cells, sealed.get(key) ?? MISSING);
+        }
+      }
+      reader.epoch = epoch;
+      if (epoch === last) return;
+    }
+  }
+
+  async #judgeLedger(node: SimulatedNode, epoch: number): Promise<void> {
+    const { masterTable, keys } = this.scenario;
+    const options = {
+      bank: node.name,
+      results: node.path('results'),
+      ledger: node.path('ledger'),
+      masterTable,
+      suite: this.cluster.options.suite,
+      manifestAt: () => this.cluster.generations[0]!.manifest,
+    };
+    let breaks: LedgerBreak[] | undefined;
+    void node.computer.operate(async () => {
+      breaks = (await openLedger(options)).breaks();
+    });
+    await this.#until(() => breaks);
+    for (const { status } of breaks!) this.statuses.add(status);
+    for (const [key, oracle] of this.#readers.get(node.name)!.oracles.entries())
+      for (const violation of oracle.judge(breaks!.filter((each) => each.key === `${key}`)))
+        this.violations.push(`${violation} (${keys[key]}, at ${node.name} after epoch ${epoch})`);
+  }
+}
+
+let simulatedSignatures: Cryptography | undefined;
+
+export async function runScenario(scenario: Scenario): Promise<Verdict> {
+  loadSqlite();
+  simulatedSignatures ??= await loadCryptography();
+  const run = new Run(scenario, simulatedSignatures);
+  try {
+    for (const epoch of scenario.outages.split(' ').keys()) await run.runEpoch(epoch);
+  } catch (error) {
+    run.violations.push(violationOf(error));
+  } finally {
+    await run.cluster.close();
+  }
+  const coverage = {
+    'a lapsed break': run.statuses.has('lapsed'),
+    'a cleared break': run.statuses.has('cleared'),
+    'an outage': /[du]/.test(scenario.outages),
+  };
+  return { violations: run.violations, coverage };
+}
+
+export const ledgerCampaign = (): Campaign<Scenario> => ({
+  draw: drawScenario,
+  run: runScenario,
+  smaller: smallerScenarios,
+  maxShrinkRuns: 10,
+  minCoverage: { 'a lapsed break': 0.3, 'a cleared break': 0.7, 'an outage': 0.5 },
+});

@@ -1,0 +1,84 @@
+// The scenarios of the campaign `ledger`: a week of exports of a daily table or a master table, with mistakes and outages.
+import { Random } from '../../../src/virtual/random.js';
+
+/** The cell of a bank that lacks the row. */
+export const MISSING = '-';
+
+export interface Scenario {
+  readonly absence: 'vote' | 'abstain';
+  readonly profile: 'shared' | 'guarded' | 'private';
+  readonly masterTable: boolean;
+  /** One word for each epoch, with one character for each bank: `.` if it works, `d` if it is down, `u` if a row is unreadable. */
+  readonly outages: string;
+  /** The history of each key, in the same form. A character is the bank's value, or {@link MISSING}. */
+  readonly keys: readonly string[];
+}
+
+/** No break of so short a scenario outlives the epochs in which nodes look for its correction. */
+const EPOCHS = 7;
+const KEYS = 40;
+
+/** Returns the business day that each epoch exports. Now and then, the banks reconcile an earlier day again. */
+function drawDays(random: Random): number[] {
+  const days = [0];
+  while (days.length < EPOCHS) days.push(random.chance(0.4) ? random.pick(days) : days.length);
+  return days;
+}
+
+/** Returns the true value of a key of a master table in each epoch. */
+function drawLife(random: Random): string[] {
+  const life = [random.pick(['x', 'x', MISSING])];
+  while (life.length < EPOCHS)
+    life.push(random.chance(0.3) ? random.pick(['x', 'w', MISSING]) : life.at(-1)!);
+  return life;
+}
+
+/** Returns one bank's cells. It makes mistakes, keeps them for a while, and is sometimes an epoch behind. */
+function drawCells(
+  random: Random,
+  truth: readonly string[],
+  isExported: (epoch: number) => boolean,
+): string[] {
+  let mistake: string | null = null;
+  return truth.map((value, epoch) => {
+    if (random.chance(0.5)) mistake = random.pick(['y', 'z', MISSING, null, null]);
+    if (epoch > 0 && random.chance(0.15)) return truth[epoch - 1]!;
+    return isExported(epoch) ? (mistake ?? value) : MISSING;
+  });
+}
+
+export function drawScenario(seed: number): Scenario {
+  const random = new Random(`ledger ${seed}`);
+  const banks = [...Array(random.pick([2, 3, 4, 4, 6])).keys()];
+  const masterTable = random.chance(0.5);
+  const days = drawDays(random);
+  const keys = Array.from({ length: KEYS }, () => {
+    const booked = random.pick(days);
+    const isExported = (epoch: number) => masterTable || days[epoch] === booked;
+    const value = random.chance(0.2) ? MISSING : 'x';
+    const truth = masterTable ? drawLife(random) : days.map((day) => (day === booked ? value : MISSING));
+    const careless = [random.pick(banks), ...banks.filter(() => random.chance(0.15))];
+    const cells = banks.map((bank) =>
+      careless.includes(bank) ? drawCells(random, truth, isExported) : truth,
+    );
+    return days.map((_, epoch) => cells.map((own) => own[epoch]).join('')).join(' ');
+  });
+  const outages = days.map(() => {
+    const away = banks.length > 2 && random.chance(0.35) ? random.pick(banks) : null;
+    return banks.map((bank) => (bank === away ? random.pick(['d', 'u']) : '.')).join('');
+  });
+  return {
+    absence: random.pick(['vote', 'abstain'] as const),
+    profile: banks.length > 3 && random.chance(0.3) ? 'guarded' : 'shared',
+    masterTable,
+    outages: outages.join(' '),
+    keys,
+  };
+}
+
+export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {
+  const { keys } = scenario;
+  if (keys.length < 2) return;
+  yield { ...scenario, keys: keys.slice(0, keys.length >> 1) };
+  yield { ...scenario, keys: keys.slice(keys.length >> 1) };
+}
