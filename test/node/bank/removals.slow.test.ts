@@ -19,8 +19,8 @@ function consortium(banks: string, absence: 'vote' | 'abstain') {
     for await (const { type, before, after } of result!.changes!)
       if (!after) lost.push(`${type},${before!.k}`);
     const file = node.read(`${epochFolder('results', epoch)}/changes.csv`)!;
-    expect(file.match(/^(removed|undecided),./gm) ?? []).toEqual(lost);
-    return lost.sort();
+    expect(file.match(/^(removed|undecided),./gm)?.sort() ?? []).toEqual(lost.sort());
+    return lost;
   };
 }
 

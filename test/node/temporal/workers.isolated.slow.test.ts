@@ -199,6 +199,9 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
     expect(north.incomplete).toEqual(
       [...verified.seals.keys()].filter((index) => stateOf(index) !== 'complete'),
     );
+    expect(north.leftOut).toEqual(
+      verified.seals.flatMap(({ inputs }, index) => (inputs.includes('north') ? [] : index)),
+    );
     const resumed = logged('in service', { bank: 'north', partition });
     expect([resumed[0]!.pid === pid, resumed.at(-1)!.pid === pid]).toEqual([true, false]);
     for (const alarm of ['evidence', 'second copy', 'amnesia']) expect(logged(alarm)).toEqual([]);
@@ -245,6 +248,7 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
     const verified = await verifyPartitions(manifest, folder.json('north/seals/000002.json'));
     expect(verified).toMatchObject({ epoch: 2, cut: second.getTime() });
     expect(epochs.map(({ root }) => root)).toEqual(live.map(() => verified.root));
+    expect(epochs.map(({ leftOut }) => leftOut)).toEqual([[], [], []]);
     await expect(request('south', 1, second)).rejects.toThrow(/PARTITION_CUT.*partition 1 has the cut/);
     expect(existsSync(folder.at('south/seals/000001.json'))).toBe(false);
   });
