@@ -67,7 +67,7 @@ export interface ManifestSetupOptions {
   readonly schema?: Schema | undefined;
   /** The privacy profile. A new consortium with a schema must name it, and can never move to a weaker one. A successor inherits it. */
   readonly profile?: Profile | undefined;
-  /** The protocol version. This release accepts only 10, which is the default. */
+  /** The protocol version. This release accepts only 11, which is the default. */
   readonly protocol?: number | undefined;
   /** The protocol parameters that differ from their defaults. */
   readonly parameters?: Partial<ProtocolParameters> | undefined;

@@ -1,6 +1,5 @@
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { PROTOCOL_VERSION } from '../../../src/consortium/manifest/protocol-version.js';
 import {
   OWN_LABEL,
   openStateFolder,
@@ -38,8 +37,8 @@ describe('a state folder', () => {
   it.each([
     [
       'a newer release',
-      { version: 2, unknown: true },
-      'state folder version 2, and this release reads version 1',
+      { version: 3, unknown: true },
+      'state folder version 3, and this release reads version 2',
     ],
     ['an unreleased build', null, 'from a build that was never released'],
   ])('of %s is refused untouched', async (_, label, reason) => {
@@ -66,7 +65,7 @@ describe('a state folder', () => {
     for (const [i, bank] of ['c', 'd'].entries()) {
       const node = cluster.node(bank);
       await node.handle!.close();
-      const later = { ...OWN_LABEL, software: '99.0.0', newestProtocol: PROTOCOL_VERSION + 1 };
+      const later = { ...OWN_LABEL, software: '99.0.0' };
       node.computer.operate(() => writeStateLabel(node.path('state'), later));
       await cluster.start(bank);
       await cluster.seal(i + 1);
