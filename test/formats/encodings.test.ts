@@ -6,17 +6,12 @@ import { ROOT } from '../cli/built.js';
 import { encodingHashes } from './encodings.js';
 import { RELEASES } from './releases.js';
 
-/** Matches the recorded encoding of evidence against an OPRF server, which no node of protocol 10 has ever written. */
-const WITHDRAWN = / oprf\.evidence /;
-
 describe('the bytes of every message and stored record', () => {
   const isUnreleased =
     /^## (.*)/m.exec(readFileSync(join(ROOT, 'CHANGELOG.md'), 'utf8'))![1] === 'Unreleased';
   const hashes = encodingHashes();
   const recorded = RELEASES.map(({ folder }) =>
-    readFileSync(join(folder, 'encodings.txt'), 'utf8')
-      .split('\n')
-      .filter((line) => !WITHDRAWN.test(line)),
+    readFileSync(join(folder, 'encodings.txt'), 'utf8').split('\n'),
   );
 
   it.each([...hashes])('are those that each release recorded for %s', (version, lines) => {
