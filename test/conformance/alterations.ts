@@ -12,7 +12,6 @@ import {
   sealDocument,
 } from '../../src/protocol/index.js';
 import { readSeal } from '../../src/protocol/seal/documents.js';
-import { type CoseReceipt, decodeCose, encodeCose, signRoot } from '../../src/protocol/seal/receipts/cose.js';
 import {
   readReconfiguration,
   reconfigurationDocument,
@@ -32,13 +31,17 @@ import {
   solo,
   suite,
   ten,
+  three,
   typed,
   valueOfSeal,
 } from './signing.js';
 import { type Input, isObject, type Question } from './vectors.js';
 
 const CONSORTIA = new Map(
-  [basic, four, guarded, pair, solo, ten, typed].map((each) => [toHex(each.manifest.consortiumId), each]),
+  [basic, four, guarded, pair, solo, ten, three, typed].map((each) => [
+    toHex(each.manifest.consortiumId),
+    each,
+  ]),
 );
 
 /** Returns the consortium of a manifest, seal or receipt, if its secret keys are known. */
@@ -103,14 +106,11 @@ function alterPart<T>(value: T, random: Random, alter = nearby, isWanted = (_: u
   return replace(alter(part, random)) as T;
 }
 
-/** Shuffles the members of every object, and the COSE Receipts of every leaf. */
+/** Shuffles the members of every object. */
 function reordered(value: unknown, random: Random): unknown {
   if (Array.isArray(value)) return value.map((item) => reordered(item, random));
   if (!isObject(value)) return value;
-  const members = Object.entries(value).map(([name, member]) => [
-    name,
-    name === 'receipts' ? random.shuffle(member as string[]) : reordered(member, random),
-  ]);
+  const members = Object.entries(value).map(([name, member]) => [name, reordered(member, random)]);
   return Object.fromEntries(random.shuffle(members));
 }
 
@@ -130,9 +130,9 @@ function resignedManifest(consortium: Consortium, random: Random): unknown {
   return manifestDocument(signManifest(consortium, { ...body, ...altered }));
 }
 
-function resignedSeal(consortium: Consortium, document: unknown, random: Random): unknown {
+function resignedSeal(consortium: Consortium, original: Seal, random: Random): SealDocument {
   const { manifest } = consortium;
-  const seal = alterPart(readSeal(document, manifest), random);
+  const seal = alterPart(original, random);
   // This throws if the seal has no encoding, for example because it names a signer that does not exist.
   encode(sealCodec(manifest.size), seal);
   const commit = { ...seal.commit };
@@ -166,40 +166,38 @@ function siblingsOf(index: number, start: number, end: number): [start: number, 
     : [...siblingsOf(index, middle, end), [start, middle]];
 }
 
-/** Alters the entry of one leaf, computes the tree again, and signs its root. */
+/** Alters the seal, or alters the entry of one leaf, computes the tree again, and seals its root. */
 function resignedReceipt(consortium: Consortium, receipt: ReceiptDocument, random: Random): unknown {
-  const { manifest, secrets } = consortium;
-  const { epoch } = receipt;
-  const sealed = { manifest, epoch, root: fromHex(receipt.resultRoot) };
-  const shown = receipt.leaves.map(({ entry, receipts }) => ({
-    entry: fromHex(entry),
-    ...decodeCose(sealed, fromHex(receipts[0]!))!,
-  }));
+  const { manifest } = consortium;
+  const seal = decode(sealCodec(manifest.size), fromHex(receipt.seal));
+  if (random.chance(0.25)) return { ...receipt, seal: resignedSeal(consortium, seal, random).canonical };
+
+  const shown = receipt.leaves.map((leaf) => ({ ...leaf, entry: fromHex(leaf.entry) }));
   const target = random.pick(shown);
   // The kinds, indices and counts are near the start of an entry.
   target.entry = flipBit(target.entry, random, random.pick([1, 34, 34, target.entry.length]));
 
   let root = leafHash(target.entry);
-  const changed = new Map<string, Uint8Array>();
+  const changed = new Map<string, string>();
   let covered = [target.index, target.index + 1];
   for (const [level, [start, end]] of siblingsOf(target.index, 0, target.size).entries()) {
-    changed.set(covered.join(), root);
-    const sibling = target.proof[level]!;
+    changed.set(covered.join(), toHex(root));
+    const sibling = fromHex(target.proof[level]!);
     root = start > target.index ? nodeHash(root, sibling) : nodeHash(sibling, root);
     covered = [Math.min(start, ...covered), Math.max(end, ...covered)];
   }
-  const pathOf = ({ index, size, proof }: CoseReceipt) =>
-    siblingsOf(index, 0, size).map((sibling, level) => changed.get(sibling.join()) ?? proof[level]!);
-  const signatures = someBanks(consortium, manifest.quorum, random).map((bank) =>
-    signRoot(manifest, { root, header: { epoch } } as Seal, bank, secrets[bank]!, suite),
-  );
-  const leaves = shown.map((leaf) => ({
-    entry: toHex(leaf.entry),
-    receipts: signatures.map((each) =>
-      toHex(encodeCose({ ...sealed, root }, { ...leaf, ...each, proof: pathOf(leaf) })),
-    ),
+  const leaves = shown.map(({ entry, size, index, proof }) => ({
+    entry: toHex(entry),
+    size,
+    index,
+    proof: siblingsOf(index, 0, size).map((sibling, level) => changed.get(sibling.join()) ?? proof[level]!),
   }));
-  return { ...receipt, resultRoot: toHex(root), leaves };
+  const { resolution } = seal;
+  const changes = resolution
+    ? { resolution: { ...resolution, claim: { ...resolution.claim, root } } }
+    : { root };
+  const { canonical } = sealDocument(manifest, signSeal(consortium, { ...seal, ...changes }));
+  return { ...receipt, resultRoot: toHex(root), seal: canonical, leaves };
 }
 
 /** The ways to alter one document. Each returns the document itself or throws a typed error if it does not apply. */
@@ -229,7 +227,8 @@ const ALTERATIONS = {
     const consortium = signersOf(document);
     if (!consortium) return document;
     if (format === 'concordat-manifest') return resignedManifest(consortium, random);
-    if (format === 'concordat-seal') return resignedSeal(consortium, document, random);
+    if (format === 'concordat-seal')
+      return resignedSeal(consortium, readSeal(document, consortium.manifest), random);
     return resignedReceipt(consortium, document as ReceiptDocument, random);
   },
 } satisfies Record<string, (document: unknown, random: Random) => unknown>;

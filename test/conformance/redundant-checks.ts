@@ -18,11 +18,8 @@ export const REDUNDANT_CHECKS = {
   'isSkipped: recovery': 'A change begins directly after its seal, so its range of skipped epochs is empty.',
   "encodeValue: typeof text === 'string'": 'Only a string has the method isWellFormed.',
   'encodeValue: values.includes(text)': 'The index -1 is not hexadecimal, so hashing it throws.',
-  'readCose: isHex(hex)': 'The text must equal its own encoding, which is lower-case hexadecimal.',
-  'readCose: hex.length <= 2 * 2048': 'A valid path has at most 32 hashes, so this only saves work.',
-  'readCose: bank': 'Reading the id of an unknown bank throws.',
-  'readLeaf: leaf.receipts.length <= 256': 'The signers are distinct banks, so this only saves work.',
-  'readReceipt: isHex32(resultRoot)': 'The root must equal a computed hash.',
+  'readLeaf: Array.isArray(leaf.proof)':
+    'Only an array has hashes as its items, and every claim needs a path.',
   'readReceipt: leaves.length >= 1': 'Every claim needs a leaf.',
   'readReceipt: leaves.length <= 6': 'No claim allows more leaves, so this only saves work.',
   'verifyHistory: seals.length > 0': 'Reading the epoch of a missing last seal throws.',

@@ -82,13 +82,12 @@ export async function removeEachCheck(vectors: readonly Vector[], modules: Recor
   const files = new Map(
     ['./layouts.mjs', './verifier.mjs'].map((file) => [file, instrumented(file, checks)]),
   );
-  const packages: Record<string, object> = { ...modules, cborg: await import('cborg') };
   const requirePackage = createRequire(import.meta.url);
 
   // Each verdict gets a new instance, because the verifier caches the proofs that it has accepted.
   async function passes(vector: Vector, probe: Probe): Promise<boolean> {
     function load(path: string): object {
-      if (!files.has(path)) return packages[path] ?? requirePackage(path);
+      if (!files.has(path)) return modules[path] ?? requirePackage(path);
       const exported = {};
       files.get(path)!(exported, load, probe);
       return exported;

@@ -10,12 +10,12 @@ const FOLDER = join(ROOT, 'examples/verifier');
 const run = (cwd: string, line: string) =>
   spawnSync(process.execPath, [join(FOLDER, 'main.mjs'), ...line.split(' ')], { cwd, encoding: 'utf8' });
 
-it('the second verifier imports only its own files, noble and cborg, and reads files with Node.js', () => {
+it('the second verifier imports only its own files and noble, and reads files with Node.js', () => {
   const sources = readdirSync(FOLDER).filter((name) => name.endsWith('.mjs'));
   const imports = sources.flatMap(
     (name) => readFileSync(join(FOLDER, name), 'utf8').match(/(?<=from ')[^']+/g) ?? [],
   );
-  expect(imports.filter((path) => !/^(\.\/\w+\.mjs$|@noble\/|cborg$)/.test(path))).toEqual(['node:fs']);
+  expect(imports.filter((path) => !/^(\.\/\w+\.mjs$|@noble\/)/.test(path))).toEqual(['node:fs']);
 });
 
 it.each([

@@ -7,6 +7,7 @@ import { historyVectors, linkedSealVectors } from './histories.js';
 import { manifestVectors } from './manifests.js';
 import { partitionsVectors } from './partitions.js';
 import { receiptVectors } from './receipts.js';
+import { recordedVectors } from './recorded.js';
 import { schemaVectors } from './schemas.js';
 import { sealVectors } from './seals.js';
 import { tableVectors } from './tables.js';
@@ -80,6 +81,7 @@ export async function generateFiles(): Promise<Map<string, string>> {
       ...receiptVectors,
       ...tableVectors,
       ...partitionsVectors,
+      ...recordedVectors,
     ].map(withFacts),
   );
   const store = new DocumentStore();

@@ -1,5 +1,4 @@
 // The trees are put together by hand, and the tables are written out, so that no formatter vouches for itself.
-import { readFileSync } from 'node:fs';
 import { concatBytes, fromHex, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { bytes, encode, list, u32 } from '../../../src/crypto/encoding/encoding.js';
 import { rootOfLeaves } from '../../../src/crypto/merkle/layers.js';
@@ -16,7 +15,6 @@ import { bytesOf, consortiumOf, four, guarded, range, solo, typed } from '../sig
 import { vectorsOf } from './describe.js';
 import { knownOprf, oneShareTranscript } from './forgeries.js';
 import { longRows, rowOfLength } from './long-rows.js';
-import { RC3, rc3 } from './samples.js';
 import { resolvedBy, sealOf } from './seals.js';
 
 const { vectors, valid, wellSigned, damaged } = vectorsOf('table');
@@ -58,7 +56,6 @@ function encodeLeaves(leaves: Leaf[]): Uint8Array[] {
 }
 
 interface Options extends Partial<ResultList> {
-  readonly reserved?: boolean;
   /** Whether the result is the one before the reconcile function, and the seal has no resolution. */
   readonly isUnresolved?: boolean;
   /** Leaves that follow the sealed ones in the file. */
@@ -68,7 +65,7 @@ interface Options extends Partial<ResultList> {
 /** Seals a result, and returns it with this table. Under a reconcile function, the result is the resolution. */
 function tableOf(consortium: Consortium, leaves: Leaf[], table: string, options: Options = {}) {
   const { manifest } = consortium;
-  const { reserved = false, isUnresolved = false, unsealed = [], ...changes } = options;
+  const { isUnresolved = false, unsealed = [], ...changes } = options;
   const encoded = encodeLeaves(leaves);
   const base = {
     root: rootOfLeaves(hashLeaves(manifest, range(encoded.length), encoded)),
@@ -93,10 +90,10 @@ function tableOf(consortium: Consortium, leaves: Leaf[], table: string, options:
     manifest.parameters.reconcileFunction && !isUnresolved ? { base, resolution } : { base, root },
   );
 
-  const frames = [`0${Number(reserved)}${toHex(encode(resultListCodec(manifest.schema), listed))}`];
+  const frames = [toHex(encode(resultListCodec(manifest.schema), listed))];
   encoded.push(...encodeLeaves(unsealed).slice(1));
   while (encoded.length > 0) frames.push(toHex(encode(list(bytes(65_697), 4096), encoded.splice(0, 4096))));
-  const tree = lineOf(1) + frames.map(frame).join('');
+  const tree = lineOf(2) + frames.map(frame).join('');
   return { manifest: manifestDocument(manifest), seal: sealDocument(manifest, seal), tree, table };
 }
 
@@ -133,12 +130,6 @@ valid(
   'A reconcile function has decided a row, which is in the list.',
   tableOf(four, [], 'id,balance\n1,0.00\n', { rows: [listedRow(four, [1n, 0n])] }),
 );
-valid('rc3', 'Release 1.0.0-rc.3 made it.', {
-  manifest: rc3('shared/manifest'),
-  seal: rc3('shared/seal'),
-  tree: readFileSync(`${RC3}/shared/tree.bin`, 'hex'),
-  table: readFileSync(`${RC3}/shared/reconciled.csv`, 'utf8'),
-});
 
 const typedValues = [-(2n ** 64n), 'A', -5n, -1n, 250n, true, 'savings', null];
 const TYPED_HEADER = 'id,code,balance,opened,changed,active,kind,note';
@@ -203,16 +194,12 @@ valid(
   'Its texts need quotes and escapes, and sort by UTF-16.',
   tableOf(texts, textLeaves, textTable(1)),
 );
-for (const [name, column] of [
-  ['reserved-byte', 1],
-  ['escaped-cells', 2],
-] as const)
-  damaged(
-    name,
-    'NOT_VERIFIED',
-    `The unsigned first byte of the header is 1${column === 2 ? ', and the cells are escaped for spreadsheets' : ''}.`,
-    tableOf(texts, textLeaves, textTable(column), { reserved: true }),
-  );
+damaged(
+  'escaped-cells',
+  'NOT_VERIFIED',
+  'The cells are escaped for spreadsheets.',
+  tableOf(texts, textLeaves, textTable(2)),
+);
 
 const one = tableOfLength(1);
 const onlyLeaf = leafOf(solo, [0n, 1250n]);
@@ -272,7 +259,7 @@ damaged(
   'version',
   'VERSION_UNSUPPORTED',
   'The version of the tree is unknown.',
-  edited(one, 'tree', lineOf(1), lineOf(2)),
+  edited(one, 'tree', lineOf(2), lineOf(3)),
 );
 damaged('false-seal', 'SEAL_RESULT_INVALID', 'The seal has the signature of another result.', {
   ...one,
