@@ -244,7 +244,7 @@ describe('a rolling upgrade from the shared profile to the guarded one', { timeo
   }
 
   it('is between two releases that name their versions', async () => {
-    expect(await outputOf(start(OLD, versionLine!))).toBe(`${OLD.version} (protocol 9 and 10)\n`);
+    expect(await outputOf(start(OLD, versionLine!))).toBe(`${OLD.version} (protocol 11)\n`);
     expect(await outputOf(start(NEW, versionLine!))).toBe(`${versionOutput}\n`);
   });
 
@@ -324,18 +324,8 @@ describe('a rolling upgrade under the private profile', { tags: 'long', timeout:
     await expectService(NEW, NEW, NEW, OLD);
   });
 
-  it('lets a bank roll back and sign at once, after moving its dialect from node.json to a file', async () => {
-    const { data } = JSON.parse(folder.text('north/node.json'));
-    await stopNode('north');
-    rmSync(folder.at('north.dialect.json'));
-    folder.alter('north/node.json', { data: { ...data, dialect: DIALECT } });
-    await startNode(NEW, 'north');
-    await expectService(NEW, NEW, NEW, OLD);
-    await stopNode('north');
-    expect(await outputOf(start(OLD, startLine!, 'north'), 2)).toContain('dialect');
-    folder.alter('north/node.json', { data });
-    folder.write('north.dialect.json', DIALECT);
-    await startNode(OLD, 'north');
+  it('lets a bank with a dialect roll back, and sign at once', async () => {
+    await switchRelease(OLD, 'north');
     await stopNode('west');
     await expectService(OLD, NEW, NEW, null);
   });

@@ -9,6 +9,7 @@ import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
+import { PROTOCOL_VERSION } from '../../src/consortium/manifest/protocol-version.js';
 import { epochFolder } from '../../src/node/storage/result-folders.js';
 import type { SealDocument } from '../../src/protocol/seal/documents.js';
 import { Folder } from '../cli/folder.js';
@@ -106,7 +107,9 @@ export async function startNode(release: Release, bank: string, line = startLine
   nodes.set(bank, node);
   await until(() => logged('in service', [node]).length > 0 || node.child.exitCode !== null);
   expect(node.child.exitCode, node.output).toBeNull();
-  expect(logged('listening', [node])).toMatchObject([{ protocol: 10, software: release.version }]);
+  expect(logged('listening', [node])).toMatchObject([
+    { protocol: PROTOCOL_VERSION, software: release.version },
+  ]);
 }
 
 export async function stopNode(bank: string): Promise<void> {
