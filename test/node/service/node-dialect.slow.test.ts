@@ -73,14 +73,20 @@ describe('a node whose export has cents', () => {
   beforeEach(() => {
     folder.write('schema.json', SCHEMA);
     folder.write('cents.json', CENTS);
-    for (const epoch of [0, 1]) folder.write(`day-${epoch}.csv`, 'id,balance,fees\nsecret,1250,3\n');
+    for (const epoch of [0, 1]) folder.write(`day-${epoch}.csv`, 'id,balance,fee,memo\nsecret,1250,,3\n');
   });
 
   it('shows its dialect, its notices and its first rows, without sensitive values', async () => {
     expect(await run(`${INIT} --data day-0.csv --dialect cents.json`)).toContain('from cents.json');
     const said = await run(CHECK);
     expect(said).toContain('{"id":"***","balance":"12.50","fee":""}');
-    expect(said).toContain('the column most like it is "fees"');
+    expect(said).toContain('ignored column "memo"');
+  });
+
+  it('cannot read an export that has renamed the column of an optional field', async () => {
+    await run(`${INIT} --data day-0.csv --dialect cents.json`);
+    folder.write('day-0.csv', 'id,balance,charge\nsecret,1250,3\n');
+    expect(await run(CHECK, 2)).toMatch(/unused columns \("charge"\).*"constants": \{ "fee": "" \}/);
   });
 
   it('takes the dialect of the latest numbered export', async () => {
