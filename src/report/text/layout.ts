@@ -40,7 +40,7 @@ export function drawTable(
 ): string[] {
   const texts = rows.map((row) => row.map(({ text }) => printable(text)));
   const widths = columns.map(({ title }, c) =>
-    Math.max(widthOf(title), ...texts.map((row) => widthOf(row[c] ?? ''))),
+    texts.reduce((widest, row) => Math.max(widest, widthOf(row[c] ?? '')), widthOf(title)),
   );
   const total = widths.reduce((sum, w) => sum + w + 3, 1);
   const shrinking = columns.findIndex(({ shrinks }) => shrinks);
