@@ -230,5 +230,19 @@ it('nodes seal a correction, and resolutions take two people', async () => {
   expect(JSON.parse(await said('c', 'list --json')).breaks).toContainEqual(
     expect.objectContaining({ key: '2', last: 3, age: 5 }),
   );
+
+  // The wrong row leaves all exports.
+  await world.halt();
+  for (const bank of 'abcd') {
+    world.alter(`${bank}/node.json`, { epochs: { gatherMs: 600_000 } });
+    world.write(`${bank}/data.csv`, 'k,v\n1,x\n');
+  }
+  await world.start('abcd');
+  world.request('bc');
+  await world.sealed('abcd', 5);
+  expect(await said('a', 'list')).toContain(`${own} │ lapsed`);
+  expect(await said('c', 'list')).toMatch(/ 0 listed.*\n\d lapsed/);
+  world.alter('a/node.json', { masterTable: true });
+  expect(await said('a', 'list')).toMatch(/ 0 listed.*\n"masterTable" is set/);
   expect(world.lines.filter(({ msg }) => /^evidence/.test(String(msg)))).toEqual([]);
 });

@@ -172,6 +172,7 @@ export const FORMATS = {
         changedIn: 4,
         ids: null,
         sketchKey: null,
+        silent: [],
       };
       const contents = { directory: folder, tableEpoch: 0, result, previous: result };
       writeFileSync(join(folder, 'list.json'), listJson(folder, contents));

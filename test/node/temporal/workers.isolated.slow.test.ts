@@ -172,7 +172,8 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
         ...`partitions run --folder east --epoch 0 --cut ${cut.toJSON()} --json --address ${address}`.split(
           ' ',
         ),
-      ),
+        // The command exits with 1 if east was too slow for a partition.
+      ).catch((failure: { stdout: string }) => failure),
       example.stdout!.toArray(),
     ]);
 
@@ -286,6 +287,27 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
     for (const bank of ['north', 'south']) await rotate(bank, `approve --fingerprint ${fingerprint}`);
     for (const step of ['sign', 'install']) for (const bank of live) await rotate(bank, step);
     await expectSealUnderSuccessor(4, 3);
+  });
+
+  it('the command finishes all partitions, and then fails if its bank was left out of one', {
+    tags: 'long',
+  }, async () => {
+    for (const bank of BANKS.slice(0, 3)) {
+      folder.alter(`${bank}/partitions/0/node.json`, { stopMs: TIMEOUT_MS });
+      folder.alter(`${bank}/partitions/1/node.json`, { epochs: { gatherMs: TIMEOUT_MS } });
+    }
+    folder.alter('east/partitions/0/node.json', { data: { source: folder.write('bad.csv', 'other\n1\n') } });
+    const command = `partitions run --epoch 5 --cut ${newCut().toJSON()} --address ${address} --folder`.split(
+      ' ',
+    );
+    const runAt = (bank: string) => concurrently(folder.path, ...command, bank);
+    const [east] = await Promise.all([
+      runAt('east').catch((failure) => failure),
+      runAt('north'),
+      runAt('south'),
+    ]);
+    expect(east).toMatchObject({ code: 1, stderr: expect.stringContaining('left out of partitions 0\n') });
+    expect(folder.json('east/seals/000005.json').root).toBe(folder.json('south/seals/000005.json').root);
   });
 
   it('a worker with an old copy of the folder starts no node', async () => {
