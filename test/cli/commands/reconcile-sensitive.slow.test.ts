@@ -62,7 +62,10 @@ const leaking = (texts: Record<string, string>) =>
 const said = async (...args: string[]) => Object.values(await concordat(world.path, ...args)).join('\n');
 
 async function outputs(sensitive: boolean, ...flags: string[]): Promise<Record<string, string>> {
-  for (const [i, bank] of BANKS.entries()) writeFileSync(world.at(`${bank}.csv`), exportOf(i));
+  // `--for` refuses bad rows of other banks.
+  const hasBadRows = (bank: string) => !flags.includes('--for') || flags.includes(bank);
+  for (const [i, bank] of BANKS.entries())
+    writeFileSync(world.at(`${bank}.csv`), exportOf(i, hasBadRows(bank)));
   const args = [
     '--schema',
     world.write('s.json', schemaOf(sensitive)),
