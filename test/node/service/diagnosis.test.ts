@@ -14,7 +14,7 @@ const ABSENT = { isPresent: false, status: null, clockOffsetMs: null };
 
 /** Diagnoses an overdue epoch among four banks with these statuses. */
 function diagnose(banks: readonly object[], { isStopped = false } = {}) {
-  const manifest = { size: 4, quorum: 3, faults: 1, parameters: {}, oprf: {} };
+  const manifest = { size: 4, quorum: 3, faults: 1, executors: 4, sealQuorum: 3, parameters: {}, oprf: {} };
   const parts = { manifest, bank: { index: 0 }, barrier: { core: { isStopped, status: {} } } };
   const machine = { parts, state: { base: { name: 'held' } } };
   const stall = { epoch: 1, waitedMs: 3_600_000, banks };
