@@ -46,7 +46,6 @@ import {
 import * as pedersen from '../../src/crypto/sharing/pedersen.js';
 import * as shamir from '../../src/crypto/sharing/shamir.js';
 import * as sharing from '../../src/crypto/sharing/verifiable-sharing.js';
-import { digestSlice } from '../../src/crypto/slices/dispersal.js';
 import * as erasure from '../../src/crypto/slices/erasure.js';
 import * as slices from '../../src/crypto/slices/slices.js';
 import { randomness } from './fixtures/sharing-fixture.js';
@@ -237,19 +236,12 @@ const ROWS: Readonly<Record<string, Row>> = {
   'merkle.leafHash': row(merkle.leafHash, bytes(3)),
   'merkle.root': row(merkle.root, leaves),
   'merkle.MerkleTree': row((of: never) => new merkle.MerkleTree(of), leaves),
-  ...methods('merkle.MerkleTree', tree, { proof: [1], multiproof: [[0, 2]] }),
+  ...methods('merkle.MerkleTree', tree, { proof: [1] }),
   'merkle.verifyInclusion': row(merkle.verifyInclusion, {
     index: 1,
     size: 3,
     leaf: leaves[1],
     proof: tree.proof(1),
-    root: tree.root,
-  }),
-  'merkle.verifyMultiproof': row(merkle.verifyMultiproof, {
-    indices: [0, 2],
-    size: 3,
-    leaves: [leaves[0], leaves[2]],
-    proof: tree.multiproof([0, 2]),
     root: tree.root,
   }),
 
@@ -339,10 +331,6 @@ const ROWS: Readonly<Record<string, Row>> = {
 
   'slices.deal': row(slices.deal, { ...shape, payload: bytes(9), context: bytes(2), entropy: secret }),
   'slices.checkSlice': row(slices.checkSlice.bind(null, dispersal), dealt.slices[0]),
-  'slices.checkSliceDigest': row(
-    slices.checkSliceDigest.bind(null, dispersal),
-    digestSlice(dealt.slices[0]!),
-  ),
   'slices.open': row(slices.open.bind(null, dispersal), dealt.slices),
   'slices.Dispersal.accept': row(slices.Dispersal.accept, dealt.header, bytes(2), shape, 100),
 

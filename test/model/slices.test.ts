@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { quorum } from '../../src/consortium/manifest/quorum.js';
 import { decode } from '../../src/crypto/slices/erasure.js';
-import { openReveal, withCipher } from '../../src/crypto/slices/open.js';
+import { withCipher } from '../../src/crypto/slices/open.js';
 import { checkBaseRows, checkClaims } from './slices/claims.js';
 import { checkAttestationsToAll, checkLists } from './slices/lists.js';
 import { checkReveals } from './slices/reveals.js';
@@ -59,32 +59,19 @@ describe('whatever a dealer commits to and reveals', () => {
   const shape = { n: 4, k: 2, f: 1 };
 
   it('a reveal opens only to what all slices give', () => {
-    expect(checkReveals(shape)).toEqual({ cases: 768, found: null });
+    expect(checkReveals(shape)).toEqual({ cases: 3840, found: null });
   });
 
-  it('the authentication tag could not replace the check of the key', () => {
-    const anyKey = { keyCommitments: { value: { opens: () => true } } };
-    const { found } = checkReveals(shape, (dispersal, reveal) =>
-      openReveal(Object.create(dispersal, anyKey), reveal),
-    );
-    expect(found).toMatch(/^under 1111, key 1 .* slices give not-decryptable$/);
-  });
-
-  it('the authentication tag could not replace the check of the codeword', () => {
-    const { found } = checkReveals(
-      shape,
-      ({ binding, codedLength, keyCommitments }, { secret, fragments }) => {
-        const byIndex = new Map(fragments.map(({ index, fragment }) => [index, fragment]));
-        const ciphertext = decode(byIndex, shape.k, shape.n, codedLength);
-        try {
-          return keyCommitments.opens([secret])
-            ? withCipher(secret, binding, (cipher) => cipher.decrypt(ciphertext))
-            : null;
-        } catch {
-          return null;
-        }
-      },
-    );
-    expect(found).toMatch(/slices give not-codeword$/);
+  it('the authentication tag could not replace the check of the root', () => {
+    const { found } = checkReveals(shape, ({ binding, codedLength }, { secret, fragments }) => {
+      const byIndex = new Map(fragments.map(({ index, fragment }) => [index, fragment]));
+      const ciphertext = decode(byIndex, shape.k, shape.n, codedLength);
+      try {
+        return withCipher(secret, binding, (cipher) => cipher.decrypt(ciphertext));
+      } catch {
+        return null;
+      }
+    });
+    expect(found).toMatch(/opens, but slices give not-/);
   });
 });

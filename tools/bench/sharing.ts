@@ -2,7 +2,6 @@ import { scalarFromBytes, WIDE_LENGTH } from '../../src/crypto/groups/babyjubjub
 import {
   type Basis,
   deal,
-  feldman,
   pedersen,
   SharingCommitments,
 } from '../../src/crypto/sharing/verifiable-sharing.js';
@@ -50,14 +49,11 @@ export async function measureSharing(): Promise<Table[]> {
     {
       title: 'Verifiable sharing',
       about:
-        `n = ${BANKS}, f = ${THRESHOLD - 1}, on Baby Jubjub in JavaScript. A key is one scalar without a blinding (Feldman), statistics ` +
-        `are ${STATISTICS} with one (Pedersen). Decoding checks every commitment to be in the prime-order subgroup. Shares are ` +
+        `n = ${BANKS}, f = ${THRESHOLD - 1}, on Baby Jubjub in JavaScript. Statistics are ` +
+        `${STATISTICS} scalars with a blinding (Pedersen). Decoding checks every commitment to be in the prime-order subgroup. Shares are ` +
         `those at x = ${BANKS / 2 + 1} … ${BANKS}. The commitments are decoded once per dealer. ` +
         `Four fifths of the time to check statistics go into multiplying ${STATISTICS + 1} generators by the share. No npm package offers this.`,
-      rows: [
-        ...(await basisRows('a key', feldman())),
-        ...(await basisRows(`${STATISTICS} statistics`, pedersen(STATISTICS))),
-      ],
+      rows: await basisRows(`${STATISTICS} statistics`, pedersen(STATISTICS)),
     },
   ];
 }

@@ -54,7 +54,6 @@ const LEADING: ReadonlySet<string> = new Set([
   'slandered-opening',
   'misquoted-commitment',
   'misquoted-non-attester',
-  'withheld-commitment',
   'two-faced',
   'two-new-views',
 ]);
@@ -99,6 +98,12 @@ const ON_DISPUTES = [
   'early-release-request',
   'commit-after-draft',
 ];
+/** Strategies that falsify a dispersal, which changes a row only if no honest bank deals the same version. */
+const ON_DEALING = ['corrupt-slices', 'split-slices', 'bad-shares', 'withhold-slices'];
+/** The share of scenarios in which Byzantine banks hold minority versions. */
+const MINORITY_SHARE = 0.5;
+/** The share of those in which they also attack the disputes. */
+const DISPUTES_SHARE = 0.6;
 /** The number of consecutive losses that Δ allows for on lossy links. */
 const LOSSES_IN_DELTA = 3;
 
@@ -120,6 +125,20 @@ export function variantOf(scenario: Scenario): string {
  * @param isGuarded whether the first manifest or its successor must be `guarded`
  */
 export function drawEpochScenario(seed: number, banks?: number, isGuarded = false): Scenario {
+  return withMinorityVersions(drawUnderAnyProfile(seed, banks, isGuarded));
+}
+
+/** In some scenarios, gives the Byzantine banks versions of their own, and often one more strategy, against the disputes. */
+function withMinorityVersions(drawn: Scenario): Scenario {
+  const random = new Random(drawn.seed).fork('minority versions');
+  if (drawn.byzantine.length === 0 || !random.chance(MINORITY_SHARE)) return drawn;
+  // Noise gives every bank its own amount, so each has a version to deal.
+  const scenario = { ...drawn, byzantineErrors: true, noise: 0.2 };
+  if (scenario.outages?.length || !random.chance(DISPUTES_SHARE)) return scenario;
+  return withStrategy(scenario, random.pick([...ON_DISPUTES, ...ON_REVEALS, ...ON_DEALING]));
+}
+
+function drawUnderAnyProfile(seed: number, banks: number | undefined, isGuarded: boolean): Scenario {
   if (!isGuarded && defaultProfile(seed) === 'private') return drawScenario(seed, banks);
   const random = new Random(seed).fork('profiles');
   const profile = random.chance(GUARDED_SHARE) || isGuarded ? 'guarded' : 'shared';

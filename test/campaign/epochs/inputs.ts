@@ -63,7 +63,8 @@ function countDifferingKeys(datasets: readonly Dataset[]): number {
 export function datasetsOf(scenario: Scenario, epoch: number): GeneratedDatasets {
   const { banks, faults, records, divergence, disputed, noise, seed, absence = 'vote', authority } = scenario;
   const random = new Random(seed).fork(`data/${epoch}`);
-  const honest = honestOf(banks, scenario.byzantine);
+  // The generator gives errors only to the banks that it takes for honest.
+  const honest = honestOf(banks, scenario.byzantineErrors ? [] : scenario.byzantine);
   const options = { banks, faults, records, divergence, disputed, noise, absence, authority, random, honest };
   const { history, oprf } = scenario;
   const untilNow = (change: number) =>

@@ -28,6 +28,8 @@ export interface Scenario {
   readonly divergence: number;
   readonly disputed: number;
   readonly noise: number;
+  /** Whether Byzantine banks have errors too. They then hold minority versions, which no honest bank deals for them. */
+  readonly byzantineErrors?: boolean;
   /** The share of keys that are kept by only some banks, from one to all, drawn anew in each epoch; 0 when left out. */
   readonly scattered?: number;
   /** The disclosure rate limit, or null for the manifest's default. */

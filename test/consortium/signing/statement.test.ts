@@ -99,14 +99,6 @@ describe('a statement', () => {
   });
 
   it('may be signed in several versions only when it is a request, an envelope or a claim', () => {
-    expect([...REPEATABLE].sort()).toEqual([
-      'claim',
-      'compare',
-      'envelope',
-      'fetch',
-      'missing',
-      'symbols',
-      'want',
-    ]);
+    expect([...REPEATABLE].sort()).toEqual(['claim', 'compare', 'envelope', 'fetch', 'symbols', 'want']);
   });
 });

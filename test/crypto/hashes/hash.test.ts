@@ -95,20 +95,20 @@ describe('keyedHash', () => {
   it('is HMAC-SHA-256 of the same framing, as another implementation computes it', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), parts, (secret, given) => {
-        const expected = createHmac('sha256', secret).update(preimage('leaf-salt', given)).digest('hex');
-        expect(toHex(keyedHash('leaf-salt', secret, ...given))).toBe(expected);
+        const expected = createHmac('sha256', secret).update(preimage('epoch-secret', given)).digest('hex');
+        expect(toHex(keyedHash('epoch-secret', secret, ...given))).toBe(expected);
       }),
     );
   });
 
   it('differs by key, by domain and by split, and from the unkeyed hash', () => {
     const digests = [
-      keyedHash('leaf-salt', key, utf8('ab')),
-      keyedHash('leaf-salt', new Uint8Array(32), utf8('ab')),
+      keyedHash('epoch-secret', key, utf8('ab')),
+      keyedHash('epoch-secret', new Uint8Array(32), utf8('ab')),
       keyedHash('blinding', key, utf8('ab')),
-      keyedHash('leaf-salt', key, utf8('a'), utf8('b')),
-      hash('leaf-salt', utf8('ab')),
-      hash('leaf-salt', key, utf8('ab')),
+      keyedHash('epoch-secret', key, utf8('a'), utf8('b')),
+      hash('epoch-secret', utf8('ab')),
+      hash('epoch-secret', key, utf8('ab')),
     ];
     expect(new Set(digests.map(toHex)).size).toBe(digests.length);
   });

@@ -76,7 +76,7 @@ describe('MerkleTree', () => {
   });
 
   it.each([1023, 1024, 1025, 2047, 2048, 2049, 3072, 3073, 4095, 4096, 4097])(
-    'has the root and the audit paths of the RFC around bucket borders, at %i leaves',
+    'has the root and the audit paths of the RFC around the widest layer that merkletreejs builds, at %i leaves',
     (size) => {
       const leaves = many.slice(0, size);
       const tree = new MerkleTree(leaves);
@@ -91,7 +91,7 @@ describe('MerkleTree', () => {
     },
   );
 
-  it('proves leaves whose buckets have left its cache', () => {
+  it('proves leaves below several layers that are too wide for merkletreejs', () => {
     const size = 65 * 1024 + 3;
     const leafAt = (index: number) => many[index % 1000]!;
     const tree = new MerkleTree(Array.from({ length: size }, (_, index) => leafAt(index)));

@@ -1,14 +1,7 @@
 // Proofs that leaves are in a Merkle tree, against claims that are wrong in each way they can be.
 import { concatBytes, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
-import {
-  type Inclusion,
-  leafHash,
-  MerkleTree,
-  type MultiInclusion,
-  verifyInclusion,
-  verifyMultiproof,
-} from '../../../src/crypto/merkle/merkle.js';
+import { type Inclusion, leafHash, MerkleTree, verifyInclusion } from '../../../src/crypto/merkle/merkle.js';
 import { about, describeVerifier, each, flip, holds, junk, otherLengths } from '../fixtures/refusals.js';
 
 const data = Array.from({ length: 13 }, (_, i) => utf8(`leaf ${i}`));
@@ -120,115 +113,6 @@ describeVerifier('merkle.verifyInclusion', {
       'a sibling fewer': () => included({ proof: proof.slice(1) }),
       'a sibling more': () => included({ proof: [...proof, proof[0]!] }),
       'a sibling before': () => included({ proof: [proof[0]!, ...proof] }),
-    },
-  },
-  without: notCurves,
-});
-
-const indices = [2, 3, 9];
-const several: MultiInclusion = {
-  indices,
-  size: 11,
-  leaves: indices.map((i) => leaves[i]!),
-  proof: tree.multiproof(indices),
-  root: tree.root,
-};
-const allIn = (over: Partial<MultiInclusion>) => holds(() => verifyMultiproof({ ...several, ...over }));
-describeVerifier('merkle.verifyMultiproof', {
-  accepts: {
-    'three leaves': () => allIn({}),
-    'all of them': () =>
-      allIn({ indices: [...leaves.slice(0, 11).keys()], leaves: leaves.slice(0, 11), proof: [] }),
-  },
-  refuses: {
-    type: {
-      ...about(
-        'index',
-        junk((index) => allIn({ indices: [2, index, 9] }), ...NO_NUMBERS),
-      ),
-      ...about(
-        'indices',
-        junk((list) => allIn({ indices: list })),
-      ),
-      ...about(
-        'size',
-        junk((size) => allIn({ size }), ...NO_NUMBERS),
-      ),
-      ...about(
-        'leaves',
-        junk((list) => allIn({ leaves: list })),
-      ),
-      ...about(
-        'leaf',
-        junk((leaf) => allIn({ leaves: several.leaves.with(1, leaf) })),
-      ),
-      ...about(
-        'proof',
-        junk((list) => allIn({ proof: list })),
-      ),
-      ...about(
-        'hash',
-        junk((bytes) => allIn({ proof: several.proof.with(1, bytes) })),
-      ),
-      ...about(
-        'root',
-        junk((root) => allIn({ root })),
-      ),
-      'holes for indices': () => allIn({ indices: new Array(3) }),
-      'holes for leaves': () => allIn({ leaves: new Array(3) }),
-      'holes for hashes': () => allIn({ proof: new Array(several.proof.length) }),
-    },
-    length: {
-      ...about(
-        'leaf',
-        each(otherLengths(leaves[3]!), (leaf) => allIn({ leaves: several.leaves.with(1, leaf) })),
-      ),
-      ...about(
-        'hash',
-        each(otherLengths(leaves[3]!), (bytes) => allIn({ proof: several.proof.with(0, bytes) })),
-      ),
-      ...about(
-        'root',
-        each(otherLengths(tree.root), (root) => allIn({ root })),
-      ),
-    },
-    neutral: {
-      nothing: () => allIn({ indices: [], leaves: [], proof: [tree.root] }),
-      'nothing in the empty tree': () => allIn({ indices: [], leaves: [], proof: [], size: 0, root: empty }),
-    },
-    binding: {
-      'another leaf': () => allIn({ leaves: several.leaves.with(0, leaves[4]!) }),
-      'another root': () => allIn({ root: other.root }),
-      'the proof of other leaves': () => allIn({ proof: tree.multiproof([2, 3, 8]) }),
-      'a bit of a hash': () => allIn({ proof: several.proof.with(1, flip(several.proof[1]!, 0)) }),
-    },
-    domain: {
-      'nodes for leaves': () =>
-        allIn({
-          indices: [0],
-          size: 11,
-          leaves: [node(leaves[0]!, leaves[1]!)],
-          proof: tree.multiproof([0, 1]),
-        }),
-    },
-    order: {
-      'leaves exchanged': () => allIn({ leaves: [leaves[3]!, leaves[2]!, leaves[9]!] }),
-      'indices exchanged': () => allIn({ indices: [3, 2, 9] }),
-      'both exchanged': () => allIn({ indices: [3, 2, 9], leaves: [leaves[3]!, leaves[2]!, leaves[9]!] }),
-      'hashes exchanged': () => allIn({ proof: several.proof.toReversed() }),
-    },
-    place: {
-      'other places': () => allIn({ indices: [2, 3, 8] }),
-      'a leaf at two places': () => allIn({ indices: [2, 2, 9] }),
-      'a leaf twice': () =>
-        allIn({ indices: [2, 3, 3, 9], leaves: several.leaves.toSpliced(1, 0, leaves[3]!) }),
-      'a leaf fewer': () => allIn({ leaves: several.leaves.slice(1) }),
-      'a leaf more': () => allIn({ leaves: [...several.leaves, leaves[10]!] }),
-      'an index at the size': () => allIn({ indices: [2, 3, 11] }),
-      'another size': () => allIn({ size: 10 }),
-      'a greater size': () => allIn({ size: 17 }),
-      'a hash fewer': () => allIn({ proof: several.proof.slice(1) }),
-      'a hash more': () => allIn({ proof: [...several.proof, several.proof[0]!] }),
     },
   },
   without: notCurves,

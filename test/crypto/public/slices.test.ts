@@ -1,10 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { hash } from '../../../src/crypto/hashes/hash.js';
 import { check, disperse, reconstruct } from '../../../src/crypto/public/slices.js';
-import { headerCodec, sliceCodec } from '../../../src/crypto/slices/dispersal.js';
+import { Dispersal, headerCodec, sliceCodec } from '../../../src/crypto/slices/dispersal.js';
 import { codeOf } from '../../code-of.js';
 import { randomness, subsets } from '../fixtures/sharing-fixture.js';
+import { commitTo } from '../fixtures/slices-fixture.js';
 
 const terms = { domain: 'example.org/bids/1', context: utf8('round 7'), receivers: 4 };
 const payload = randomness('payload', 100);
@@ -52,7 +54,7 @@ describe('slices', () => {
     [{ context: utf8('round 8') }, 'SLICES_TOO_FEW'],
     [{ receivers: 5 }, 'SLICES_HEADER_INVALID'],
     [{ threshold: 3 }, 'SLICES_HEADER_INVALID'],
-    [{ faults: 0, threshold: 2 }, 'SLICES_HEADER_INVALID'],
+    [{ faults: 0, threshold: 2 }, 'SLICES_TOO_FEW'],
     [{ maxLength: 99 }, 'SLICES_HEADER_INVALID'],
   ])('are refused under other terms: %o', (changed, code) => {
     expect(check({ ...terms, ...changed }, header, 0, a)).toBe(false);
@@ -60,11 +62,20 @@ describe('slices', () => {
   });
 
   it('expose a dealer that shares the wrong key, to every set of receivers', () => {
-    const { keyCommitments } = decode(headerCodec, other.header);
-    const mixedHeader = encode(headerCodec, { ...decode(headerCodec, header), keyCommitments });
-    const mixed = slices.map((slice, i) =>
-      encode(sliceCodec, { ...decode(sliceCodec, slice), share: decode(sliceCodec, other.slices[i]!).share }),
+    const context = hash('application-slices', utf8(terms.domain), terms.context);
+    const dispersal = Dispersal.accept(
+      decode(headerCodec, header),
+      context,
+      { n: 4, k: 2, f: 1 },
+      payload.length,
     );
+    const parts = slices.map((slice, i) => ({
+      ...decode(sliceCodec, slice),
+      share: decode(sliceCodec, other.slices[i]!).share,
+    }));
+    const forged = commitTo(dispersal, parts);
+    const mixedHeader = encode(headerCodec, forged.header);
+    const mixed = forged.slices.map((slice) => encode(sliceCodec, slice));
     expect(mixed.every((slice, i) => check(terms, mixedHeader, i, slice))).toBe(true);
     for (const held of subsets(2, 4))
       expect(

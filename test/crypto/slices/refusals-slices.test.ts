@@ -1,7 +1,7 @@
 // Erasure decoding, headers, slices and their opening against claims that are wrong in each way they can be.
 
 import { equalBytes, utf8 } from '../../../src/crypto/encoding/bytes.js';
-import { encodePoint, ORDER, ZERO } from '../../../src/crypto/groups/babyjubjub.js';
+import { ORDER } from '../../../src/crypto/groups/babyjubjub.js';
 import * as erasure from '../../../src/crypto/slices/erasure.js';
 import {
   checkSlice,
@@ -12,17 +12,7 @@ import {
   open,
   type Slice,
 } from '../../../src/crypto/slices/slices.js';
-import { wrongPoints } from '../fixtures/group-points.js';
-import {
-  about,
-  type Claims,
-  describeVerifier,
-  each,
-  flip,
-  holds,
-  junk,
-  otherLengths,
-} from '../fixtures/refusals.js';
+import { about, describeVerifier, each, flip, holds, junk, otherLengths } from '../fixtures/refusals.js';
 import { randomness } from '../fixtures/sharing-fixture.js';
 
 const NO_NUMBERS = [-1, 0.5, Number.NaN, Number.POSITIVE_INFINITY, 2 ** 53, '3', 3n];
@@ -105,17 +95,6 @@ const accepts = (
   expected = shape,
   most = 1000,
 ) => holds(() => Dispersal.accept({ ...header, ...over } as DispersalHeader, about, expected, most));
-const points = header.keyCommitments;
-const atEach = (encodings: Readonly<Record<string, Uint8Array>>): Claims =>
-  Object.assign(
-    {},
-    ...[0, 1, 2].map((at) =>
-      about(
-        `commitment ${at}`,
-        each(encodings, (bytes) => accepts({ keyCommitments: points.with(at, bytes) })),
-      ),
-    ),
-  );
 describeVerifier('Dispersal.accept', {
   accepts: {
     'a header': () => accepts({}),
@@ -137,34 +116,19 @@ describeVerifier('Dispersal.accept', {
         'length',
         junk((length) => accepts({ length }), ...NO_NUMBERS),
       ),
-      ...about(
-        'commitment',
-        junk((bytes) => accepts({ keyCommitments: points.with(1, bytes as never) })),
-      ),
-      'holes for commitments': () => accepts({ keyCommitments: new Array(3) }),
     },
     length: {
       ...about(
         'root',
         each(otherLengths(header.fragmentRoot), (fragmentRoot) => accepts({ fragmentRoot })),
       ),
-      ...atEach(wrongPoints.length),
       'a payload above the limit': () => accepts({ length: 1001 }),
       'one the agreed limit does not hold': () => accepts({}, context, shape, 99),
-    },
-    canonical: atEach(wrongPoints.canonical),
-    curve: atEach(wrongPoints.curve),
-    subgroup: atEach(wrongPoints.subgroup),
-    neutral: {
-      'a leading coefficient of zero': () => accepts({ keyCommitments: points.with(2, encodePoint(ZERO)) }),
     },
     place: {
       'another n': () => accepts({ n: 8 }),
       'another k': () => accepts({ k: 2 }),
       'k and n exchanged': () => accepts({ n: 3, k: 7 }),
-      'a lower degree': () => accepts({ keyCommitments: points.slice(0, 2) }),
-      'a higher degree': () => accepts({ keyCommitments: [...points, points[0]!] }),
-      'no commitments': () => accepts({ keyCommitments: [] }),
       'a shape that Byzantine banks can open': () => accepts({}, context, { n: 7, k: 2, f: 2 }),
       'a shape of too many': () => accepts({}, context, { n: 257, k: 3, f: 2 }),
     },
@@ -172,7 +136,11 @@ describeVerifier('Dispersal.accept', {
   without: {
     binding: 'a header is anybody’s: that the dealer signed it is the protocol’s to check',
     domain: 'the context makes it another dispersal, see checkSlice',
-    order: 'another order of commitments is another polynomial',
+    order: 'a header has no list',
+    canonical: 'a root has one form, its bytes',
+    curve: 'a header has no points',
+    subgroup: 'a header has no points',
+    neutral: 'a root of zeros is one under which no slice is',
   },
 });
 
@@ -247,7 +215,7 @@ const wrongSlices = (check: (slice: Slice) => boolean, checkIn: (other: Dispersa
     },
   };
 };
-const notPoints = { curve: 'its header has the points', subgroup: 'its header has the points' } as const;
+const notPoints = { curve: 'a slice has no points', subgroup: 'a slice has no points' } as const;
 describeVerifier('checkSlice', {
   accepts: { 'a slice': () => checkSlice(dispersal, good) === 'valid' },
   refuses: wrongSlices(

@@ -5,10 +5,12 @@ import { toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { ORDER } from '../../../src/crypto/groups/babyjubjub.js';
 import { dispersalBinding, fragmentLeaf } from '../../../src/crypto/slices/dispersal.js';
 import * as erasure from '../../../src/crypto/slices/erasure.js';
+import { openReveal } from '../../../src/crypto/slices/open.js';
 import { checkSlice, Dispersal, open, type Slice } from '../../../src/crypto/slices/slices.js';
 import { NONSENSE, randomness, subsets } from '../fixtures/sharing-fixture.js';
 import {
   choose,
+  commitTo,
   context,
   type Deviation,
   dealer,
@@ -77,7 +79,7 @@ describe('checkSlice', () => {
       5,
       ...NONSENSE,
     ])
-      expect(check({ share })).toBe('wrong-share');
+      expect(check({ share })).toBe('wrong-fragment');
   });
 
   it('refuses slices of another context, payload or entropy', () => {
@@ -93,19 +95,9 @@ describe('checkSlice', () => {
     expect(checkSlice(longer, good)).toBe('wrong-fragment');
   });
 
-  it('catches a dealer whose shares are of another polynomial than it committed to', () => {
-    const cheat = dealer({
-      shares: (shares) => shares.map(({ x, ys }) => ({ x, ys: [(ys[0]! + BigInt(x) + 1n) % ORDER] })),
-    });
-    expect(cheat.slices.map((slice) => checkSlice(cheat.dispersal, slice))).toEqual(
-      cheat.slices.map(() => 'wrong-share'),
-    );
-    expect(open(cheat.dispersal, cheat.slices)).toEqual({ verdict: 'incomplete' });
-  });
-
-  it('relies on a leaf hash that covers the binding, the index and the fragment', () => {
-    const leaf = (binding: Uint8Array, index: number, fragment: Uint8Array) =>
-      toHex(fragmentLeaf(binding, index, fragment));
+  it('relies on a leaf hash that covers the binding, the index, the fragment and the share', () => {
+    const leaf = (binding: Uint8Array, index: number, fragment: Uint8Array, share = good.share) =>
+      toHex(fragmentLeaf(binding, index, fragment, share));
     const { binding } = dispersal;
     const { fragment } = good;
     const leaves = [
@@ -113,8 +105,9 @@ describe('checkSlice', () => {
       leaf(flip(binding), 2, fragment),
       leaf(binding, 3, fragment),
       leaf(binding, 2, flip(fragment)),
+      leaf(binding, 2, fragment, 1n),
     ];
-    expect(new Set(leaves).size).toBe(4);
+    expect(new Set(leaves).size).toBe(5);
     const bindings = [
       dispersalBinding(context, shape, 1000),
       dispersalBinding(flip(context), shape, 1000),
@@ -162,14 +155,52 @@ describe('open', () => {
     }
   });
 
-  it('gives the committed payload if false shares still interpolate to the committed secret', () => {
-    // x is added to each share: all are wrong, and any three still meet in the secret.
-    const cheat = dealer({
-      shares: (shares) => shares.map(({ x, ys }) => ({ x, ys: [(ys[0]! + BigInt(x)) % ORDER] })),
-    });
-    for (const slice of cheat.slices) expect(checkSlice(cheat.dispersal, slice)).toBe('wrong-share');
-    for (const set of subsets(3, 7))
-      expect(verdictOf(cheat.dispersal, choose(cheat.slices, set))).toBe(toHex(payload));
+  it.each([
+    { n: 2, k: 2, f: 0 },
+    { n: 3, k: 2, f: 0 },
+    { n: 4, k: 2, f: 1 },
+    { n: 6, k: 3, f: 1 },
+    { n: 7, k: 3, f: 2 },
+  ])('gives one verdict for every choice of k slices, of honest and of forged dispersals: %o', (terms) => {
+    const bytes = payload.subarray(0, 49);
+    const honest = dealt({ ...terms, payload: bytes });
+    const shifted = (by: (x: number) => number) =>
+      honest.slices.map((slice) => ({
+        ...slice,
+        share: (slice.share + BigInt(by(slice.index + 1))) % ORDER,
+      }));
+    const dealings = new Map([
+      ['honest', honest.slices],
+      ['another key', shifted(() => 1)],
+      ['the key zero', honest.slices.map((slice) => ({ ...slice, share: 0n }))],
+      ['the same key on another polynomial', shifted((x) => x)],
+      ['too high a degree', shifted((x) => x ** (terms.f + 1))],
+    ]);
+    for (const [i, slice] of honest.slices.entries()) {
+      dealings.set(`wrong share ${i}`, honest.slices.with(i, { ...slice, share: 1n }));
+      const fragment = flip(slice.fragment, slice.fragment.length - 1);
+      dealings.set(`wrong fragment ${i}`, honest.slices.with(i, { ...slice, fragment }));
+    }
+    const sets = subsets(terms.k, terms.n).flatMap((set) => [set, set.toReversed()]);
+    for (const [name, parts] of dealings) {
+      const committed = commitTo(honest.dispersal, parts);
+      const accepted = Dispersal.accept(committed.header, context, terms, LIMIT);
+      const choices = sets.map((set) => choose(committed.slices, set));
+      const verdicts = new Set(choices.map((chosen) => verdictOf(accepted, chosen)));
+      expect([...verdicts], name).toEqual([
+        name === 'honest' ? toHex(bytes) : expect.stringMatching(/^not-/),
+      ]);
+      for (const fragments of [honest.slices, ...choices])
+        expect(openReveal(accepted, { secret: honest.secret, fragments }), name).toEqual(
+          name === 'honest' ? bytes : null,
+        );
+    }
+  });
+
+  it('refuses shares that meet in the right key, but are not those that the key determines', () => {
+    const cheat = dealer({ shares: (shares) => shares.map((y, i) => (y + BigInt(i + 1)) % ORDER) });
+    for (const slice of cheat.slices) expect(checkSlice(cheat.dispersal, slice)).toBe('valid');
+    expect(open(cheat.dispersal, cheat.slices)).toEqual({ verdict: 'not-codeword' });
   });
 
   it('opens nothing in another context', () => {
@@ -220,10 +251,10 @@ describe('open', () => {
     }
   });
 
-  it('reports not-codeword even if the key shares are wrong', () => {
+  it('gives no verdict from slices whose key shares are not under the root', () => {
     const cheat = dealer({ code: notCodewords['random bytes']! });
     const wrong = cheat.slices.map((slice) => ({ ...slice, share: 1n }));
-    expect(open(cheat.dispersal, wrong)).toEqual({ verdict: 'not-codeword' });
+    expect(open(cheat.dispersal, wrong)).toEqual({ verdict: 'incomplete' });
   });
 
   it('needs the codeword check, because different subsets would otherwise decode to different payloads', () => {

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import { encodePoint, ORDER, ZERO } from '../../../src/crypto/groups/babyjubjub.js';
+import { ORDER } from '../../../src/crypto/groups/babyjubjub.js';
 import {
   checkSlice,
   Dispersal,
@@ -13,7 +13,7 @@ import {
   open,
   sliceCodec,
 } from '../../../src/crypto/slices/slices.js';
-import { codeOf, NONSENSE, pick, randomness, subsets, TORSION } from '../fixtures/sharing-fixture.js';
+import { codeOf, NONSENSE, pick, randomness, subsets } from '../fixtures/sharing-fixture.js';
 import {
   choose,
   context,
@@ -92,11 +92,15 @@ describe('a dispersal', () => {
       dealt({ payload: flip(payload, 999) }),
       dealt({ k: 4 }),
       dealt({ n: 8 }),
+      dealt({ f: 1 }),
     ];
     // Not the key: a second payload under one key and nonce would give both away.
-    const keys = variants.map(({ header }) => toHex(header.keyCommitments[0]!));
-    expect(new Set(keys).size).toBe(variants.length);
-    expect(new Set(variants.map(({ dispersal }) => toHex(dispersal.root))).size).toBe(variants.length);
+    const scalars = variants.flatMap(({ secret, slices }) => [
+      secret,
+      (slices[0]!.share - secret + ORDER) % ORDER,
+      ...slices.map(({ share }) => share),
+    ]);
+    expect(new Set(scalars).size).toBe(scalars.length);
     const start = (bytes: Uint8Array) => toHex(bytes.subarray(0, 100));
     expect(new Set(variants.map(({ slices }) => start(slices[0]!.fragment))).size).toBe(variants.length);
   });
@@ -111,17 +115,13 @@ describe('a dispersal', () => {
   });
 
   it('has f shares that fit every key, and f + 1 that give it', () => {
-    const { dispersal, slices } = dealt();
-    const shares = slices.map(({ index, share }) => ({ x: index + 1, ys: [share] }));
-    expect(dispersal.keyCommitments.recover(shares.slice(0, 2))).toBeUndefined();
-    const [secret] = dispersal.keyCommitments.recover(shares.slice(4))!;
-    expect(dispersal.keyCommitments.opens([secret!])).toBe(true);
+    const { secret, slices } = dealt();
     // Any third value at all completes two shares to a polynomial of degree 2, with another secret each.
     const complete = (y: bigint) => {
-      const [a, b] = [shares[0]!.ys[0]!, shares[1]!.ys[0]!];
+      const [a, b] = [slices[0]!.share, slices[1]!.share];
       return (((3n * a - 3n * b + y) % ORDER) + ORDER) % ORDER;
     };
-    expect(complete(shares[2]!.ys[0]!)).toBe(secret);
+    expect(complete(slices[2]!.share)).toBe(secret);
     const secrets = Array.from({ length: 50 }, (_, y) => complete(BigInt(y)));
     expect(new Set(secrets).size).toBe(50);
   });
@@ -180,7 +180,7 @@ describe('the data that a receiver is sent', () => {
       }
   });
 
-  it('is at most |payload| / k + 32(f + 1) + 32⌈log2 n⌉ + 100 bytes, in every shape', () => {
+  it('is at most |payload| / k + 32⌈log2 n⌉ + 100 bytes, in every shape', () => {
     for (const [n, k, f] of [
       [1, 1, 0],
       [100, 51, 0],
@@ -189,9 +189,7 @@ describe('the data that a receiver is sent', () => {
       [256, 129, 0],
     ] as const)
       for (const length of [0, 1000, 100_000])
-        expect(sent(n, k, f, length)).toBeLessThanOrEqual(
-          length / k + 32 * (f + 1) + 32 * Math.ceil(Math.log2(n)) + 100,
-        );
+        expect(sent(n, k, f, length)).toBeLessThanOrEqual(length / k + 32 * Math.ceil(Math.log2(n)) + 100);
   });
 
   it('round-trips through its encoding', () => {
@@ -215,9 +213,8 @@ describe('the data that a receiver is sent', () => {
       const code = codeOf(act);
       if (code === 'accepted') {
         const other = act();
-        expect(toHex(other.root)).not.toBe(toHex(dispersal.root));
         expect(checkSlice(other, slices[3]!)).not.toBe('valid');
-      } else expect(code).toMatch(/^(ENCODING|DISPERSAL|SHARING)_/);
+      } else expect(code).toMatch(/^(ENCODING|DISPERSAL)_/);
     }
   });
 
@@ -243,27 +240,13 @@ describe('a header', () => {
     for (const expected of [
       { n: 8, k: 3, f: 2 },
       { n: 7, k: 4, f: 2 },
-      { n: 7, k: 3, f: 1 },
     ])
       expect(accept({}, expected)).toBe('DISPERSAL_OTHER_SHAPE');
   });
 
-  it('with commitments to a polynomial of another degree is refused', () => {
-    const commitments = header.keyCommitments;
-    const neutral = encodePoint(ZERO);
-    for (const keyCommitments of [[], commitments.slice(0, 2), [...commitments, commitments[0]!]])
-      expect(accept({ keyCommitments })).toBe('DISPERSAL_OTHER_SHAPE');
-    expect(accept({ keyCommitments: [...commitments.slice(0, 2), neutral] })).toBe('SHARING_DEGREE_TOO_LOW');
-  });
-
-  it('with commitments that are not points of the group is refused', () => {
-    for (const bad of [
-      new Uint8Array(32).fill(255),
-      encodePoint(TORSION),
-      header.keyCommitments[1]!.slice(1),
-      flip(encodePoint(ZERO), 31),
-    ])
-      expect(accept({ keyCommitments: header.keyCommitments.with(1, bad) })).toBe('SHARING_POINT_INVALID');
+  it('has no valid slice for a receiver that expects another degree', () => {
+    const other = Dispersal.accept(header, context, { ...shape, f: 1 }, LIMIT);
+    for (const slice of dealt().slices) expect(checkSlice(other, slice)).toBe('wrong-fragment');
   });
 
   it('that would make its receivers allocate more than agreed is refused', () => {
@@ -278,21 +261,5 @@ describe('a header', () => {
   it('with a root of the wrong length is refused', () => {
     for (const fragmentRoot of [new Uint8Array(0), new Uint8Array(31), new Uint8Array(33)])
       expect(accept({ fragmentRoot })).toBe('DISPERSAL_MALFORMED');
-  });
-
-  it('has a root that depends on every field and on the context', () => {
-    const base = toHex(dealt().dispersal.root);
-    const roots = [
-      Dispersal.accept({ ...header, length: 999 }, context, shape, LIMIT),
-      Dispersal.accept({ ...header, fragmentRoot: flip(header.fragmentRoot) }, context, shape, LIMIT),
-      Dispersal.accept(
-        { ...header, keyCommitments: header.keyCommitments.toReversed() },
-        context,
-        shape,
-        LIMIT,
-      ),
-      Dispersal.accept(header, flip(context), shape, LIMIT),
-    ].map(({ root }) => toHex(root));
-    expect(new Set([base, ...roots]).size).toBe(5);
   });
 });

@@ -60,17 +60,10 @@ describe('the records that an input deals', () => {
     ]);
     const plan = planDisclosures(table, { faults: 1, rateLimit: PLENTY });
     expect(dealtBy(table, plan, 3)).toEqual([
-      { row: table.rows[0], version: 1, isVouched: true },
-      { row: table.rows[2], version: 1, isVouched: true },
-      { row: table.rows[3], version: 2, isVouched: true },
+      { row: table.rows[0], version: 1 },
+      { row: table.rows[2], version: 1 },
+      { row: table.rows[3], version: 2 },
     ]);
-  });
-
-  it('are vouched only if more than f inputs hold them', () => {
-    const table = tableOf(2, [[1, 1, 1, 2, 2, 3, 4]]);
-    const plan = planDisclosures(table, { faults: 2, rateLimit: PLENTY });
-    const vouched = [0, 3, 5].map((input) => dealtBy(table, plan, input)[0]!.isVouched);
-    expect(vouched).toEqual([true, false, false]);
   });
 
   it('are empty for a bank that is not an input', () => {

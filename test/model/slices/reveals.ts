@@ -1,14 +1,16 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { MerkleTree } from '../../../src/crypto/merkle/merkle.js';
-import { leaves, openReveal } from '../../../src/crypto/slices/open.js';
+import { openReveal } from '../../../src/crypto/slices/open.js';
 import { Dispersal, type DispersalShape, deal, open } from '../../../src/crypto/slices/slices.js';
+import { commitTo } from '../../crypto/fixtures/slices-fixture.js';
 import { type CheckResult, choices } from './lists.js';
 
 /**
- * Checks that a reveal opens only to the payload that every k slices give, and that an honest dealer's reveal does open.
+ * Checks that every k slices give one verdict, that a reveal opens only to that payload, and
+ * that an honest dealer's reveal does open.
  *
- * The dealer encrypts two payloads under two keys. It shares the first key, and commits to the fragment of either
- * ciphertext at each index. A bank is then shown either key, with k fragments of either ciphertext at any indices.
+ * The dealer encrypts two payloads under two keys. At each index, it commits to the fragment of either
+ * ciphertext, and to the share of the first key below some index and of the second from there on.
+ * A bank is then shown either key, with k fragments of either ciphertext at any indices.
  * That includes every reveal that the bank completes with its own fragment. The model runs the real cryptography.
  *
  * @param opener the rule under test
@@ -19,7 +21,7 @@ export function checkReveals(shape: DispersalShape, opener = openReveal): CheckR
     deal({ ...shape, context, payload: new Uint8Array(20).fill(byte), entropy: new Uint8Array(32) }),
   );
   const honest = dealings[0]!;
-  const { binding } = Dispersal.accept(honest.header, context, shape, honest.header.length);
+  const accepted = Dispersal.accept(honest.header, context, shape, honest.header.length);
   const subsets = [...choices([false, true], shape.n)]
     .map((flags) => [...flags.keys()].filter((index) => flags[index]))
     .filter((indices) => indices.length === shape.k);
@@ -31,17 +33,18 @@ export function checkReveals(shape: DispersalShape, opener = openReveal): CheckR
       fragments: indices.map((index, i) => dealings[sources[i]!]!.slices[index]!),
     })),
   );
+  const commitments = [...choices([0, 1], shape.n)].flatMap((committed) =>
+    Array.from({ length: shape.n + 1 }, (_, firstShares) => ({ committed, firstShares })),
+  );
   let cases = 0;
-  for (const committed of choices([0, 1], shape.n)) {
-    const fragments = committed.map((source, index) => dealings[source]!.slices[index]!.fragment);
-    const tree = new MerkleTree(leaves(binding, fragments));
-    const header = { ...honest.header, fragmentRoot: tree.root };
-    const dispersal = Dispersal.accept(header, context, shape, header.length);
-    const slices = honest.slices.map((slice, i) => ({
-      ...slice,
-      fragment: fragments[i]!,
-      proof: tree.proof(i),
+  for (const { committed, firstShares } of commitments) {
+    const parts = committed.map((source, index) => ({
+      ...dealings[source]!.slices[index]!,
+      share: dealings[index < firstShares ? 0 : 1]!.slices[index]!.share,
     }));
+    const { header, slices } = commitTo(accepted, parts);
+    const dispersal = Dispersal.accept(header, context, shape, header.length);
+    const name = `under ${committed.join('')} with ${firstShares} shares of key 0`;
     const verdicts = subsets.map((indices) => {
       const opening = open(
         dispersal,
@@ -49,13 +52,14 @@ export function checkReveals(shape: DispersalShape, opener = openReveal): CheckR
       );
       return opening.verdict === 'opened' ? toHex(opening.payload) : opening.verdict;
     });
+    if (new Set(verdicts).size > 1) return { cases, found: `${name}, slices give several verdicts` };
     for (const reveal of reveals) {
       cases++;
       const payload = opener(dispersal, reveal);
-      const where = `under ${committed.join('')}, ${reveal.name}`;
+      const where = `${name}, ${reveal.name}`;
       const other = payload && verdicts.find((verdict) => verdict !== toHex(payload));
       if (other) return { cases, found: `${where} opens, but slices give ${other}` };
-      if (!payload && reveal.isTrue && !committed.includes(1))
+      if (!payload && reveal.isTrue && !committed.includes(1) && firstShares === shape.n)
         return { cases, found: `${where} does not open` };
     }
   }

@@ -2,7 +2,6 @@ import { ballotStatement } from '../../../src/consortium/consensus/certificate.j
 import { compareSlots } from '../../../src/consortium/signing/slot.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
-import { commitmentIn } from '../../../src/protocol/draft/decoded-draft.js';
 import { draftDigest, proposalStatement } from '../../../src/protocol/draft/draft.js';
 import { newViewStatement } from '../../../src/protocol/draft/new-view.js';
 import type { Evidence } from '../../../src/protocol/evidence/format.js';
@@ -50,7 +49,7 @@ export function accusationStrategies() {
     return { kind: 'equivocation', accused, first: signed(), second: signed() };
   });
 
-  /** Presents an honest bank's slices together with a commitment that the bank never made. */
+  /** Presents an honest bank's header with a commitment that the bank never made. */
   const slanderBySlices = accuser('slander-by-slices', (context) => {
     const { received, input, accomplices } = context;
     const drafts = trackDrafts([], context);
@@ -62,13 +61,11 @@ export function accusationStrategies() {
       const decoded = decodeDraft(context, draft);
       if (!decoded) continue;
       const header = headerOf(decoded, input.from, received.dispersal);
-      const commitment = commitmentIn(decoded, input.from);
-      const forged = { ...commitment, statistics: new Uint8Array(32).fill(7) };
+      const forged = { ...header, commitment: new Uint8Array(32).fill(7) };
       return {
         kind: 'bad-shares',
         accused: input.from,
-        slices: { header, signature: received.dispersal.signature },
-        commitment: forged,
+        slices: { header: forged, signature: received.dispersal.signature },
         delivery: null,
       };
     }

@@ -61,7 +61,7 @@ export function certificateStrategies() {
   });
 
   const commitIn = (received: Message | null) =>
-    (received?.type === 'certificate' || received?.type === 'release') &&
+    (received?.type === 'certificate' || received?.type === 'release-request') &&
     received.certificate.phase === 'commit'
       ? received.certificate
       : null;

@@ -1,3 +1,4 @@
+import { commit } from '../../../src/crypto/sharing/pedersen.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { commitmentStatement } from '../../../src/protocol/commitment/commitment.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
@@ -20,7 +21,7 @@ export function commitmentStrategies() {
         const message = decode(send.bytes);
         if (message.type === 'draft' && !message.draft.header.inputs.includes(send.to)) return [];
         if (message.type !== 'commitment') return send;
-        const commitment = { ...message.commitment, dataRoot: random.bytes(32) };
+        const commitment = { ...message.commitment, statistics: commit([], BigInt(1 + random.int(2 ** 30))) };
         const signature = sign(commitmentStatement(commitment));
         return { ...send, bytes: encode({ ...message, commitment: { ...commitment, signature } }) };
       }),

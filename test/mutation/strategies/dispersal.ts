@@ -46,31 +46,7 @@ export function dispersalStrategies() {
       return { header, fragments: fragments.map((each) => ({ ...each, share: new Array(4097).fill(1n) })) };
     }),
   });
-  /** Shares another key than the one under which it encrypts, and which its core reveals. */
-  const otherKey = defineAdversary({
-    name: 'other-key',
-    attack: replaceDealing((decoded, context) => {
-      const { protocol, manifest } = context;
-      const { header, fragments } = dealFrom(ownData(context), decoded, context);
-      const zeros = new Uint8Array(32);
-      const other = protocol.deal({
-        ...protocol.dispersalShape(manifest),
-        payload: zeros,
-        context: zeros,
-        entropy: zeros,
-      });
-      const { keyCommitments } = other.header;
-      return {
-        header: { ...header, dispersal: header.dispersal && { ...header.dispersal, keyCommitments } },
-        fragments: fragments.map(({ slice, share }, i) => ({
-          slice: slice && { ...slice, share: other.slices[i]!.share },
-          share,
-        })),
-      };
-    }),
-  });
   return {
-    'other-key': otherKey,
     'long-share': longShare,
     'other-header': otherHeader,
     /** Deals to just enough banks for the dispersal to be attested, and never releases its own slices. */

@@ -72,7 +72,9 @@ export function finalizationStrategies() {
       const { manifest, bank, received, encode, sign, memory } = context;
       const drafts = trackDrafts(outgoing, context);
       const decided =
-        received?.type === 'certificate' || received?.type === 'release' ? received.certificate : null;
+        received?.type === 'certificate' || received?.type === 'release-request'
+          ? received.certificate
+          : null;
       const draft = [...drafts.values()].at(-1);
       if (decided?.phase !== 'commit' || !draft || memory.has('asked')) return outgoing;
       memory.set('asked', true);

@@ -1,11 +1,11 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { fromHex } from '../../../src/crypto/encoding/bytes.js';
+import { compareBytes, fromHex, joinBytes, uint64 } from '../../../src/crypto/encoding/bytes.js';
 import { ORDER } from '../../../src/crypto/groups/babyjubjub.js';
+import { hash } from '../../../src/crypto/hashes/hash.js';
 import * as merkle from '../../../src/crypto/merkle/merkle.js';
 import * as pedersen from '../../../src/crypto/sharing/pedersen.js';
 import { columnStatistics } from '../../../src/data/records/statistics.js';
 import { OwnData, type OwnDataScope } from '../../../src/protocol/commitment/own-data.js';
-import { recordLeaf } from '../../../src/protocol/slices/slice-payload.js';
 import { sampleDataset } from '../fixtures/network.js';
 import { KEY } from '../fixtures/slice-fixture.js';
 import { wholeClaims } from '../fixtures/whole-claims.js';
@@ -25,39 +25,21 @@ beforeAll(() => {
 const ids = (...places: number[]): Uint8Array[] => places.map((place) => fromHex(own.keyed(KEY).ids[place]!));
 
 describe('openings', () => {
-  it('verify against the data root, in whatever order they were requested', () => {
+  it('have each record and its item, in whatever order they were requested', () => {
     for (const places of [[0], [49], [31, 2, 17], [5, 4, 3, 2, 1, 0], dataset.entries.map((_, i) => i)]) {
-      const { records, proof, items } = own.openings(KEY, ids(...places));
-      expect(records.map(({ index }) => index)).toEqual(places);
-      expect(records.map(({ record }) => record)).toEqual(places.map((i) => dataset.entries[i]!.bytes));
+      const { records, items } = own.openings(KEY, ids(...places));
+      expect(records).toEqual(places.map((i) => dataset.entries[i]!.bytes));
       expect(items).toEqual(
         places.map((i) => {
           const { keyDigest, digest } = dataset.entries[i]!;
           return own.keyed(KEY).key.item(keyDigest, digest);
         }),
       );
-      const ascending = [...records].sort((a, b) => a.index - b.index);
-      merkle.verifyMultiproof({
-        indices: ascending.map(({ index }) => index),
-        size: dataset.size,
-        leaves: ascending.map(recordLeaf),
-        proof,
-        root: own.dataRoot(),
-      });
     }
   });
 
-  it('have a salt of their own for each record, epoch and vault', () => {
-    const salts = [
-      own,
-      new OwnData(wholeClaims(dataset), vault, at({ epoch: 3 })),
-      new OwnData(wholeClaims(dataset), KEY, at()),
-    ].flatMap((data) => data.openings(KEY, ids(0, 1, 2)).records.map(({ salt }) => String(salt)));
-    expect(new Set(salts).size).toBe(9);
-  });
-
-  it('are empty for no ids, and are refused for an unknown or repeated id', () => {
-    expect(own.openings(KEY, [])).toEqual({ records: [], vouched: [], items: [], proof: [] });
+  it('are empty for no ids, and are refused for an unknown id', () => {
+    expect(own.openings(KEY, [])).toEqual({ records: [], items: [] });
     const code = (run: () => unknown) => {
       try {
         return run();
@@ -68,28 +50,32 @@ describe('openings', () => {
     expect(code(() => own.openings(KEY, [...ids(1), new Uint8Array(8)]))).toBe('OWN_DATA_NO_RECORD');
     expect(code(() => own.openings(KEY, [new Uint8Array(0)]))).toBe('OWN_DATA_NO_RECORD');
     expect(code(() => own.openings(new Uint8Array(32), ids(1)))).toBe('OWN_DATA_NO_RECORD');
-    expect(code(() => own.openings(KEY, ids(1, 2, 1)))).toBe('MERKLE_INDICES_NOT_ASCENDING');
   });
 });
 
 describe('the data root', () => {
-  it('is deterministic, and depends on the vault, the epoch and the records', () => {
-    expect(own.dataRoot()).toEqual(
-      new OwnData(wholeClaims(sampleDataset({ 3: -5000 }, 50)), vault, at()).dataRoot(),
-    );
-    expect(own.dataRoot()).toEqual(own.dataRoot());
-    for (const other of [
-      new OwnData(wholeClaims(dataset), KEY, at()),
-      new OwnData(wholeClaims(dataset), vault, at({ epoch: 3 })),
-      new OwnData(wholeClaims(sampleDataset({ 3: -5001 }, 50)), vault, at()),
-      new OwnData(wholeClaims(sampleDataset({ 3: -5000 }, 49)), vault, at()),
-    ])
-      expect(other.dataRoot()).not.toEqual(own.dataRoot());
-  });
-
-  it('of no records is that of the empty tree', () => {
-    expect(new OwnData(wholeClaims(sampleDataset({}, 0)), vault, at()).dataRoot()).toEqual(merkle.root([]));
-  });
+  it.each([
+    [0, 0],
+    [32, 0],
+    [33, 1],
+    [200, 3],
+  ])(
+    'of %i claims covers the RFC 6962 root over buckets by the first %i bits of their ids',
+    (count, bits) => {
+      const records = sampleDataset({}, count);
+      const { key, dataTree } = new OwnData(wholeClaims(records), vault, at()).keyed(KEY);
+      const items = records.entries
+        .map(({ keyDigest, digest }) => key.item(keyDigest, digest))
+        .sort(compareBytes);
+      const leaves = Array.from({ length: 2 ** bits }, (_, bucket) =>
+        merkle.leafHash(joinBytes(items.filter((item) => item[0]! >> (8 - bits) === bucket))),
+      );
+      expect(dataTree.summarise()).toEqual({
+        records: count,
+        root: hash('sketched-records', uint64(count), merkle.root(leaves)),
+      });
+    },
+  );
 });
 
 describe('the statistics commitment', () => {
@@ -139,12 +125,12 @@ describe('entropy', () => {
 });
 
 describe('a record found by its key id', () => {
-  it('is returned with its index and version', () => {
+  it('is returned with its version', () => {
     const keyed = own.keyed(KEY);
     for (const index of [0, 20, 49]) {
       const entry = dataset.entries[index]!;
       const version = keyed.key.versionDigest(entry.digest);
-      expect(keyed.find(keyed.ids[index]!)).toEqual({ entry, index, version });
+      expect(keyed.find(keyed.ids[index]!)).toEqual({ entry, version });
     }
     expect(keyed.find('00')).toBeUndefined();
   });

@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, it } from 'vitest';
+import type { QuorumCertificate } from '../../../src/consortium/consensus/certificate.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
-import { releaseRequestStatement } from '../../../src/protocol/wire/statements.js';
 import {
   DELTA,
   dealingConsortium,
@@ -19,6 +19,8 @@ let fixture: Fixture; // n = 7, f = 2, q = 5
 let datasets: Dataset[];
 let leader: number;
 let honest: string;
+let decision: QuorumCertificate;
+let prepared: QuorumCertificate;
 beforeAll(async () => {
   fixture = await dealingConsortium(N, 2);
   // Bank i errs on record i. Record 20 has two versions, 3 to 4: disputed, so that it is dealt and opened.
@@ -27,6 +29,9 @@ beforeAll(async () => {
   leader = net.leader(0);
   expect(net.sealed(others(fixture))).toBe(true);
   honest = rootOf(net, 0);
+  decision = net.output(0, 'sealed')[0]!.seal.commit;
+  prepared = net.packets('certificate').find(({ message }) => message.certificate.phase === 'prepare')!
+    .message.certificate;
 });
 
 function run(options: NetOptions = {}, limit = 100 * DELTA): Net {
@@ -44,10 +49,8 @@ const expectSame = (net: Net): void => {
   for (const bank of others(fixture)) expect(rootOf(net, bank)).toBe(honest);
 };
 
-function askAgain(net: Net, from: number, to: number, value: Uint8Array, signer = from) {
-  const request = { epoch: 0, value };
-  const signature = fixture.sign(signer, releaseRequestStatement(request));
-  const bytes = fixture.encode({ type: 'release-request', ...request, signature });
+function askAgain(net: Net, from: number, to: number, certificate: QuorumCertificate) {
+  const bytes = fixture.encode({ type: 'release-request', certificate });
   const { send, output } = net.input(to, { type: 'message', from, bytes })!;
   return {
     released: send.filter((each) => fixture.decode(each.bytes).type === 'release').map((each) => each.to),
@@ -57,11 +60,13 @@ function askAgain(net: Net, from: number, to: number, value: Uint8Array, signer 
 
 describe('slices', () => {
   it('are never released before the inputs are agreed, even on request', () => {
-    const value = run().output(0, 'agreed')[0]!.value;
+    const relabelled = { ...decision, signature: prepared.signature };
     const net = new Net(fixture, { datasets }).start();
     while (net.outputs.every((outputs) => outputs.every(({ type }) => type !== 'agreed'))) {
       expect(net.packets('release')).toEqual([]);
-      for (const to of others(fixture, 0)) expect(askAgain(net, 0, to, value).released).toEqual([]);
+      for (const to of others(fixture, 0))
+        for (const certificate of [prepared, relabelled])
+          expect(askAgain(net, 0, to, certificate).released).toEqual([]);
       net.run(50);
     }
     for (const bank of others(fixture))
@@ -165,28 +170,29 @@ describe('slices', () => {
       );
   });
 
-  it('without a commit certificate that holds are refused by a bank that does not know the decision', () => {
-    const release = run().packets('release')[0]!;
-    const net = new Net(fixture, { datasets }).start();
-    const message = {
-      ...release.message,
-      certificate: { ...release.message.certificate, value: new Uint8Array(32) },
-    };
-    const to = others(fixture, release.from)[0]!;
-    const bytes = fixture.encode(message);
-    const { output, send } = net.input(to, { type: 'message', from: release.from, bytes })!;
-    expect(output).toEqual([{ type: 'refused', from: release.from, code: 'certificate-invalid' }]);
-    expect(send).toEqual([]);
+  it('are released by a bank that has not decided only if the request shows a valid commit certificate', () => {
+    const [from, to] = others(fixture, leader) as [number, number];
+    const heard = ['new-view', 'sketch-request', 'draft', 'slices', 'release'];
+    const net = run(
+      { delay: (packet) => (packet.to === to && !heard.includes(packet.message.type) ? null : 100) },
+      2 * DELTA,
+    );
+    const { commit } = net.output(from, 'sealed')[0]!.seal;
+    expect(net.output(to, 'agreed')).toEqual([]);
+    expect(askAgain(net, from, to, { ...commit, value: new Uint8Array(32) })).toEqual({
+      released: [],
+      refused: ['certificate-invalid'],
+    });
+    expect(askAgain(net, from, to, commit).released).toContain(from);
+    // The reveals came before the decision, and were kept.
+    expect(net.output(to, 'reconcile')).toHaveLength(1);
   });
 
-  it('are resent to a bank at most twice in a burst, and only on a signed request for the agreed value', () => {
+  it('are resent to a bank at most twice in a burst', () => {
     const net = run();
-    const { value } = net.output(1, 'agreed')[0]!;
-    expect(askAgain(net, 0, 1, value, 2).refused).toEqual(['release-request-invalid']);
-    expect(askAgain(net, 0, 1, new Uint8Array(32))).toEqual({ released: [], refused: [] });
-    const times = Array.from({ length: 20 }, () => askAgain(net, 0, 1, value).released.length);
+    const times = Array.from({ length: 20 }, () => askAgain(net, 0, 1, decision).released.length);
     expect(times.reduce((a, b) => a + b)).toBe(2);
-    expect(askAgain(net, 2, 1, value).released).toEqual([2]);
+    expect(askAgain(net, 2, 1, decision).released).toEqual([2]);
   });
 
   it('of a dealer whose header a bank never saw are opened with the header that others show it', () => {

@@ -5,9 +5,15 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { type Evidence, evidenceCodec } from '../../../src/protocol/evidence/format.js';
 import { badShares } from '../../../src/protocol/evidence/slice-evidence.js';
 import { slicesStatement } from '../../../src/protocol/slices/slice-header.js';
-import { accusation, KINDS, proofOf, reasonOf, zeros } from '../fixtures/slice-evidence-fixture.js';
 import {
-  commitmentOf,
+  accusation,
+  deliveryOf,
+  KINDS,
+  proofOf,
+  reasonOf,
+  zeros,
+} from '../fixtures/slice-evidence-fixture.js';
+import {
   dealers,
   EPOCH,
   honest,
@@ -28,15 +34,16 @@ describe('an honest dealer', () => {
       ] as const) {
         const fixture = await dealers(n, f, mode);
         const dealing = honest(fixture);
-        const { signed, commitment, envelopes } = dealing;
+        const { signed, envelopes } = dealing;
         expect(proofOf(fixture, dealing)).toBeNull();
         for (const kind of KINDS)
           expect(reasonOf(accusation(fixture, dealing, kind), fixture)).toBe('no-fault');
-        expect(reasonOf(badShares(signed, commitment), fixture)).toBe('no-fault');
+        expect(reasonOf(badShares(signed), fixture)).toBe('no-fault');
+        if (mode === 'none') continue;
         envelopes.forEach((envelope, receiver) => {
-          expect(reasonOf(badShares(signed, commitment, { receiver, envelope }), fixture)).toBe('no-fault');
-          const elsewhere = { receiver: (receiver + 1) % n, envelope };
-          expect(reasonOf(badShares(signed, commitment, elsewhere), fixture)).toBe('signature');
+          expect(reasonOf(badShares(signed, deliveryOf(receiver, envelope)), fixture)).toBe('no-fault');
+          const elsewhere = deliveryOf((receiver + 1) % n, envelope);
+          expect(reasonOf(badShares(signed, elsewhere), fixture)).toBe('signature');
         });
       }
   });
@@ -51,7 +58,7 @@ describe('an honest dealer', () => {
         expect(['no-fault', 'wrong-count']).toContain(
           reasonOf({ ...accusation(fixture, dealing, kind), opened }, fixture),
         );
-    expect(reasonOf(badShares(dealing.signed, dealing.commitment), fixture)).toBe('no-fault');
+    expect(reasonOf(badShares(dealing.signed), fixture)).toBe('no-fault');
   });
 
   it('cannot be accused by mixing parts of different dealings', async () => {
@@ -67,20 +74,14 @@ describe('an honest dealer', () => {
     ];
     for (const place of places) {
       const other = honest(fixture, place);
-      const { signed, commitment, claims, slices, envelopes } = other;
+      const { signed, claims, slices, envelopes } = other;
       const mixes: Partial<SignedDealing>[] = [
         { signed },
-        { commitment },
         { claims },
         { slices },
-        { signed, commitment },
         { signed, claims },
         { signed, slices },
-        { commitment, slices },
         { claims, slices },
-        { signed, commitment, claims },
-        { signed, commitment, slices },
-        { commitment, claims, slices },
       ];
       for (const mix of mixes)
         for (const kind of KINDS)
@@ -88,42 +89,42 @@ describe('an honest dealer', () => {
             const forged = { ...accusation(fixture, { ...base, ...mix }, kind), accused };
             expect(reasonOf(forged, fixture), JSON.stringify([place, Object.keys(mix)])).not.toBe('holds');
           }
-      for (const header of [base.signed, signed])
-        for (const committed of [base.commitment, commitment])
+      for (const { header, signature } of [base.signed, signed])
+        for (const commitment of [base.signed.header.commitment, signed.header.commitment])
           for (const envelope of [null, base.envelopes[0]!, envelopes[0]!]) {
-            const delivery = envelope && { receiver: 0, envelope };
+            const delivery = envelope && deliveryOf(0, envelope);
             for (const accused of [1, 2])
-              expect(reasonOf({ ...badShares(header, committed, delivery), accused }, fixture)).not.toBe(
-                'holds',
-              );
+              expect(
+                reasonOf(
+                  { ...badShares({ header: { ...header, commitment }, signature }, delivery), accused },
+                  fixture,
+                ),
+              ).not.toBe('holds');
           }
     }
   });
 
   it('cannot be accused with what Byzantine banks sign in its name', async () => {
     const fixture = await dealers(4, 1, 'none');
-    const { signed, commitment, envelopes } = honest(fixture);
+    const { signed, envelopes } = honest(fixture);
     const lie = { ...signed.header, dispersal: null };
     const signature = fixture.sign(2, slicesStatement(lie));
-    expect(reasonOf(badShares({ header: lie, signature }, commitment), fixture)).toBe('signature');
+    expect(reasonOf(badShares({ header: lie, signature }), fixture)).toBe('signature');
     const theirs = { ...lie, dealer: 2 };
     const own = signHeader(fixture, theirs);
-    expect(reasonOf({ ...badShares(own, commitment), accused: 1 }, fixture)).toBe('not-its-own');
-    expect(reasonOf({ ...badShares(own, commitmentOf(fixture, 2)), accused: 1 }, fixture)).toBe(
-      'not-its-own',
-    );
-    const fragment = { ...envelopes[0]!, slice: null };
+    expect(reasonOf({ ...badShares(own), accused: 1 }, fixture)).toBe('not-its-own');
+    const fragment = { ...envelopes[0]!, share: [1n] };
     const envelope = { ...fragment, signature: signEnvelope(fixture, theirs, 0, fragment).signature };
-    expect(reasonOf(badShares(signed, commitment, { receiver: 0, envelope }), fixture)).toBe('signature');
+    expect(reasonOf(badShares(signed, deliveryOf(0, envelope)), fixture)).toBe('signature');
   });
 
   it('cannot be accused by flipping bits of what it dealt', async () => {
     const fixture = await dealers(4, 1, 'on');
     const dealing = honest(fixture);
-    const { signed, commitment, envelopes } = dealing;
+    const { signed, envelopes } = dealing;
     const encoded = [
-      badShares(signed, commitment),
-      badShares(signed, commitment, { receiver: 0, envelope: envelopes[0]! }),
+      badShares(signed),
+      badShares(signed, deliveryOf(0, envelopes[0]!)),
       ...KINDS.map((kind) => accusation(fixture, dealing, kind)),
     ].map((evidence) => encode(evidenceCodec, evidence));
     fc.assert(

@@ -210,8 +210,8 @@ describe('a bank that was left out', () => {
     const net = run({
       byzantine: {
         [byzantine]: (packet) => {
-          if (packet.message.type !== 'release' || packet.to !== behind) return [packet];
-          const { value, epoch } = packet.message.certificate;
+          if (packet.message.type !== 'result' || packet.to !== behind) return [packet];
+          const { value, epoch } = packet.message;
           const symbols = new Uint8Array(512);
           const common = { type: 'common-sketch', epoch, value, from: 0, listed: false, symbols } as const;
           return [packet, { ...packet, message: common }];
@@ -219,6 +219,7 @@ describe('a bank that was left out', () => {
       },
     });
     expectCaughtUp(net);
+    expect(net.packets('common-sketch').map(({ from }) => from)).toContain(byzantine);
     expect(net.packets('common-sketch-request').every(({ to }) => to === holder)).toBe(true);
   });
 

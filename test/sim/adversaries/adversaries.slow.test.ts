@@ -224,7 +224,7 @@ describe('equivocate', () => {
   it('sends two commitments that both verify', () => {
     const both = follower.of('commitment').map(({ commitment }) => commitment);
     expect(both).toHaveLength(2);
-    expect(distinct(both.map(({ dataRoot }) => dataRoot))).toBe(2);
+    expect(new Set(both.map(({ records }) => records)).size).toBe(2);
     for (const commitment of both) expect(verifyCommitment(follower.manifest, suite, commitment)).toBe(true);
   });
 

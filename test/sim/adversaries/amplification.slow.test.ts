@@ -1,6 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { encode } from '../../../src/crypto/encoding/encoding.js';
-import { evidenceCodec } from '../../../src/protocol/evidence/format.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import { datasetsOf, REFERENCE, run } from '../simulate/disputed-fixture.js';
 
@@ -47,13 +45,8 @@ describe('an amplification attack', () => {
     expect(honest).toBeLessThan(5 * usual);
   });
 
-  it('gives evidence of under 1,000 bytes if it is a provable fault', () => {
-    const { evidence } = sentBeside('heavy-slices');
-    expect(evidence).toHaveLength(3);
-    for (const each of evidence) {
-      expect([each.kind, each.accused]).toEqual(['bad-shares', attacker]);
-      expect(encode(evidenceCodec, each).length).toBeLessThan(1000);
-    }
+  it('leaves no evidence that the attacker could have inflated', () => {
+    expect(sentBeside('heavy-slices').evidence).toEqual([]);
     expect(sentBeside('heavy-proof').evidence).toEqual([]);
   });
 });

@@ -1,21 +1,21 @@
 import { describe, expect, it } from 'vitest';
 import { ballotStatement } from '../../../src/consortium/consensus/certificate.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { commitmentStatement } from '../../../src/protocol/commitment/commitment.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
 import { commitmentIn, dealerVersions } from '../../../src/protocol/draft/decoded-draft.js';
 import { checkEvidence, type EvidenceError } from '../../../src/protocol/evidence/evidence.js';
-import type { Evidence, OpenedProof } from '../../../src/protocol/evidence/format.js';
+import type { Delivery, Evidence, OpenedProof } from '../../../src/protocol/evidence/format.js';
 import { badShares } from '../../../src/protocol/evidence/slice-evidence.js';
 import { dispersalShape } from '../../../src/protocol/slices/slice-check.js';
-import { type Envelope, slicesRoot, slicesStatement } from '../../../src/protocol/slices/slice-header.js';
+import { slicesRoot, slicesStatement } from '../../../src/protocol/slices/slice-header.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { flipBit, otherScalar } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 import { decodeDraft } from '../../../src/sim/adversaries/toolkit/drafts.js';
+import { deliveryOf } from '../../protocol/fixtures/slice-evidence-fixture.js';
 import { type Attacker, type ObservedSimulation, runCell, suite } from '../guarantees/observed-simulation.js';
 
 const run = (strategy: string): ObservedSimulation =>
-  runCell({ banks: 4, seed: 1, mix: [strategy], statistics: 'none', leads: false });
+  runCell({ banks: 4, seed: 1, mix: [strategy], statistics: 'sharing', leads: false });
 
 /** Why evidence is refused, `accepted` when it is not. */
 function verdict({ manifest }: ObservedSimulation, evidence: Evidence): string {
@@ -49,7 +49,7 @@ const proofOf = (bank: number) => {
     header: headerOf(decoded, bank, message.dispersal),
     signature: message.dispersal.signature,
   };
-  return { accused: bank, slices, commitment: commitmentIn(decoded, bank) };
+  return { accused: bank, slices };
 };
 const released = heardOf(attacker, 'release').flatMap(({ message }) =>
   message.slices.flatMap(({ dealer, slice }) => (dealer === victim ? [slice] : [])),
@@ -69,15 +69,13 @@ describe('evidence forged against an honest bank from all that a Byzantine bank 
 
   it('of bad shares is refused: the envelope is in order, or not the one that was signed', () => {
     const { envelope } = dealing;
-    const slice = { ...envelope.slice!, share: otherScalar(envelope.slice!.share) };
-    const { slices, commitment } = proofOf(victim);
-    const forged = (delivery: { receiver: number; envelope: Envelope } | null) =>
-      verdict(seen, badShares(slices, commitment, delivery));
+    const delivery = deliveryOf(attacker.bank, envelope);
+    const forged = (shown: Delivery | null) => verdict(seen, badShares(proof.slices, shown));
     expect(forged(null)).toBe('no-fault');
-    expect(forged({ receiver: attacker.bank, envelope })).toBe('no-fault');
-    expect(forged({ receiver: other, envelope })).toBe('signature');
-    expect(forged({ receiver: attacker.bank, envelope: { ...envelope, slice } })).toBe('signature');
-    expect(forged({ receiver: attacker.bank, envelope: { ...envelope, slice: null } })).toBe('signature');
+    expect(forged(delivery)).toBe('no-fault');
+    expect(forged({ ...delivery, receiver: other })).toBe('signature');
+    expect(forged({ ...delivery, share: delivery.share.map(otherScalar) })).toBe('signature');
+    expect(forged({ ...delivery, share: [] })).toBe('signature');
   });
 
   it.each(['bad-slices', 'false-attestation'] as const)(
@@ -97,12 +95,9 @@ describe('evidence forged against an honest bank from all that a Byzantine bank 
       expect(forged({ claims: { ...proof.claims, items: proof.claims.items.slice(1) } })).toBe(
         'other-claims',
       );
-      expect(forged({ commitment: commitmentIn(decoded, other) })).toBe('not-its-own');
-      const records = proof.commitment.records + 1;
-      expect(forged({ commitment: { ...proof.commitment, records } })).toBe('signature');
-      const commitment = { ...proof.commitment, dataRoot: flipBit(proof.commitment.dataRoot) };
-      const signature = sign(commitmentStatement(commitment));
-      expect(forged({ commitment: { ...commitment, signature } })).toBe('signature');
+      const header = { ...proof.slices.header, commitment: commitmentIn(decoded, other) };
+      for (const signature of [proof.slices.signature, sign(slicesStatement(header))])
+        expect(forged({ slices: { header, signature } })).toBe('signature');
     },
   );
 

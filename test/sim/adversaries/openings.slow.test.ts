@@ -19,7 +19,7 @@ it.each([
   expect(sealedBy(seen).inputs).toEqual(seen.honest);
 });
 
-it.each(['false-sum', 'slandered-opening', 'misquoted-commitment', 'withheld-commitment'])(
+it.each(['false-sum', 'slandered-opening', 'misquoted-commitment'])(
   '%s loses its view, and the next has totals over all banks',
   (strategy) => {
     const { seal, outcome } = sealedBy(run(strategy, 4, true));

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { hash } from '../../../src/crypto/hashes/hash.js';
 import { commitmentStatement } from '../../../src/protocol/commitment/commitment.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
@@ -14,7 +13,7 @@ const recommitting = defineAdversary({
       if (message.type === 'commitment') return [{ ...send, after: 2 * manifest.parameters.delta }];
       if (message.type !== 'inclusion-request') return [send];
       const { commitment: first } = message;
-      const other = { ...first, dataRoot: hash('statement', first.dataRoot) };
+      const other = { ...first, records: first.records + 1 };
       const commitment = { ...other, signature: sign(commitmentStatement(other)) };
       return [{ ...send, bytes: encode({ ...message, commitment }) }];
     }),

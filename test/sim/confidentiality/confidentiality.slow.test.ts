@@ -232,7 +232,7 @@ describe('the search for leaks raises an alarm', () => {
       const vote = message as Extract<Message, { type: 'vote' }>;
       const commit: QuorumCertificate = { ...vote, phase: 'commit', attested: false, signers: [] };
       const slices = memory.get('slices') as { dealer: number; slice: Slice }[];
-      const release = { type: 'release', certificate: commit, slices, share: null } as const;
+      const release = { type: 'release', epoch: 0, slices, share: null } as const;
       return [{ to: ACCOMPLICE, bytes: encode(release) }];
     });
     const leaks = leaksWith(early);
@@ -248,9 +248,7 @@ describe('the search for leaks raises an alarm', () => {
     const leaks = leaksWith(
       when('slices', ({ encode }, message) => {
         const { share } = (message as Extract<Message, { type: 'slices' }>).envelope;
-        return [
-          { to: ACCOMPLICE, bytes: encode({ type: 'release', certificate: FORGED, slices: [], share }) },
-        ];
+        return [{ to: ACCOMPLICE, bytes: encode({ type: 'release', epoch: 0, slices: [], share }) }];
       }),
       totalsBy('sharing'),
     );

@@ -5,7 +5,7 @@ import { OPRF_ELEMENT_LENGTH } from '../../../src/data/oprf/wire-record.js';
 import type { Dataset, Entry } from '../../../src/data/records/dataset.js';
 import { integerCodec } from '../../../src/data/schema/integer.js';
 import { MAX_CLAIMS } from '../../../src/protocol/slices/slice-header.js';
-import { decodePadded, recordsIn } from '../../../src/protocol/slices/slice-payload.js';
+import { decodePadded } from '../../../src/protocol/slices/slice-payload.js';
 import { messageCodec, messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 
 /** A byte string that reveals something about a record to anyone who finds it. */
@@ -106,7 +106,7 @@ export function inflatedMessage(bytes: Uint8Array): Uint8Array {
 /** Returns the bytes of a payload, followed by its records, since those may be compressed. */
 export function inflatedPayload(bytes: Uint8Array): Uint8Array {
   const payload = unlessRefused(() => decodePadded(MAX_CLAIMS, bytes));
-  return payload ? joinBytes([bytes, ...recordsIn(payload)]) : bytes;
+  return payload ? joinBytes([bytes, ...payload.records]) : bytes;
 }
 
 const viewOf = (bytes: Uint8Array): DataView =>

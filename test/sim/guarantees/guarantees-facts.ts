@@ -76,7 +76,10 @@ export const PROVABLE: Readonly<Record<string, Provable>> = {
       new Set(dealtInAgreed(attacker, seen).map(({ dispersal: dealing }) => toHex(dealing.signature))).size >
       1,
   },
-  'bad-shares': { kinds: ['bad-shares'], must: (attacker, seen) => dealtInAgreed(attacker, seen).length > 0 },
+  'bad-shares': {
+    kinds: ['bad-shares'],
+    must: (attacker, seen) => dealtInAgreed(attacker, seen).some(({ envelope }) => envelope.share !== null),
+  },
   'false-attestation': {
     kinds: ['false-attestation'],
     must: (attacker, seen) => wasOpened(attacker, seen) && misclaims(attacker, seen),

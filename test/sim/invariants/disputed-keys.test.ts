@@ -234,7 +234,7 @@ describe('opening a record', () => {
   });
   const send = (message: unknown) => (checker: InvariantChecker) =>
     checker.onMessage(0, 1, message as Message);
-  const release = send({ type: 'release', certificate: { epoch: 0 }, slices: [] });
+  const release = send({ type: 'release', epoch: 0, slices: [] });
   const slot = { view: 0, index: 0 };
   const dealing = { signature: new Uint8Array(64) };
   const slicesFor = (index: number) =>
@@ -288,7 +288,7 @@ describe('opening a record', () => {
     const early = (checker: InvariantChecker) => {
       checker.onMessage(3, 1, {
         type: 'release',
-        certificate: { epoch: 0 },
+        epoch: 0,
         slices: [],
       } as unknown as Message);
       checker.onOutput(3, disclosed(3, 2n));

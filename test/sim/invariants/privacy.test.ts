@@ -1,9 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { Dispersal, deal } from '../../../src/crypto/slices/slices.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { payloadCodec } from '../../../src/protocol/slices/slice-payload.js';
+import { encodePadded } from '../../../src/protocol/slices/slice-payload.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { PrivacyChecker } from '../../../src/sim/invariants/privacy.js';
 
@@ -81,8 +80,7 @@ describe('the checker of what banks can know', () => {
   /** Lets bank a deal a record that it alone holds, which is no leak yet. */
   function dealProtectedRecord() {
     const [shape, context] = [{ n: 7, k: 3, f: 2 }, new Uint8Array(4)];
-    const records = [{ index: 0, salt: new Uint8Array(16), record }];
-    const payload = encode(payloadCodec(1), { records, proof: [], vouched: [] });
+    const payload = encodePadded([record], (length) => length);
     const { header, slices, secret } = deal({ ...shape, payload, context, entropy: new Uint8Array(32) });
     const { watch: subChecker, alarms } = checker();
     subChecker.beginEpoch(0, heldBy(1));
@@ -101,7 +99,7 @@ describe('the checker of what banks can know', () => {
 
   it('counts a dealing as known to a bank that was sent its key, but not the key of another dealing', () => {
     const { subChecker, alarms, secret } = dealProtectedRecord();
-    const release = { type: 'release', certificate: { epoch: 0 }, slices: [], share: null };
+    const release = { type: 'release', epoch: 0, slices: [], share: null };
     subChecker.onMessage(0, 2, { ...release, reveal: { secret: secret - 1n } } as unknown as Message);
     subChecker.onMessage(0, 3, { ...release, reveal: { secret } } as unknown as Message);
     subChecker.check();
@@ -114,7 +112,7 @@ describe('the checker of what banks can know', () => {
     for (const epoch of [1, 2]) subChecker.beginEpoch(epoch, heldBy(7));
     const release = {
       type: 'release',
-      certificate: { epoch: 0 },
+      epoch: 0,
       slices: [{ dealer: 0, slice: slices[1] }],
       share: null,
     };
