@@ -3,17 +3,21 @@ import type { Derivation } from './types.js';
 /** The values that a bank derives from its secrets. */
 export const DERIVATIONS: readonly Derivation[] = [
   { value: 'Epoch secret', key: 'vault key', context: 'consortium, bank, epoch, run, root of the records' },
-  { value: 'Salt of a leaf', key: 'epoch secret', context: 'position of the leaf' },
   { value: 'Blinding factor of the statistics', key: 'epoch secret', context: 'statistics mode' },
   {
     value: 'Entropy of a dispersal',
     key: 'epoch secret',
-    context: 'consortium, epoch, slot, dealer, draft, claims, data root',
+    context: 'consortium, epoch, slot, dealer, draft, claims, Pedersen commitment',
   },
   {
-    value: 'Polynomial and key of a dispersal',
+    value: 'Shared scalar of a dispersal',
     key: 'entropy of the dispersal',
     context: 'context, shape, payload',
+  },
+  {
+    value: 'Cipher key and other coefficients of a dispersal',
+    key: 'its shared scalar',
+    context: 'context, shape, length',
   },
   {
     value: 'Polynomials of the statistics',

@@ -81,6 +81,23 @@ describe('scenarios generated from seeds', () => {
     expect(share(drawn, ({ scattered }) => Boolean(scattered))).toBeGreaterThan(0.5);
   });
 
+  it('give Byzantine banks versions that no honest bank holds', () => {
+    const byzantine = [{ bank: 0, strategies: ['withdraw'], trigger: { kind: 'always' } } as const];
+    const ownVersions = (byzantineErrors: boolean) => {
+      const {
+        truth,
+        datasets: [own, ...honest],
+      } = datasetsOf({ ...calm, records: 24, noise: 0.2, byzantine, byzantineErrors }, 0);
+      const known = new Set(
+        [truth, ...honest].flatMap(({ entries }) => entries.map(({ digest }) => String(digest))),
+      );
+      return own!.entries.filter(({ digest }) => !known.has(String(digest))).length;
+    };
+    expect(ownVersions(false)).toBe(0);
+    expect(ownVersions(true)).toBeGreaterThan(0);
+    expect(share(drawn, ({ byzantineErrors }) => byzantineErrors === true)).toBeGreaterThan(0.3);
+  });
+
   it('have valid network models', () => {
     for (const scenario of drawn)
       expect(() => new Network(networkOf(scenario), scenario.banks, new Random(1))).not.toThrow();

@@ -162,3 +162,20 @@ describe('a payload is rebuilt from its slices, and nobody is accused,', () => {
     expect(net.now).toBeLessThan(calm.now + 2 * DELTA);
   });
 });
+
+it('all banks seal within 32Δ, and nobody is accused, if the leader hides the decision from some dealers', async () => {
+  const throughLeader = await consortium(N, 2, { votes: 'leader' });
+  const leader = new Net(throughLeader).leader(0);
+  // Without these three, the others are too few to seal.
+  const victims = others(throughLeader, leader).slice(0, 3);
+  const hide = (packet: Packet): Packet[] => {
+    const { to, message } = packet;
+    const showsDecision =
+      message.type === 'seal' || ('certificate' in message && message.certificate?.phase === 'commit');
+    return showsDecision && victims.includes(to) ? [] : [packet];
+  };
+  const net = run({ byzantine: { [leader]: hide } }, throughLeader);
+  expect(net.packets('release-request').map(({ to }) => to)).toEqual(expect.arrayContaining(victims));
+  expect(net.packets('timeout')).toEqual([]);
+  expect(net.now).toBeLessThan(32 * DELTA);
+});

@@ -175,7 +175,7 @@ describe('slices', () => {
     const heard = ['new-view', 'sketch-request', 'draft', 'slices', 'release'];
     const net = run(
       { delay: (packet) => (packet.to === to && !heard.includes(packet.message.type) ? null : 100) },
-      2 * DELTA,
+      5 * DELTA,
     );
     const { commit } = net.output(from, 'sealed')[0]!.seal;
     expect(net.output(to, 'agreed')).toEqual([]);

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { commit } from '../../../src/crypto/sharing/pedersen.js';
 import { commitmentStatement } from '../../../src/protocol/commitment/commitment.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { DELTA, dealingConsortium, Net, others, sampleDataset } from '../fixtures/network.js';
@@ -30,7 +31,7 @@ it.each([
           const { to, message } = packet;
           if (message.type === 'draft' && to === observer) return [];
           if (message.type !== 'commitment' || to !== observer) return [packet];
-          const other = { ...message.commitment, dataRoot: new Uint8Array(32) };
+          const other = { ...message.commitment, statistics: commit([], 1n) };
           const commitment = { ...other, signature: fixture.sign(byzantine, commitmentStatement(other)) };
           return [{ ...packet, message: { ...message, commitment } }];
         },

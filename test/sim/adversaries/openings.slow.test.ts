@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
+import { calm } from '../../campaign/epochs/calm-scenario.js';
+import { EpochCampaign } from '../../campaign/epochs/run.js';
 import { sealedBy } from '../guarantees/guarantees-facts.js';
-import { runCell } from '../guarantees/observed-simulation.js';
+import { runCell, suite } from '../guarantees/observed-simulation.js';
 
 function run(strategy: string, banks: number, leads: boolean, disputed = 0.1) {
   const seen = runCell({ banks, seed: 1, mix: [strategy], statistics: 'leader', leads, disputed });
@@ -43,4 +45,20 @@ it.each([
 it('swapped-sum leaves all honest banks with the same totals', () => {
   const { honest, record } = run('swapped-sum', 4, true);
   expect(new Set(honest.map((bank) => record.sealed[bank]!.outcome!.statistics!.totals.join())).size).toBe(1);
+});
+
+it('withheld-commitment acts only as the leader of a later view, and violates no guarantee', () => {
+  const campaign = new EpochCampaign(suite);
+  const actsAs = (bank: number): boolean => {
+    const { violations, acted } = campaign.run({
+      ...calm,
+      firstLeader: 0,
+      partitions: [{ fromMs: 0, untilMs: 200, groups: [[0], [1, 2, 3]] }],
+      byzantine: [{ bank, strategies: ['withheld-commitment'], trigger: { kind: 'always' } }],
+    });
+    expect(violations).toEqual([]);
+    return acted.has('withheld-commitment');
+  };
+  expect(actsAs(0)).toBe(false);
+  expect([1, 2, 3].some(actsAs)).toBe(true);
 });

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import type { QuorumCertificate } from '../../../src/consortium/consensus/certificate.js';
 import { concatBytes } from '../../../src/crypto/encoding/bytes.js';
 import type { Slice } from '../../../src/crypto/slices/slices.js';
 import type { Dataset, Entry } from '../../../src/data/records/dataset.js';
@@ -164,15 +163,6 @@ function leaksWith(leaker: Adversary, setup: Setup = {}): Leak[] {
   const transcript = transcriptOf(DATASETS, { ...setup, byzantine: { [LEAKER]: leaker } }, [LEAKER]);
   return leaksOf(transcript, [[ACCOMPLICE]]);
 }
-const FORGED: QuorumCertificate = {
-  phase: 'commit',
-  epoch: 0,
-  slot: { view: 0, index: 0 },
-  value: new Uint8Array(32),
-  attested: false,
-  signers: [0, 1, 2],
-  signature: new Uint8Array(96),
-};
 const at = (phase: Leak['phase'], ...whats: string[]) =>
   whats.map((what) => ({ coalition: [ACCOMPLICE], phase, what }));
 
@@ -228,9 +218,7 @@ describe('the search for leaks raises an alarm', () => {
   });
 
   it('when slices are released before commit', () => {
-    const early = when('vote', ({ encode, memory }, message) => {
-      const vote = message as Extract<Message, { type: 'vote' }>;
-      const commit: QuorumCertificate = { ...vote, phase: 'commit', attested: false, signers: [] };
+    const early = when('vote', ({ encode, memory }) => {
       const slices = memory.get('slices') as { dealer: number; slice: Slice }[];
       const release = { type: 'release', epoch: 0, slices, share: null } as const;
       return [{ to: ACCOMPLICE, bytes: encode(release) }];
