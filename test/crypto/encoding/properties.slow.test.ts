@@ -172,7 +172,6 @@ describe('a codec', () => {
         k: fc.maxSafeNat(),
         length: fc.maxSafeNat(),
         fragmentRoot: fc.uint8Array({ minLength: 32, maxLength: 32 }),
-        keyCommitments: fc.array(fc.uint8Array({ minLength: 32, maxLength: 32 }), some),
       }),
     ],
     [
