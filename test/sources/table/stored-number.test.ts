@@ -48,6 +48,14 @@ it.each([
   ['fine', '1234.5', 'spreadsheet', 12345n * 10n ** 17n],
   ['whole', '2.9999999999999996', 'double', 3n],
   ['text', '4711.0', 'double', '4711'],
+  ['text', '0.33333333333333331', 'spreadsheet', '0.3333333333333333'],
+  ['text', '0.30000000000000004', 'double', '0.30000000000000004'],
+  ['text', '999999999999999.0', 'double', '999999999999999'],
+  ['text', '8.388607e+06', 'single', '8388607'],
+  ['text', '1e-07', 'double', '0.0000001'],
+  ['text', '-0.0', 'double', '0'],
+  ['text', '-inf', 'single', '-Infinity'],
+  ['text', 'nan', 'double', 'NaN'],
   ['text', '000123', 'spreadsheet', '000123'],
 ] as const)('%s reads %s from a %s', (name, text, kind, value) => {
   expect(read(name, text, kind)).toBe(value);
@@ -66,6 +74,9 @@ it.each([
   ['cents', 'NaN', 'double', /not a finite/],
   ['cents', '-inf', 'single', /not a finite/],
   ['text', '9007199254740992', 'double', /lost digits/],
+  ['text', '1e+15', 'double', /lost digits/],
+  ['text', '8388608', 'single', /lost digits/],
+  ['text', '9.876e-321', 'double', /subnormal/],
   ['text', '100000000', 'single', /lost digits/],
 ] as const)('%s refuses %s from a %s', (name, text, kind, reason) => {
   expect(() => read(name, text, kind)).toThrow(reason);
@@ -97,4 +108,17 @@ it.each([
 ] as const)('the subnormal %s is refused, whereas %s is rounded', (subnormal, normal, kind) => {
   expect(() => read('whole', subnormal, kind)).toThrow('subnormal');
   expect(read('whole', normal, kind)).toBe(0n);
+});
+
+it.each([
+  ['-.0520', '-0.052'],
+  ['.0000', '0'],
+  ['2026-03-01T10:00:00', '2026-03-01 10:00:00'],
+  ['2026-03-01T10:00:00.500Z', '2026-03-01 10:00:00.5+00'],
+  ['10:00:10.000', '10:00:10'],
+])('a string field reads a stored %s as %s, and leaves the same text alone', (text, spelling) => {
+  const readAs = (isTyped: boolean) =>
+    readCellAt(fields[0]!, { line: 1, cells: [text], typed: [isTyped] }, 0, defineDialect({}));
+  expect(readAs(true)).toBe(spelling);
+  expect(readAs(false)).toBe(text);
 });
