@@ -32,7 +32,7 @@ describe('an input that cannot be read ends with 2, one line, and no output', ()
   it('a directory', async () => {
     mkdirSync(join(cwd, 'dir.csv'));
     files[1] = 'dir.csv';
-    expect(await refused()).toBe('dir.csv: it is a directory');
+    expect(await refused()).toMatch(/^dir.csv: it is a directory: .* export one file$/);
   });
   it('an empty file', async () => {
     put('bank-2.csv', '');

@@ -350,6 +350,7 @@ describe('a table in a dialect', () => {
         ],
         surplus: null,
         thousandfold: null,
+        shortened: null,
         nullWords: null,
       },
       {
@@ -366,6 +367,7 @@ describe('a table in a dialect', () => {
         ],
         surplus: { count: 2, first: { line: 2, text: '1.000', value: '1.00' } },
         thousandfold: null,
+        shortened: null,
         nullWords: null,
       },
       {
@@ -378,6 +380,7 @@ describe('a table in a dialect', () => {
         samples: [],
         surplus: null,
         thousandfold: null,
+        shortened: null,
         nullWords: null,
       },
     ]);
