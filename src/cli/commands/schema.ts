@@ -9,7 +9,7 @@ import {
 } from '../../sources/readers/bank-statements/schemas.js';
 import { jsonText } from '../../system/json-file.js';
 import { expectNew, PUBLIC_FILE, writeNewFiles } from '../../system/output.js';
-import { wholeNumber } from '../options.js';
+import { names, wholeNumber } from '../options.js';
 import { type JsonFlag, printLines } from '../output.js';
 
 /** `concordat schema`: writes a first schema file, inferred from samples or ready-made. */
@@ -22,6 +22,7 @@ export function define(command: Command): void {
       .option('--json', 'print the schema even with --out');
   add('infer', 'Infer a schema. It cannot be used until you answer its questions.')
     .argument('<file...>', 'one sample for each bank, from any kind of source')
+    .option('--key <column,…>', 'the columns that identify a row (default: propose some)', names)
     .option('--name <name>', 'name of the schema', 'records')
     .option(
       '--rows <n>',
@@ -42,6 +43,7 @@ interface SchemaFlags extends JsonFlag {
 }
 
 interface InferFlags extends SchemaFlags {
+  readonly key?: readonly string[];
   readonly name: string;
   readonly rows: number;
 }
@@ -51,7 +53,7 @@ async function infer(files: readonly string[], flags: InferFlags): Promise<void>
   const samples: TableSample[] = [];
   for (const [i, bank] of bankNames(files).entries())
     samples.push(await readSample(bank, files[i]!, flags.rows));
-  const proposed = inferSchema(flags.name, samples);
+  const proposed = inferSchema(flags.name, samples, flags.key);
   output(proposed, flags, [
     ...proposed.questions.map(
       ({ about, question, also }, i) =>
