@@ -6,6 +6,7 @@ import { URGENCY } from '../model/break-order.js';
 import type { NamedBreak, NamedRecord, NamedSide } from '../model/outcome-details.js';
 import type { KeyCounts } from '../model/report.js';
 import { patternInWords } from '../text/bank-words.js';
+import { excerpts, visibleText } from '../text/excerpts.js';
 import { countsByState } from '../text/findings.js';
 import { counted, distance, grouped } from '../text/numbers.js';
 import { clipped as shortened } from '../text/printable.js';
@@ -57,7 +58,7 @@ function holdingOf(side: NamedSide, sides: readonly NamedSide[]): Html | string 
   const { holds, value, record } = side;
   if (holds === 'empty') return 'empty, which is no claim';
   if (value === '') return html`empty${NOTE[holds] ?? ''}`;
-  if (value !== null) return html`<q>${clipped(value)}</q>${NOTE[holds] ?? ''}`;
+  if (value !== null) return html`<q>${value}</q>${NOTE[holds] ?? ''}`;
   if (record && holds !== 'agreed') return html`a record: <span>${clipped(recordText(record))}</span>`;
   if (!side.hasRecord) return holds === 'agreed' ? 'no record, as agreed' : 'no record';
   if (holds === 'hidden') return 'hidden';
@@ -166,7 +167,7 @@ function bankCells(shown: ShownBreak, banks: readonly string[]): Html[] {
     const i = sides.findIndex((side) => side.banks.includes(bank));
     const own = held[i];
     if (!own) return html`<td class="held soft">${isRepeat ? '' : 'no input'}</td>`;
-    // Hidden, masked or clipped versions can look alike, so a number shows which banks hold the same one.
+    // Hidden or masked versions can look alike, so a number shows which banks hold the same one.
     const isAmbiguous = held.some((other) => other !== own && other.markup === own.markup);
     const text = isAmbiguous ? html`${own} (version ${i + 1})` : own;
     return html`<td class="held">${marked(text, sides[i]!, shown)}</td>`;
@@ -194,13 +195,27 @@ function* breakRows(
   layout: BreaksContext & { readonly hasColumns: boolean; readonly hasDistances: boolean },
 ): Generator<Html> {
   const { banks, hasColumns, hasDistances } = layout;
-  for (const each of breaks) {
+  for (const original of breaks) {
+    const each = withExcerpts(original);
     const { field, state, reason, difference } = each;
     const holdings = hasColumns
       ? html`<td class="value">${agreedOf(each, true)}</td>${bankCells(each, banks)}`
       : html`<td>${sidesList(each, layout)}</td>`;
     yield html`<tr data-state="${state}">${keyCell(each)}<td class="word">${field ?? 'whole record'}</td><td class="word" data-value="${URGENCY.indexOf(state)}">${state}</td>${holdings}${hasDistances ? distanceCell(difference) : []}<td class="value">${clipped(reason)}${hasColumns ? recordLines(each) : []}</td></tr>`;
   }
+}
+
+/** Replaces the values of a break by texts that show how they differ. */
+function withExcerpts(shown: ShownBreak): ShownBreak {
+  const { agreed = null, sides } = shown;
+  const values = [agreed, ...sides.map(({ value }) => value)].flatMap((value) => value || []);
+  const texts = excerpts(values, MAX_TEXT);
+  const textOf = (value: string | null) => value && texts[values.indexOf(value)]!;
+  return {
+    ...shown,
+    agreed: textOf(agreed),
+    sides: sides.map((side) => ({ ...side, value: textOf(side.value) })),
+  };
 }
 
 /** Drops the note "as agreed" from a bank's value, because the agreed value has its own column. */
@@ -224,8 +239,7 @@ function agreedOf(
   hasColumns: boolean,
 ): Html | string {
   if (state !== 'divergent') return html`<b class="odd">open</b>`;
-  if (field !== null)
-    return agreed === '' ? 'empty' : agreed ? html`<q>${clipped(agreed)}</q>` : 'as decided';
+  if (field !== null) return agreed === '' ? 'empty' : agreed ? html`<q>${agreed}</q>` : 'as decided';
   if (agreedRecord) return hasColumns ? 'a record' : clipped(recordText(agreedRecord));
   return isAgreedAbsent(sides) ? 'no record' : 'the record in the table';
 }
@@ -312,4 +326,4 @@ const omitted = (count: number, rest: string, what = ''): Html =>
     ? html`<p class="soft">and ${grouped(count)} more${rest}${what === '' ? '' : `: ${what}`}</p>`
     : html``;
 
-const clipped = (text: string): string => shortened(text, MAX_TEXT);
+const clipped = (text: string): string => visibleText(shortened(text, MAX_TEXT));

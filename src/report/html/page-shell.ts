@@ -15,6 +15,10 @@ export interface Section {
 export const section = (id: string, title: string, content: Html | false | null | undefined): Section[] =>
   content ? [{ id, title, content }] : [];
 
+/** Renders sections that appear when the reader clicks on `summary`. */
+export const foldedSections = (summary: string, sections: readonly Section[]): Html =>
+  html`<details><summary>${summary}</summary>${sections.map(sectionElement)}</details>`;
+
 /** The contents of a page. */
 export interface PageParts {
   readonly title: string;

@@ -1,28 +1,56 @@
 import { countOccurrences } from '../../data/maps.js';
+import { firstBreaks } from '../model/break-order.js';
 import type { ReconcileOutcome } from '../model/dry-run-report.js';
-import type { OutcomeDetails } from '../model/outcome-details.js';
+import type { NamedBreak, OutcomeDetails } from '../model/outcome-details.js';
 import { patternInWords } from '../text/bank-words.js';
 import { labelledLines, listed } from '../text/facts.js';
 import { countsByState } from '../text/findings.js';
-import { firstFew, grouped } from '../text/numbers.js';
+import { fewInWords, firstFew, grouped } from '../text/numbers.js';
 import type { Paint } from '../text/paint.js';
+import { breakTable } from './break-table.js';
+
+/** The most breaks whose values are shown, and the most columns whose breaks are counted. */
+const MAX_BREAKS = 5;
+const MAX_COLUMNS = 10;
 
 /**
- * Returns the terminal lines on breaks: their counts, why keys stayed unresolved, which banks' records are
- * shown, and any patterns.
+ * Returns the terminal lines on breaks: their counts by state and by column, the first few with their values, and any
+ * patterns. A verbose summary also says why keys stayed unresolved.
  */
-export function breakLines(outcome: ReconcileOutcome, paint: Paint): string[] {
-  const { breaks, patterns = [] } = outcome;
-  const counts = countsByState(breaks).replace('divergent', '$& (decided against some bank)');
-  const none =
-    outcome.report.notCompared.length > 0 ? 'unknown, because not all records were compared' : 'none';
-  const texts = [counts || none, ...reasonsInWords(breaks)];
-  if (breaks.length > 0) texts.push(whoseInWords(outcome));
+export function breakLines(outcome: ReconcileOutcome, paint: Paint, verbose = false): string[] {
+  const { breaks, patterns = [], report, schema } = outcome;
+  if (breaks.length === 0) {
+    const none = report.notCompared.length > 0 ? 'unknown, because not all records were compared' : 'none';
+    return labelledLines([['Breaks', none]], paint);
+  }
+  const byState = countsByState(breaks).replace('divergent', '$& (decided against some bank)');
+  const byColumn = mostFrequent(breaks.map(subjectOf)).map(([name, count]) => `${name} ${grouped(count)}`);
+  const texts = [`${byState}: ${fewInWords(byColumn, MAX_COLUMNS, 'column')}`];
+  if (verbose) texts.push(...reasonsInWords(breaks));
+  if (verbose || outcome.reportOf) texts.push(whoseInWords(outcome));
+  const banks = report.perBank.map(({ id }) => id);
+  const unlisted = breaks.length - MAX_BREAKS;
   const shown = patterns.slice(0, MAX_REASONS).map(patternInWords);
   const rest = patterns.length - MAX_REASONS;
   if (rest > 0) shown.push(`and ${grouped(rest)} more in report.html`);
-  return labelledLines([...listed('Breaks', texts), ...listed('Patterns', shown)], paint);
+  return [
+    ...labelledLines(listed('Breaks', texts), paint),
+    '',
+    ...breakTable(firstBreaks(breaks, MAX_BREAKS), schema.key.join(' / '), banks, paint),
+    ...labelledLines([['', unlisted > 0 ? `and ${grouped(unlisted)} more in breaks.csv` : null]], paint),
+    '',
+    ...labelledLines(listed('Patterns', shown), paint),
+  ];
 }
+
+/** Returns the column of a break, or what is wrong with its whole row. */
+function subjectOf({ field, about, isRepeat }: NamedBreak): string {
+  if (isRepeat) return 'repeated row';
+  return field ?? (about === 'existence' ? 'missing row' : 'whole row');
+}
+
+const mostFrequent = (texts: readonly string[]): [text: string, count: number][] =>
+  [...countOccurrences(texts)].sort(([a, x], [b, y]) => y - x || (a < b ? -1 : 1));
 
 const whoseInWords = ({ reportOf = null }: OutcomeDetails): string =>
   reportOf === null
@@ -35,7 +63,6 @@ const MAX_REASONS = 5;
 /** Lists why keys or fields stayed open, with the most frequent reason first. */
 function reasonsInWords(breaks: OutcomeDetails['breaks']): string[] {
   const reasons = breaks.filter(({ state }) => state === 'unresolved').map(({ reason }) => reason);
-  const sorted = [...countOccurrences(reasons)].sort(([a, x], [b, y]) => y - x || (a < b ? -1 : 1));
-  const lines = sorted.map(([reason, count]) => `${grouped(count)} × ${reason}`);
+  const lines = mostFrequent(reasons).map(([reason, count]) => `${grouped(count)} × ${reason}`);
   return firstFew(lines, MAX_REASONS, 'reason');
 }

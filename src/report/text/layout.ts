@@ -100,7 +100,8 @@ export function truncated(text: string, width: number): string {
   return `${kept}…`;
 }
 
-function padded(text: string, width: number, align: 'left' | 'right'): string {
+/** Pads or cuts a text to exactly `width` columns. */
+export function padded(text: string, width: number, align: 'left' | 'right'): string {
   const shown = truncated(text, width);
   const space = ' '.repeat(Math.max(0, width - widthOf(shown)));
   return align === 'left' ? shown + space : space + shown;

@@ -9,9 +9,13 @@ export function printable(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]|(?! )\p{Zs}/gu, (character) => {
     if (/[\t\r\n\u2028\u2029]/.test(character)) return ' ';
     if (/\p{Cc}/u.test(character)) return '\ufffd';
-    return `<U+${character.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0')}>`;
+    return codePointLabel(character);
   });
 }
+
+/** Names a character by its code point, as in `<U+200B>`. */
+export const codePointLabel = (character: string): string =>
+  `<U+${character.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0')}>`;
 
 /**
  * Cuts a text to at most `most` code points. A text that was cut ends in `…`. The running time depends only

@@ -1,0 +1,98 @@
+// The first breaks of a run in a terminal, each with the value of every side.
+
+import type { NamedBreak, NamedSide } from '../model/outcome-details.js';
+import { excerpts } from '../text/excerpts.js';
+import { fewNames } from '../text/findings.js';
+import { LABEL_WIDTH, PAGE_WIDTH, padded, truncated, widthOf, wrapped } from '../text/layout.js';
+import { counted } from '../text/numbers.js';
+import type { Paint } from '../text/paint.js';
+import { printable } from '../text/printable.js';
+
+const WIDTH = PAGE_WIDTH - LABEL_WIDTH;
+/** The most columns that a key or a value takes. An IBAN and a UUID fit. */
+const MAX_TEXT = 36;
+/** The most sides that are listed for one break. */
+const MAX_SIDES = 10;
+const GAP = '   ';
+
+/** A break with its texts ready for the terminal. */
+interface BreakRow {
+  readonly key: string;
+  readonly column: string;
+  readonly sides: readonly { readonly banks: readonly string[]; readonly text: string }[];
+}
+
+/**
+ * Returns a table with a column for each bank or, if that is too wide, a list with a line for each side. It shows what the
+ * breaks contain, so they must be masked already.
+ */
+export function breakTable(
+  breaks: readonly NamedBreak[],
+  keyTitle: string,
+  banks: readonly string[],
+  paint: Paint,
+): string[] {
+  const keys = excerpts(
+    breaks.map(({ keyText, id }) => keyText ?? `(id ${id})`),
+    MAX_TEXT,
+  );
+  const rows = breaks.map((each, i) => rowOf(each, keys[i]!));
+  const table = aligned([
+    [keyTitle, 'column', ...banks.map(printable)],
+    ...rows.map(({ key, column, sides }) => [
+      key,
+      column,
+      ...banks.map((bank) => sides.find((side) => side.banks.includes(bank))?.text ?? ''),
+    ]),
+  ]);
+  const lines = table.every((line) => widthOf(line) <= WIDTH)
+    ? table.with(0, paint.bold(table[0]!))
+    : rows.flatMap((row) => sideLines(row, paint));
+  return lines.map((line) => ' '.repeat(LABEL_WIDTH) + line);
+}
+
+function rowOf(each: NamedBreak, key: string): BreakRow {
+  const values = each.sides.flatMap(({ value }) => value || []);
+  const shown = excerpts(values, MAX_TEXT);
+  const sides = each.sides.map((side) => ({
+    banks: side.banks,
+    text: side.value ? shown[values.indexOf(side.value)]! : holdingOf(side, each),
+  }));
+  return { key, column: each.field ?? '(row)', sides };
+}
+
+/** Describes a side that has no value to show. Brackets set the description apart from the values of other sides. */
+function holdingOf({ hasRecord, holds, value, record }: NamedSide, { about }: NamedBreak): string {
+  if (about === 'existence') return hasRecord ? 'present' : 'missing';
+  if (!hasRecord) return '(no row)';
+  if (value === '' || holds === 'empty') return '(empty)';
+  if (holds === 'agreed') return '(as agreed)';
+  return record ? '(a row)' : '(hidden)';
+}
+
+function sideLines({ key, column, sides }: BreakRow, paint: Paint): string[] {
+  const commonFirst = sides.toSorted((a, b) => b.banks.length - a.banks.length);
+  const valueWidth = Math.min(MAX_TEXT, Math.max(...sides.map(({ text }) => widthOf(text))));
+  const lines = commonFirst
+    .slice(0, MAX_SIDES)
+    .flatMap(({ text, banks }) =>
+      wrapped(printable(fewNames(banks)), WIDTH - valueWidth - 2 * GAP.length).map(
+        (names, i) => padded(i === 0 ? text : '', valueWidth, 'left') + GAP + names,
+      ),
+    );
+  if (sides.length > MAX_SIDES) lines.push(`and ${counted(sides.length - MAX_SIDES, 'other value')}`);
+  return [
+    paint.bold(truncated(key + GAP + column, WIDTH)),
+    ...lines.map((line) => truncated(GAP + line, WIDTH)),
+  ];
+}
+
+function aligned(rows: readonly (readonly string[])[]): string[] {
+  const columnWidth = (c: number): number => Math.max(...rows.map((row) => widthOf(row[c]!)));
+  return rows.map((row) =>
+    row
+      .map((text, c) => padded(text, columnWidth(c), 'left'))
+      .join(GAP)
+      .trimEnd(),
+  );
+}
