@@ -42,8 +42,9 @@ const literal = (text: string | null): string => quoted(text, "'") || 'NULL';
 export function cellOf(type: string, text: string | null): string {
   if (text === null) return '<c/>';
   if (type === 'boolean') return `<c t="b"><v>${Number(text === 'true')}</v></c>`;
-  const style = { date: 1, timestamptz: 2 }[type] ?? 0;
-  const days = Date.parse(text) / 86_400_000 + 25_569;
+  if (type === 'time') return `<c s="3"><v>${Date.parse(`1970-01-01T${text}Z`) / 86_400_000}</v></c>`;
+  const style = { date: 1, timestamptz: 2, timestamp: 2 }[type] ?? 0;
+  const days = Date.parse(type === 'timestamp' ? `${text}Z` : text) / 86_400_000 + 25_569;
   const number = style === 0 ? Number(text) : days - Number(days < 61);
   if (type !== 'text' && Number.isFinite(number) && (style === 0 || (number > 0 && !/\.\d{4}/.test(text))))
     return `<c s="${style}"><v>${number.toPrecision(17)}</v></c>`;
@@ -76,7 +77,7 @@ export function writeWorkbook(path: string, sheet: string, level: 0 | 1 = 0, str
     }),
     'xl/workbook.xml': `<workbook xmlns:r="${base}"><sheets><sheet name="Book" sheetId="1" r:id="worksheet"/></sheets></workbook>`,
     'xl/styles.xml':
-      '<styleSheet><cellXfs><xf numFmtId="0"/><xf numFmtId="14"/><xf numFmtId="22"/></cellXfs></styleSheet>',
+      '<styleSheet><cellXfs><xf numFmtId="0"/><xf numFmtId="14"/><xf numFmtId="22"/><xf numFmtId="21"/></cellXfs></styleSheet>',
     'xl/strings.xml': `<sst>${strings}</sst>`,
     'xl/worksheets/sheet1.xml': sheet,
   };

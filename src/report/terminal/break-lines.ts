@@ -5,6 +5,7 @@ import type { NamedBreak, OutcomeDetails } from '../model/outcome-details.js';
 import { patternInWords } from '../text/bank-words.js';
 import { labelledLines, listed } from '../text/facts.js';
 import { countsByState } from '../text/findings.js';
+import { joinedIfShort } from '../text/layout.js';
 import { fewInWords, firstFew, grouped } from '../text/numbers.js';
 import type { Paint } from '../text/paint.js';
 import { breakTable } from './break-table.js';
@@ -25,7 +26,7 @@ export function breakLines(outcome: ReconcileOutcome, paint: Paint, verbose = fa
   }
   const byState = countsByState(breaks).replace('divergent', '$& (decided against some bank)');
   const byColumn = mostFrequent(breaks.map(subjectOf)).map(([name, count]) => `${name} ${grouped(count)}`);
-  const texts = [`${byState}: ${fewInWords(byColumn, MAX_COLUMNS, 'column')}`];
+  const texts = joinedIfShort([`${byState}:`, fewInWords(byColumn, MAX_COLUMNS, 'column')], ' ');
   if (verbose) texts.push(...reasonsInWords(breaks));
   if (verbose || outcome.reportOf) texts.push(whoseInWords(outcome));
   const banks = report.perBank.map(({ id }) => id);

@@ -3,14 +3,22 @@
 import type { NamedBreak, NamedSide } from '../model/outcome-details.js';
 import { excerpts } from '../text/excerpts.js';
 import { fewNames } from '../text/findings.js';
-import { LABEL_WIDTH, PAGE_WIDTH, padded, truncated, widthOf, wrapped } from '../text/layout.js';
+import {
+  joinedIfShort,
+  LABEL_WIDTH,
+  PAGE_WIDTH,
+  padded,
+  truncated,
+  widthOf,
+  wrapped,
+} from '../text/layout.js';
 import { counted } from '../text/numbers.js';
 import type { Paint } from '../text/paint.js';
 import { printable } from '../text/printable.js';
 
 const WIDTH = PAGE_WIDTH - LABEL_WIDTH;
-/** The most columns that a key or a value takes. An IBAN and a UUID fit. */
-const MAX_TEXT = 36;
+/** The most columns that a value takes. An IBAN and a UUID fit. */
+const MAX_VALUE = 36;
 /** The most sides that are listed for one break. */
 const MAX_SIDES = 10;
 const GAP = '   ';
@@ -34,7 +42,8 @@ export function breakTable(
 ): string[] {
   const keys = excerpts(
     breaks.map(({ keyText, id }) => keyText ?? `(id ${id})`),
-    MAX_TEXT,
+    WIDTH,
+    widthOf,
   );
   const rows = breaks.map((each, i) => rowOf(each, keys[i]!));
   const table = aligned([
@@ -53,7 +62,7 @@ export function breakTable(
 
 function rowOf(each: NamedBreak, key: string): BreakRow {
   const values = each.sides.flatMap(({ value }) => value || []);
-  const shown = excerpts(values, MAX_TEXT);
+  const shown = excerpts(values, MAX_VALUE, widthOf);
   const sides = each.sides.map((side) => ({
     banks: side.banks,
     text: side.value ? shown[values.indexOf(side.value)]! : holdingOf(side, each),
@@ -72,7 +81,7 @@ function holdingOf({ hasRecord, holds, value, record }: NamedSide, { about }: Na
 
 function sideLines({ key, column, sides }: BreakRow, paint: Paint): string[] {
   const commonFirst = sides.toSorted((a, b) => b.banks.length - a.banks.length);
-  const valueWidth = Math.min(MAX_TEXT, Math.max(...sides.map(({ text }) => widthOf(text))));
+  const valueWidth = Math.min(MAX_VALUE, Math.max(...sides.map(({ text }) => widthOf(text))));
   const lines = commonFirst
     .slice(0, MAX_SIDES)
     .flatMap(({ text, banks }) =>
@@ -82,7 +91,7 @@ function sideLines({ key, column, sides }: BreakRow, paint: Paint): string[] {
     );
   if (sides.length > MAX_SIDES) lines.push(`and ${counted(sides.length - MAX_SIDES, 'other value')}`);
   return [
-    paint.bold(truncated(key + GAP + column, WIDTH)),
+    ...joinedIfShort([key, column], GAP).map((line) => paint.bold(line)),
     ...lines.map((line) => truncated(GAP + line, WIDTH)),
   ];
 }

@@ -1,6 +1,5 @@
 // Shows the values of a break so that a reader can see how they differ.
 
-import { widthOf } from './layout.js';
 import { codePointLabel } from './printable.js';
 
 const WHITE_SPACE: Readonly<Record<string, string>> = { '\t': '<TAB>', '\n': '<LF>', '\r': '<CR>' };
@@ -16,13 +15,16 @@ export function visibleText(text: string): string {
 }
 
 /**
- * Returns the {@link visibleText} of each text. If one is wider than `width` columns, all are cut down to the places where
+ * Returns the {@link visibleText} of each text. If one is wider than `width`, all are cut down to the places where
  * they first differ, with `…` for the rest. Different texts stay different, even if very many then exceed the width.
+ * @param widthOf measures a text; by default, it counts UTF-16 units
  */
-export function excerpts(texts: readonly string[], width: number): string[] {
-  // No character takes more than two columns, and measuring is slow.
-  const fits = (text: string): boolean =>
-    2 * text.length <= width || (text.length <= 2 * width && widthOf(text) <= width);
+export function excerpts(
+  texts: readonly string[],
+  width: number,
+  widthOf = (text: string) => text.length,
+): string[] {
+  const fits = (text: string): boolean => text.length <= 2 * width && widthOf(text) <= width;
   const whole = texts.map(visibleText);
   if (whole.every(fits)) return whole;
   // Every pair of texts first differs at a place where two neighbours in sorted order do.

@@ -89,6 +89,12 @@ export function wrapped(text: string, width: number): string[] {
   return [...lines, line];
 }
 
+/** Joins texts into one if that fits on a line beside a label. Otherwise each stays a line of its own. */
+export function joinedIfShort(texts: readonly string[], separator: string): string[] {
+  const line = texts.join(separator);
+  return line !== '' && widthOf(line) <= PAGE_WIDTH - LABEL_WIDTH ? [line] : [...texts];
+}
+
 /** Cuts a text to at most `width` columns. A text that was cut ends in `…`. */
 export function truncated(text: string, width: number): string {
   if (widthOf(text) <= width) return text;

@@ -1,19 +1,5 @@
-import { describe, expect, it, onTestFinished } from 'vitest';
-import { recordsOf } from '../../campaign/verdicts/dry-runs.js';
-import { concordat } from '../built.js';
-import { Folder } from '../folder.js';
-
-/** Writes the files, and reconciles all but the dialects among them with a gate. */
-async function compare(files: Record<string, string | object>, options = ['--key', 'id']) {
-  const folder = new Folder();
-  onTestFinished(() => folder.remove());
-  for (const [name, content] of Object.entries(files)) folder.write(name, content);
-  const tables = Object.keys(files).filter((name) => !name.includes('.dialect.'));
-  const run = await concordat(folder.path, 'reconcile', ...options, '--max-breaks', '0', ...tables);
-  const breaks = () =>
-    recordsOf(folder.text('out/breaks.csv')).map((each) => `${each.key_text} ${each.field}`);
-  return { code: run.code, said: (run.stdout + run.stderr).replace(/\s+/g, ' '), breaks, folder };
-}
+import { describe, expect, it } from 'vitest';
+import { compare } from './own-files.js';
 
 describe('reconcile --key', () => {
   it('passes equal tables whose rows and columns are in another order, and points to schemas', async () => {
@@ -54,6 +40,34 @@ describe('reconcile --key', () => {
   it('does not take a key for the only header, if their case differs', async () =>
     expect((await compare({ 'a.csv': 'id\nEN\nID\nid\n', 'b.csv': 'id\nEN\n' })).breaks()).toEqual(['ID ']));
 
+  it('compares columns without a name, as after a final delimiter', async () => {
+    const table = (cell: string) => `id;;v;\nA;1;x;\nB;${cell};x;\n`;
+    expect((await compare({ 'a.csv': table('1'), 'b.csv': table('2') })).breaks()).toEqual(['B column_2']);
+  });
+
+  it('takes an empty part of a key, and equates it with no text', async () => {
+    const files = {
+      'a.csv': 'id,part,v\nA,,1\nA,(empty),2\nA,((empty)),3\nB,,1\n',
+      'b.csv': 'id,part,v\nA,NULL,1\nA,(empty),2\nA,((empty)),3\nB,(empty),1\n',
+      'b.dialect.json': { nulls: ['NULL'] },
+    };
+    expect((await compare(files, ['--key=id,part'])).breaks()).toEqual(['B / ((empty)) ', 'B / (empty) ']);
+  });
+
+  it('compares files with one stem, each under its own dialect', async () => {
+    const files = {
+      'a.csv': 'Title\nid,v\n1,a\n',
+      'a.csv.dialect.json': { skipLines: 1, constants: { v: '' } },
+      'a.jsonl': '{"id":1,"v":"b"}',
+    };
+    expect((await compare(files)).said).toContain('id column a.csv a.jsonl 1 v a b');
+  });
+
+  it('points out a key that R has shortened', async () => {
+    const table = 'id\n1\n2\n3\n4\n1e+05\n';
+    expect((await compare({ 'a.csv': table, 'b.csv': table })).said).toMatch(/"1e\+05" in line 6 .*scipen/);
+  });
+
   it('compares long texts in a wide table', async () => {
     const table = (last: string) =>
       `id,${Array.from({ length: 255 }, (_, c) => `c${c}`)}\n1${','.repeat(255)}${last.padStart(16_384, 'x')}\n`;
@@ -72,8 +86,8 @@ describe('reconcile --key', () => {
   });
 
   it.each([
-    ['b.csv', 'id,v,\n1,a,b\n', 'column 3, "", has no name of its own'],
-    ['b.csv', 'id,v,V\n1,a,b\n', 'column 3, "V", has no name of its own'],
+    ['b.csv', 'id,v,\n1,a,b\n', 'it lacks the column "column_3" of b.csv'],
+    ['b.csv', 'id,v,V\n1,a,b\n', 'several columns are called "v"'],
     ['b.csv', 'id,v,w\n1,a,b\n', 'a.csv: it lacks the column "w" of b.csv'],
     ['b.csv', 'id\n1\n', 'b.csv: it lacks the column "v" of a.csv'],
     ['b.csv', 'no,v\n1,a\n', '--key "id" is not among ["no","v"]'],
@@ -93,5 +107,43 @@ describe('reconcile --key', () => {
   it.each([[[]], [['--key', 'id', '--schema', 'schema.json']]])('refuses the options %j', async (options) => {
     const run = await compare({ 'a.csv': 'id\n1\n', 'b.csv': 'id\n1\n' }, options);
     expect(run).toMatchObject({ code: 2, said: expect.stringContaining('give either --key') });
+  });
+});
+
+describe('reconcile --ignore', () => {
+  const files = {
+    'a.csv': 'id,v,Loaded At,"Fee, net"\n1,a,Mon,5\n',
+    'b.csv': ',id,v,loaded at\n0,1,b,Tue\n',
+  };
+
+  it('leaves out the columns that the refusal advises and others, and names them everywhere', async () => {
+    const advice = /--ignore [^;]+/.exec((await compare(files)).said)![0].split(' ');
+    const options = ['--key=id', '--ignore=LOADED AT', ...advice];
+    const { said, breaks, folder } = await compare(files, options);
+    expect(breaks()).toEqual(['1 v']);
+    const notice = 'except "Loaded At", "Fee, net", "column_1" was compared';
+    expect(said).toContain(notice);
+    expect(folder.text('out/report.html').includes(notice.replaceAll('"', '&quot;'))).toBe(true);
+    const { stdout } = await compare(files, [...options, '--json']);
+    expect(JSON.parse(stdout).ignoredColumns).toEqual(['Loaded At', 'Fee, net', 'column_1']);
+  });
+
+  it.each(['Tue', ''])('is the advice for a column that has %j in all rows of one file', async (other) => {
+    const table = (day: string) =>
+      `id,Loaded At\n${[...'ABCDEFGHIJ'].map((id) => `${id},${day}\n`).join('')}`;
+    const daily = { 'a.csv': table('Mon'), 'b.csv': table(other) };
+    const advice = /--ignore \w+/.exec((await compare(daily)).said)![0].split(' ');
+    expect((await compare(daily, ['--key=id', ...advice])).code).toBe(0);
+  });
+
+  it.each([
+    ['--key=id --ignore=w', '--ignore "w" is not among'],
+    ['--key=id --ignore=ID', '--ignore "ID" is part of the key'],
+    ['--schema=schema.json --ignore=v', '--ignore needs --key'],
+  ])('refuses %s', async (options, reason) => {
+    expect(await compare(files, options.split(' '))).toMatchObject({
+      code: 2,
+      said: expect.stringContaining(reason),
+    });
   });
 });
