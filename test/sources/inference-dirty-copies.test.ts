@@ -33,12 +33,17 @@ describe('the inferred key', () => {
     [`${CLEAN} 2,Elm`, 'b0 repeats the id of line 3 in line 5'],
     [`${CLEAN} ,Fir`, 'b0 has no id in line 5'],
     [`${CLEAN} N/A,Fir`, 'b0 has no id in line 5'],
-    ['ref,name 7,Ash 8,Elm', 'b0 has no readable column for id'],
   ])('is that of most copies beside %s, whose fault is named', async (dirty, fault) => {
     const { key, fields, asked } = await infer([dirty, CLEAN, CLEAN]);
     expect(key).toEqual(['id']);
     expect(fields.id).toEqual({ type: 'integer', columns: ['id'] });
     expect(asked).toContain(fault);
+  });
+
+  it('is not that of most copies if one lacks its column, which a question names', async () => {
+    const { key, asked } = await infer(['ref,name 7,Ash 8,Elm', CLEAN, CLEAN]);
+    expect(key).toEqual(['name']);
+    expect(asked).toContain('b0 has no readable column for id');
   });
 
   it('fits both of two copies, and the line that widened it is named', async () => {

@@ -4,8 +4,8 @@ import type { ReconcileOutcome } from '../model/dry-run-report.js';
 import type { NamedBreak, OutcomeDetails } from '../model/outcome-details.js';
 import { patternInWords } from '../text/bank-words.js';
 import { labelledLines, listed } from '../text/facts.js';
-import { countsByState } from '../text/findings.js';
-import { joinedIfShort } from '../text/layout.js';
+import { countsByState, leadsWithResult } from '../text/findings.js';
+import { joinedIfShort, label } from '../text/layout.js';
 import { fewInWords, firstFew, grouped } from '../text/numbers.js';
 import type { Paint } from '../text/paint.js';
 import { breakTable } from './break-table.js';
@@ -16,10 +16,11 @@ const MAX_COLUMNS = 10;
 
 /**
  * Returns the terminal lines on breaks: their counts by state and by column, the first few with their values, and any
- * patterns. A verbose summary also says why keys stayed unresolved.
+ * patterns. A verbose summary also says why keys stayed unresolved. After an attack, which takes up the screen, only a verbose
+ * one has the values.
  */
 export function breakLines(outcome: ReconcileOutcome, paint: Paint, verbose = false): string[] {
-  const { breaks, patterns = [], report, schema } = outcome;
+  const { breaks, patterns = [], report } = outcome;
   if (breaks.length === 0) {
     const none = report.notCompared.length > 0 ? 'unknown, because not all records were compared' : 'none';
     return labelledLines([['Breaks', none]], paint);
@@ -29,19 +30,22 @@ export function breakLines(outcome: ReconcileOutcome, paint: Paint, verbose = fa
   const texts = joinedIfShort([`${byState}:`, fewInWords(byColumn, MAX_COLUMNS, 'column')], ' ');
   if (verbose) texts.push(...reasonsInWords(breaks));
   if (verbose || outcome.reportOf) texts.push(whoseInWords(outcome));
-  const banks = report.perBank.map(({ id }) => id);
-  const unlisted = breaks.length - MAX_BREAKS;
   const shown = patterns.slice(0, MAX_REASONS).map(patternInWords);
   const rest = patterns.length - MAX_REASONS;
   if (rest > 0) shown.push(`and ${grouped(rest)} more in report.html`);
   return [
     ...labelledLines(listed('Breaks', texts), paint),
-    '',
-    ...breakTable(firstBreaks(breaks, MAX_BREAKS), schema.key.join(' / '), banks, paint),
-    ...labelledLines([['', unlisted > 0 ? `and ${grouped(unlisted)} more in breaks.csv` : null]], paint),
-    '',
+    ...(verbose || leadsWithResult(report) ? valueLines(outcome, paint) : []),
     ...labelledLines(listed('Patterns', shown), paint),
   ];
+}
+
+function valueLines({ breaks, report, schema }: ReconcileOutcome, paint: Paint): string[] {
+  const banks = report.perBank.map(({ id }) => id);
+  const lines = breakTable(firstBreaks(breaks, MAX_BREAKS), schema.key.join(' / '), banks, paint);
+  const unlisted = breaks.length - MAX_BREAKS;
+  if (unlisted > 0) lines.push(...label('', `and ${grouped(unlisted)} more in breaks.csv`, paint));
+  return ['', ...lines, ''];
 }
 
 /** Returns the column of a break, or what is wrong with its whole row. */

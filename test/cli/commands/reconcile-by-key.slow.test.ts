@@ -74,6 +74,13 @@ describe('reconcile --key', () => {
     expect((await compare({ 'a.csv': table('1'), 'b.csv': table('2') })).breaks()).toEqual(['1 c254']);
   });
 
+  it('states the limit for a row that is too long', async () => {
+    const table = `id,a,b,c,d\n1${`,${'x'.repeat(16_384)}`.repeat(4)}\n`;
+    expect((await compare({ 'a.csv': table, 'b.csv': table })).said).toContain(
+      'a.csv:2: the row takes more than 65536 bytes',
+    );
+  });
+
   it('names the dialects that it finds in a file and beside one', async () => {
     const { code, said } = await compare({
       'a.csv': 'id;v\n1;a\n',
@@ -130,7 +137,7 @@ describe('reconcile --ignore', () => {
 
   it.each(['Tue', ''])('is the advice for a column that has %j in all rows of one file', async (other) => {
     const table = (day: string) =>
-      `id,Loaded At\n${[...'ABCDEFGHIJ'].map((id) => `${id},${day}\n`).join('')}`;
+      `id,v,Loaded At\n${[...'ABCDEFGHIJ'].map((id) => `${id},x,${day}\n`).join('')}`;
     const daily = { 'a.csv': table('Mon'), 'b.csv': table(other) };
     const advice = /--ignore \w+/.exec((await compare(daily)).said)![0].split(' ');
     expect((await compare(daily, ['--key=id', ...advice])).code).toBe(0);

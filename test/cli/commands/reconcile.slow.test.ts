@@ -162,7 +162,7 @@ describe('reconcile', () => {
     });
     const byMajority = { ...SCHEMA.fields, balance: { ...SCHEMA.fields.balance, resolve: 'majority' } };
     put('schema.json', JSON.stringify({ ...SCHEMA, fields: byMajority }));
-    const { code, stdout } = await run();
+    const { code, stdout } = await run('--verbose');
     expect(code).toBe(0);
     const text = stdout.replace(/\s+/g, ' ');
     expect(text).toContain('of the disputed, 0 decided, 1 unresolved');
