@@ -1,4 +1,4 @@
-/** Keeps a stop signal from interrupting a command while it writes its output. */
+/** The signals that Concordat's own processes ignore, and those that they defer while they write their output. */
 
 import { isMainThread, workerData } from 'node:worker_threads';
 
@@ -8,6 +8,19 @@ export const STOP_SIGNALS = [
   ['SIGTERM', 143],
   ['SIGHUP', 129],
 ] as const;
+
+/**
+ * Ignores the two signals with which log rotation asks a program to reopen its files. By default SIGUSR2 ends the process,
+ * and SIGUSR1 opens the debugger of Node.js, through which any local user could read keys and records.
+ */
+export function ignoreUserSignals(): void {
+  for (const signal of ['SIGUSR1', 'SIGUSR2']) process.on(signal, () => {});
+  const isDebugged = [...process.execArgv, process.env.NODE_OPTIONS].join().includes('--inspect');
+  if (isDebugged || !process.features.inspector) return;
+  // The signal may have arrived while the program was loading.
+  const inspector = process.getBuiltinModule('node:inspector');
+  if (inspector.url()) inspector.close();
+}
 
 /**
  * Decides the race between a stop signal and the start of writing. The thread that runs a command and the

@@ -9,6 +9,7 @@ import { isError } from '../../crypto/encoding/error.js';
 import { type CallResult, callFunction, type FunctionCall } from '../../data/outcome/function-call.js';
 import { schemaCodec } from '../../data/schema/schema.js';
 import { openBaseStore } from '../../host/storage/base-store.js';
+import { ignoreUserSignals } from '../../system/signals.js';
 import { connectToParent, startWatchdog } from '../../system/subprocess.js';
 
 /** The parent's request. Without `task`, the child only checks that the module has the function. */
@@ -41,6 +42,7 @@ const sendable = (error: unknown): Error =>
     stack: inspect(error),
   });
 
+ignoreUserSignals();
 const parent = connectToParent<CallResult>();
 const request = await parent.next<FunctionRequest>();
 await startWatchdog();

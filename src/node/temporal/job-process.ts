@@ -3,7 +3,7 @@
  * the worker's process would delay the heartbeats and the other partitions.
  */
 
-import { STOP_SIGNALS } from '../../system/signals.js';
+import { ignoreUserSignals, STOP_SIGNALS } from '../../system/signals.js';
 import { RunningBank } from '../bank/running-bank.js';
 import { errorFields, type LogFields, type Logger } from '../service/logger.js';
 
@@ -23,6 +23,8 @@ const logger = {
   warn: forward('warn'),
   error: forward('error'),
 };
+
+ignoreUserSignals();
 
 // The node closes if the worker dies or gives the attempt up. That releases the lock, which a worker on another
 // machine could not remove.

@@ -2,11 +2,13 @@ import { randomBytes } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { deserialize } from 'node:v8';
 import { isConcordatError } from '../../crypto/encoding/error.js';
+import { ignoreUserSignals } from '../../system/signals.js';
 import { connectToParent, startWatchdog } from '../../system/subprocess.js';
 import type { Job } from './jobs.js';
 import { writeChecked } from './jobs.js';
 import { loadSnarkjs } from './snarkjs.js';
 
+ignoreUserSignals();
 const parent = process.send ? connectToParent() : null;
 await startWatchdog();
 // snarkjs prints some of its errors, and standard output is reserved for results.
