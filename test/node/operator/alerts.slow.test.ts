@@ -30,16 +30,22 @@ it('every alert has a unit test', () => {
   expect(tested).toEqual(RULES.map((rule) => rule.match(/\w+/)![0]));
 });
 
-/** Starts four nodes. `scrape` returns the lines of bank a's metrics. */
-async function start(options: Pick<ClusterOptions, 'terms' | 'records' | 'functionOf' | 'machine'>) {
+const fields = { k: { type: 'string' }, v: { type: 'string' } } as const;
+const schema = defineSchema({ name: 'x', version: 1, absence: 'vote', key: ['k'], fields });
+
+/** Starts four nodes that reconcile on weekdays. `scrape` returns the lines of bank a's metrics. */
+async function start(
+  options: Pick<ClusterOptions, 'terms' | 'records' | 'functionOf' | 'machine'>,
+  startTime = Date.UTC(2026, 0, 1),
+) {
   let url = '';
   const cluster = new Cluster({
     ...options,
     ...(await loadCryptography())(),
     banks: [...'abcd'],
     random: new Random(1),
-    startTime: Date.UTC(2026, 0, 1),
-    configOf: () => ({ http: HTTP }),
+    startTime,
+    configOf: () => ({ http: HTTP, epochs: { cron: '30 18 * * 1-5' } }),
     onLog(bank, _level, event, fields) {
       if (event === 'page served' && bank === 'a') url = `${fields.url}/metrics`;
     },
@@ -48,13 +54,11 @@ async function start(options: Pick<ClusterOptions, 'terms' | 'records' | 'functi
   const banks = [];
   for (const node of cluster.nodes.values()) banks.push(await node.start());
   const scrape = async () => (await (await fetch(url)).text()).split('\n');
-  return { banks, clock: cluster.scheduler, scrape };
+  return { banks, clock: cluster.scheduler, nodes: cluster.nodes, scrape };
 }
 
 /** Scrapes a node with a table, a feed and a replica, in a halt after a failed function, a collapsed export and a wrong table. */
 async function scrapeReconciliation(): Promise<string[]> {
-  const fields = { k: { type: 'string' }, v: { type: 'string' } } as const;
-  const schema = defineSchema({ name: 'x', version: 1, absence: 'vote', key: ['k'], fields });
   const failing = { name: 'failing', version: 1, run: () => Promise.reject(new Error('it fails')) };
   const { banks, clock, scrape } = await start({
     terms: { schema, oprf: {}, parameters: { delta: 200, reconcileFunction: termsOfFunction(failing) } },
@@ -91,4 +95,24 @@ it('nodes serve every metric and label that the rules use', async () => {
     for (const label of rule.match(/(?<=\$labels\.|(?:ignoring|on|by) \()\w+|\w+(?=[=!~]+")/g) ?? [])
       expect(samples.join(), rule).toMatch(new RegExp(`[{,]${label}="`));
   }
+});
+
+it('Friday’s result stays due until it is sealed, and the next is due on Monday, also after a restart', async () => {
+  serveOnLoopback();
+  const friday = Date.UTC(2026, 0, 2, 18, 30);
+  const monday = Date.UTC(2026, 0, 5, 18, 30);
+  const dueAt = (time: number) => `concordat_result_due_timestamp_seconds ${time / 1000}`;
+  let isExported = false;
+  const records = async () => (isExported ? [{ k: 'x', v: 'y' }] : Promise.reject(new Error('no export')));
+  const { clock, nodes, scrape } = await start(
+    { terms: { schema, parameters: { delta: 200 } }, records },
+    friday - 5000,
+  );
+  await clock.advance(10_000);
+  expect(await scrape()).toContain(dueAt(friday));
+  isExported = true;
+  await clock.advance(10_000);
+  expect(await scrape()).toContain(dueAt(monday));
+  await nodes.get('a')!.start();
+  expect(await scrape()).toContain(dueAt(monday));
 });
