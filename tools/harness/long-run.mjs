@@ -73,7 +73,7 @@ const oprfAllowances = Object.fromEntries(BANKS.map((bank) => [bank, 50 * ROWS])
 const epochs = { cron: '*/2 * * * * *' };
 write(
   'consortium.json',
-  JSON.stringify({ schema: 'schema.json', profile: 'private', banks, oprfAllowances, epochs }),
+  JSON.stringify({ schema: 'schema.json', profile: 'private', banks, delta: 1000, oprfAllowances, epochs }),
 );
 writeExports(0);
 

@@ -11,7 +11,7 @@ import { nextKeyVersion } from '../../consortium/dkg/resharing-rules.js';
 import { loadSuite } from '../../consortium/manifest/load-suite.js';
 import type { Manifest, ManifestBody } from '../../consortium/manifest/manifest.js';
 import { proposedAllowance } from '../../consortium/manifest/oprf-terms.js';
-import type { Profile, ProtocolParameters } from '../../consortium/manifest/parameters.js';
+import { defaultDelta, type Profile, type ProtocolParameters } from '../../consortium/manifest/parameters.js';
 import { privacyNotice, storedProfile } from '../../consortium/manifest/profile.js';
 import { maxFaults } from '../../consortium/manifest/quorum.js';
 import { chooseProtocol, expectTerms } from '../../consortium/manifest/terms.js';
@@ -43,7 +43,7 @@ import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { freshBytes } from '../../crypto/keys/entropy.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import type { Schema } from '../../data/schema/schema.js';
+import { NO_TABLE, type Schema } from '../../data/schema/schema.js';
 
 /**
  * The options of {@link ManifestSetup.start}. All banks must give the same, apart from `bank`, `secrets`, `rows` and
@@ -69,7 +69,10 @@ export interface ManifestSetupOptions {
   readonly profile?: Profile | undefined;
   /** The protocol version. This release accepts only 11, which is the default. */
   readonly protocol?: number | undefined;
-  /** The protocol parameters that differ from their defaults. */
+  /**
+   * The protocol parameters that differ from their defaults. A successor inherits only `delta`. If a consortium with a schema
+   * also runs a replicated log, name a short `delta`, such as 1,000, because replacing the log's leader takes at least 5Δ.
+   */
   readonly parameters?: Partial<ProtocolParameters> | undefined;
   /** The number of rows that this bank holds, from which it proposes its daily OPRF allowance. The default is 1,000. */
   readonly rows?: number | undefined;
@@ -137,13 +140,15 @@ export class ManifestSetup {
   #oprfShare: Uint8Array | undefined;
 
   private constructor(options: ManifestSetupOptions, suite: Suite) {
-    const { bank, secrets, name, banks, schema, parameters, predecessor } = options;
+    const { bank, secrets, name, banks, schema = NO_TABLE, predecessor } = options;
     const { faults = maxFaults(banks.length), profile = predecessor?.manifest.profile } = options;
     if (!banks.includes(bank))
       setupError({ code: 'SETUP_BANK_UNKNOWN', bank }, `${bank} is not among "banks"`);
     this.#options = options;
     this.#suite = suite;
     const protocol = chooseProtocol(options.protocol);
+    const delta = options.parameters?.delta ?? predecessor?.manifest.parameters.delta ?? defaultDelta(schema);
+    const parameters = { ...options.parameters, delta };
     this.#terms = withProfileDefaults({ protocol, name, faults, schema, profile, parameters, banks: [] });
     expectTerms({ ...this.#terms, oprfAllowances: options.oprfAllowances }, banks);
     this.#contribution = { oneTime: freshBytes(), share: predecessor?.oprfShare ?? null };

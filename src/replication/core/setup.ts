@@ -83,6 +83,9 @@ export interface ReplicaSetup {
 /** Returns the multiplier for the engines' timeouts that follows from a manifest's Δ. */
 export const paceOf = (manifest: Manifest): number => manifest.parameters.delta / DEFAULT_PARAMETERS.delta;
 
+/** The time for which the linear engine waits for a leader before it replaces it, at a pace of 1. */
+export const LINEAR_TIMEOUT_MS = 5000;
+
 type PublicKeys = Pick<SetupOptions, 'manifest' | 'suite'>;
 
 const signerFor = (
@@ -108,7 +111,7 @@ const ENGINE_KINDS: Readonly<Record<EngineName, EngineKind>> = {
     create({ manifest, suite, secrets }, ms, engineWork) {
       const { bls } = countingSuite(suite, engineWork);
       const sign = (digest: Uint8Array): Uint8Array => secrets.use('bls', (key) => bls.sign(key, digest));
-      return linear({ manifest, bls, sign, timeout: ms(5000), heartbeat: ms(1000) });
+      return linear({ manifest, bls, sign, timeout: ms(LINEAR_TIMEOUT_MS), heartbeat: ms(1000) });
     },
     checkpointVerifier:
       ({ manifest, suite }) =>

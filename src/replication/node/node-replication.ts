@@ -7,6 +7,7 @@
 
 import { basename, dirname, join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { RECONCILING_DELTA_MS } from '../../consortium/manifest/parameters.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import type { LogError } from '../../host/storage/log-error.js';
 import { diskFailureOf } from '../../host/storage/sqlite.js';
@@ -28,6 +29,7 @@ import { replaceFile } from '../../system/output.js';
 import type { DecisionOutput } from '../core/decisions/types.js';
 import type { ReplicaOutput } from '../core/log/replica.js';
 import type { StateMachine } from '../core/operations/state-machine.js';
+import { LINEAR_TIMEOUT_MS, paceOf } from '../core/setup.js';
 import { DecisionHost } from './decision-host.js';
 import { LogReconfiguration, nodeReplicaSetup, wasReadmitted } from './log-reconfiguration.js';
 import { ReplicaHost } from './replica-host.js';
@@ -223,6 +225,7 @@ export class NodeReplication {
       if (hasSuccessor && isConcordatError(error, 'STORE_FOREIGN')) return null;
       throw error;
     });
+    this.#noteSlowFailover();
     if (this.replica) clearLostLogs(directory, ['replica']);
     if (this.replica && !this.failure)
       this.reconfiguration = new LogReconfiguration(this.options, this.replica, dependencies.wake);
@@ -231,6 +234,17 @@ export class NodeReplication {
         reason:
           'it waits for a peer to send the final checkpoint of the previous manifest; if the log begins under this manifest, set replication.firstEpoch',
       });
+  }
+
+  /** Says what a Δ that was chosen for reconciliation costs the log, before a leader fails for the first time. */
+  #noteSlowFailover(): void {
+    const { manifest } = this.options.consortium;
+    const { delta } = manifest.parameters;
+    if (delta < RECONCILING_DELTA_MS) return;
+    const seconds = Math.round((LINEAR_TIMEOUT_MS * paceOf(manifest)) / 1000);
+    this.options.dependencies.log.alert('warn', 'log failover slow', {
+      reason: `with Δ = ${delta} ms, operations wait ${seconds} seconds or more while a failed leader is replaced: if that is too long, lower Δ with \`concordat node change --delta\``,
+    });
   }
 
   /**

@@ -47,6 +47,7 @@ beforeAll(async () => {
     schema: 'schema.json',
     profile: 'private',
     banks,
+    delta: 1000,
     epochs: { gatherMs: 600_000 },
   });
   await expectDone(

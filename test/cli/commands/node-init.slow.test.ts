@@ -60,3 +60,12 @@ it.each([
   expect(said.join('').match(/disclosureRateLimit\s+(\d+)/)?.[1]).toBe(String(limit));
   expect(said.join('').includes('b stated no record length')).toBe(b === '');
 });
+
+it.each([
+  [10_000, {}],
+  [1000, { replication: {} }],
+  [3000, { replication: {}, delta: 3000 }],
+])('node init chooses a Δ of %i ms for a schema with %j', async (delta, settings) => {
+  const { folder } = await initBanks({ a: 'k,x', b: 'k,x' }, settings);
+  expect(folder.json('a/manifest.json').parameters).toMatchObject({ delta });
+});

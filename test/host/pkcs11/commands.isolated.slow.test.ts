@@ -157,6 +157,7 @@ describe.skipIf(!hasSoftHsm)('a private consortium in which north has a token', 
       schema: 'schema.json',
       profile: 'private',
       banks,
+      delta: 1000,
       epochs: { gatherMs: 600_000 },
     });
     expect(refusal(await concordat(world.path, ...wordsOf(INIT, 'north')), 2)).toContain('token enrol --new');

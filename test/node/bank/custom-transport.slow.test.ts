@@ -53,7 +53,13 @@ it('banks without addresses or data files create a consortium, and admit a fifth
 
   const fields = { id: { type: 'integer' } };
   folder.write('schema.json', { name: 'x', version: 1, absence: 'vote', key: ['id'], fields });
-  const terms = { schema: 'schema.json', profile: 'shared', banks: FOUNDERS, epochs: { gatherMs: 120_000 } };
+  const terms = {
+    schema: 'schema.json',
+    profile: 'shared',
+    banks: FOUNDERS,
+    delta: 1000,
+    epochs: { gatherMs: 120_000 },
+  };
   folder.write('consortium.json', terms);
   const refused = command('init consortium.json --bank a');
   expect([await refused.code, refused.stderr]).toEqual([2, expect.stringContaining('is "custom"')]);

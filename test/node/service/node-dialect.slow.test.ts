@@ -15,7 +15,13 @@ let folder: Folder;
 beforeEach(async () => {
   folder = new Folder();
   const banks = { a: `127.0.0.1:${await reservePort()}` };
-  folder.write('terms.json', { schema: 'schema.json', profile: 'shared', statistics: 'none', banks });
+  folder.write('terms.json', {
+    schema: 'schema.json',
+    profile: 'shared',
+    statistics: 'none',
+    delta: 1000,
+    banks,
+  });
   writeFileSync(folder.at('password'), 'only for this test', { mode: 0o600 });
 });
 afterEach(() => folder.remove());

@@ -70,6 +70,17 @@ describe('the setup of a manifest', () => {
     expectShares(successor, second);
   });
 
+  it('gives a table a Δ of ten seconds and a log one second, and lets a successor inherit Δ', async () => {
+    const alone = async (terms: Terms) =>
+      complete([await startOne(0, { ...SHARED, banks: ['west'], ...terms })]);
+    const deltaOf = async (terms: Terms) => (await alone(terms)).parameters.delta;
+    expect(await deltaOf({})).toBe(10_000);
+    expect(await deltaOf({ schema: undefined })).toBe(1000);
+    const predecessor = { manifest: await alone({ parameters: { delta: 3000 } }) };
+    expect(await deltaOf({ predecessor, parameters: { statistics: 'none' } })).toBe(3000);
+    expect(await deltaOf({ predecessor, parameters: { delta: 500 } })).toBe(500);
+  });
+
   it('gives roles to banks by name', async () => {
     const roles = [{ name: 'treasury', banks: ['west'] }];
     const manifest = complete(await startAll(() => ({ schema: undefined, roles })));

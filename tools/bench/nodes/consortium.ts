@@ -83,7 +83,7 @@ export class Consortium {
     writeFileSync(join(this.folder, 'schema.json'), JSON.stringify(SCHEMA));
     writeFileSync(
       join(this.folder, 'consortium.json'),
-      JSON.stringify({ schema: 'schema.json', banks, ...terms }),
+      JSON.stringify({ schema: 'schema.json', banks, delta: 1000, ...terms }),
     );
     if (input === 'export') this.#writeExports();
     const initialise = (bank: string, index: number) => {
