@@ -1,18 +1,47 @@
 import { manifestDocument } from '../../consortium/manifest/documents.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { Suite } from '../../consortium/signing/suite.js';
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { asOutput } from '../../system/errors.js';
+import { rmSync } from '../../system/files.js';
+import { jsonText } from '../../system/json-file.js';
+import { replaceFile } from '../../system/output.js';
+import type { PartitionNode } from '../service/partition-nodes.js';
 import { type ConsortiumConfiguration, consentFile } from '../service/reconfiguration.js';
+import { conditionFile, hasConsent } from '../service/standing-consent.js';
 import { writeOnce } from './bank-files.js';
 
+/** A bank's only node, or that of partition 0 with the nodes of the `others`. */
+export interface ConsentingNodes {
+  readonly successors: string;
+  readonly inForce: ConsortiumConfiguration;
+  readonly others: readonly PartitionNode[];
+}
+
 /**
- * Gives a node its operator's consent to replace the manifest in force. Returns the file, whose removal withdraws it.
- * @throws if the file already holds another manifest
+ * Gives a bank's nodes their operator's consent to replace the manifest in force. Returns the file whose removal withdraws it
+ * for all. That file is written last, so an interrupted command has consented for no partition.
+ * @param manifests the successor of each partition, or the only one
+ * @throws `OUTPUT_FAILED` if the bank consents to another manifest
  */
-export function writeConsent(folder: string, inForce: ConsortiumConfiguration, successor: Manifest): string {
-  const file = consentFile(folder, inForce);
-  writeOnce(
-    file,
-    manifestDocument(successor),
-    'it is the consent to another manifest; delete it to withdraw that',
-  );
+export function writeConsent(
+  { successors, inForce, others }: ConsentingNodes,
+  manifests: readonly Manifest[],
+  suite: Suite,
+): string {
+  const file = consentFile(successors, inForce);
+  const conflict = `it is the consent to another manifest: let that come into force, or delete ${file} to withdraw it`;
+  const condition = { consortiumId: toHex(manifests[0]!.consortiumId), epoch: inForce.chain.epoch };
+  for (const [i, other] of others.entries()) {
+    const successor = manifests[i + 1]!;
+    if (equalBytes(other.inForce.manifest.consortiumId, successor.consortiumId)) continue;
+    const own = consentFile(other.config.successors, other.inForce);
+    if (!hasConsent(other.config, other.inForce, suite)) {
+      asOutput(own, () => rmSync(own, { force: true }));
+      replaceFile(conditionFile(own), jsonText(condition));
+    }
+    writeOnce(own, manifestDocument(successor), conflict);
+  }
+  writeOnce(file, manifestDocument(manifests[0]!), conflict);
   return file;
 }

@@ -1,0 +1,47 @@
+/**
+ * An operator's consent to a successor manifest, which is a file in the node's folder of successors. Deleting the file
+ * withdraws it. Partitions must switch together, so the consent of each further partition has a condition: it counts only
+ * while partition 0 consents to the same change. One file therefore gives or withdraws the consent for all.
+ */
+
+import { dirname } from 'node:path';
+import * as v from 'valibot';
+import { hexOf, integerIn } from '../../consortium/manifest/document-shapes.js';
+import type { Suite } from '../../consortium/signing/suite.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { readReconfiguration } from '../../protocol/seal/reconfiguration-document.js';
+import { existsSync } from '../../system/files.js';
+import { readJsonAs } from '../../system/json-file.js';
+import { type NodeConfig, readConfig } from './config.js';
+import { partitionConfig } from './partition-nodes.js';
+import { type ConsortiumConfiguration, consentFile, reconfigurationsAfter } from './reconfiguration.js';
+
+const successorShape = v.object({ consortiumId: hexOf(32) });
+/** A condition names the successor of partition 0, and the first epoch of the manifest that it replaces. */
+const conditionShape = v.object({ ...successorShape.entries, epoch: integerIn(0) });
+
+/** Returns the file with the condition of a partition's consent. */
+export const conditionFile = (consent: string): string =>
+  consent.replace(/manifest\.json$/, 'condition.json');
+
+/**
+ * Returns whether the operator consents to replace the manifest in force.
+ * @throws `INPUT_UNREADABLE`, `USAGE_INVALID`
+ */
+export function hasConsent(
+  { keys, successors }: Pick<NodeConfig, 'keys' | 'successors'>,
+  inForce: ConsortiumConfiguration,
+  suite: Suite,
+): boolean {
+  const own = consentFile(successors, inForce);
+  if (!existsSync(own)) return false;
+  if (!existsSync(conditionFile(own))) return true;
+  const { consortiumId, epoch } = readJsonAs(conditionShape, conditionFile(own));
+  const first = readConfig(partitionConfig(dirname(keys.keystore), 0)).orThrow();
+  const leading = consentFile(first.successors, { chain: { epoch } });
+  if (existsSync(leading)) return readJsonAs(successorShape, leading).consortiumId === consortiumId;
+  // Once partition 0 has switched, a withdrawal could only split the partitions.
+  const next = reconfigurationsAfter(first.successors, epoch).find(({ isPlaceholder }) => !isPlaceholder);
+  if (!next) return false;
+  return toHex(readReconfiguration(next.json, suite).link.successor.consortiumId) === consortiumId;
+}
