@@ -8,6 +8,7 @@ import { shortId } from '../node/service/config.js';
 import { Keyring } from '../node/service/keyring.js';
 import type { SetupReporter } from '../node/setup/exchange.js';
 import { addPeers, reviewChange } from '../node/setup/manifest-change.js';
+import { prepareNextDialect } from '../node/setup/next-dialect.js';
 import {
   confirmRecovery,
   expectPreparable,
@@ -24,6 +25,7 @@ import {
   changeOf,
   exchanging,
   interrupted,
+  NEXT_DIALECT_HELP,
   printConsortium,
   terminalReporter,
   typedDigest,
@@ -73,6 +75,7 @@ export function defineRecover(node: Command): void {
     .option('--address <host:port...>', 'the addresses of the added banks (only for the transport tls)')
     .option('--role <name...>', 'roles from the manifest to give to the added banks')
     .option('--schema <schema.json>', 'a new schema')
+    .option('--dialect <file>', NEXT_DIALECT_HELP)
     .addHelpText('after', HELP)
     .action(recover);
   for (const { option } of Object.values(SETTINGS)) command.addOption(option());
@@ -131,7 +134,8 @@ async function prepare(
   expectPreparable(node, flags);
   const change = { ...changeOf(flags), recoverFrom, endLog: flags.endLog };
   const { addresses } = await reviewChange(node, change, flags);
-  const { link, code, indispensable } = await prepareRecovery(node, change, addresses);
+  const storeDialect = await prepareNextDialect(node, flags);
+  const { link, code, indispensable } = await prepareRecovery(node, change, addresses, storeDialect);
   const { successor, epoch, recovery } = link;
   const highestSeal = recovery!.lastSeal?.epoch ?? null;
   const voided = [...new Set(recovery!.voided.map((each) => shortId(each.successor)))];

@@ -1,20 +1,47 @@
 /**
  * The dialect in which a node reads its export. It is kept in `node.json` as `data.dialect`, so that it does not depend on the
  * export's name and is part of every backup. Without that setting, a dialect file beside the export applies.
+ *
+ * One setting cannot serve two schemas, so a change of schema stores the next dialect under the successor's id. That stored
+ * dialect applies exactly while the successor or a later manifest is in force, and nothing is rewritten at the switch.
  */
 
-import { basename, dirname, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import * as v from 'valibot';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { dialectFileOf, parseDialect } from '../../sources/bank-tables.js';
+import type { Dialect } from '../../sources/dialects/dialect.js';
 import { stemOf } from '../../sources/locate.js';
 import type { SchemaFile } from '../../sources/schema-file.js';
 import { inputError, usageError } from '../../system/errors.js';
+import { existsSync } from '../../system/files.js';
 import { pathsIn, readJson } from '../../system/input.js';
-import type { NodeConfig } from './config.js';
+import { readJsonAs } from '../../system/json-file.js';
+import { type NodeConfig, shortId } from './config.js';
+import type { ConsortiumConfiguration } from './reconfiguration.js';
 
-type DataSettings = Pick<NonNullable<NodeConfig['data']>, 'source' | 'dialect'>;
+/** The section `data` of `node.json`, with the path of the stored dialect if one has replaced `data.dialect`. */
+export type DataSettings = NonNullable<NodeConfig['data']> & { readonly storedDialect?: string };
+
+/** Returns the path of the dialect that comes with a successor manifest, if the schema changes. */
+export const successorDialect = (folder: string, consortiumId: Uint8Array): string =>
+  join(folder, `${shortId(consortiumId)}.dialect.json`);
+
+/** Returns the path of the list of the declarations that a stored dialect has replaced. */
+export const replacedDialectsFile = (stored: string): string =>
+  stored.replace(/dialect\.json$/, 'replaced.json');
+
+/** Returns a node's `data` under a configuration, with the latest dialect that came with a successor manifest. */
+export function dataInForce(
+  config: Pick<NodeConfig, 'data' | 'successors'>,
+  { manifest, previous }: ConsortiumConfiguration,
+): DataSettings | undefined {
+  if (!config.data || !previous) return config.data;
+  const storedDialect = successorDialect(config.successors, manifest.consortiumId);
+  return existsSync(storedDialect) ? { ...config.data, storedDialect } : dataInForce(config, previous);
+}
 
 /** The JSON of a dialect, which has not been validated. */
 export interface DeclaredDialect {
@@ -23,7 +50,8 @@ export interface DeclaredDialect {
   readonly file: string | null;
 }
 
-const declaredIn = (file: string | undefined): DeclaredDialect =>
+/** Reads a dialect file. Without one, it returns the plain dialect. */
+export const declaredIn = (file: string | undefined): DeclaredDialect =>
   file ? { file, json: readJson(file) as DeclaredDialect['json'] } : { file: null, json: {} };
 
 /** Returns the dialect files beside an epoch's export and beside its pattern. */
@@ -45,13 +73,44 @@ export function latestDialectFile(source: string, epoch = Number.MAX_SAFE_INTEGE
   return declaredIn(filesBeside(source, found ?? epoch)[0]);
 }
 
+/** Returns the dialect that a node's settings declare, without comparing it with other declarations. */
+export function declaredDialect(
+  { source, dialect, storedDialect }: DataSettings,
+  epoch?: number,
+): DeclaredDialect {
+  if (storedDialect) return declaredIn(storedDialect);
+  return dialect ? { file: 'node.json', json: dialect } : latestDialectFile(source, epoch);
+}
+
+/**
+ * Reads a stored dialect. The declarations that it has replaced may stay, but one that was edited since is refused,
+ * because its author expects it to apply.
+ */
+function readStoredDialect(stored: string, others: readonly DeclaredDialect[], schema: Schema): Dialect {
+  const json = readJson(stored);
+  const known = [json, ...readJsonAs(v.array(v.unknown()), replacedDialectsFile(stored))];
+  const edited = others.find((other) => !known.some((each) => isDeepStrictEqual(each, other.json)));
+  if (edited)
+    inputError(
+      stored,
+      `it has replaced ${edited.file}, which was edited since: write the right dialect into this file, remove the other, and restart the node`,
+    );
+  return parseDialect(schema, stored, '', json);
+}
+
 /**
  * Returns the dialect of an epoch's export. Call it for every read, because a dialect file can arrive with any export.
  * @throws `INPUT_UNREADABLE` if the dialect does not fit the schema, or if the declarations leave it in doubt
  */
-export function dialectInForce({ source, dialect: setting }: DataSettings, schema: Schema, epoch: number) {
+export function dialectInForce(data: DataSettings, schema: Schema, epoch: number) {
+  const { source, dialect: setting, storedDialect } = data;
   const files = filesBeside(source, epoch);
-  const { file, json } = setting ? { file: 'node.json', json: setting } : latestDialectFile(source, epoch);
+  if (storedDialect) {
+    const others = files.map(declaredIn);
+    if (setting) others.push({ file: '"data.dialect"', json: setting });
+    return { dialect: readStoredDialect(storedDialect, others, schema), declaredIn: storedDialect };
+  }
+  const { file, json } = declaredDialect(data, epoch);
   if (!setting && file && files.length === 0)
     inputError(file, `epoch ${epoch} has no such file: write its dialect into node.json, as "data.dialect"`);
   const dialect = parseDialect(schema, file ?? source, setting ? 'data.dialect: ' : '', json);
@@ -65,8 +124,8 @@ export function dialectInForce({ source, dialect: setting }: DataSettings, schem
 }
 
 /** Returns the entry of a schema file's `dialects` for a bank. Inference names the entries after the files. */
-function entryOfBank({ dialects }: SchemaFile, bank: string, source: string) {
-  const names = [bank, basename(stemOf(source)).normalize('NFC'), '*'];
+export function entryOfBank({ dialects }: SchemaFile, bank: string, source: string) {
+  const names = [bank, basename(stemOf(source.replaceAll('{epoch}', '0'))).normalize('NFC'), '*'];
   const name = names.find((each) => Object.hasOwn(dialects, each));
   return name === undefined ? undefined : (dialects[name] as DeclaredDialect['json']);
 }
@@ -85,26 +144,9 @@ export function chooseDialect(
   if (beside && !isDeepStrictEqual(chosen.json, readJson(beside)))
     usageError(`--dialect differs from ${beside}: remove the one that is wrong`);
   if (chosen.file || !schemaFile || Object.keys(schemaFile.dialects).length === 0) return chosen;
-  const json = entryOfBank(schemaFile, bank, first.replaceAll('{epoch}', '0'));
+  const json = entryOfBank(schemaFile, bank, first);
   if (json !== undefined) return { file: schemaFile.file, json };
   return usageError(
     `${schemaFile.file}: "dialects" has no entry for ${bank}: give --dialect a file with yours, which is {} for plain CSV`,
   );
-}
-
-/**
- * Checks that a node's dialect fits a new schema, and is the one that the schema's file gives the bank.
- * @throws `INPUT_UNREADABLE`
- */
-export function expectDialectKept({ bank, data }: NodeConfig, schemaFile: SchemaFile): void {
-  if (!data) return;
-  const { schema, file } = schemaFile;
-  const json = data.dialect ?? latestDialectFile(data.source).json;
-  const own = parseDialect(schema, 'node.json', `first adapt "data.dialect" to ${file}: `, json);
-  const entry = entryOfBank(schemaFile, bank, data.source);
-  if (entry && !isDeepStrictEqual(parseDialect(schema, file, 'dialects: ', entry), own))
-    inputError(
-      file,
-      'its dialect is not this node’s: copy it into node.json as "data.dialect", or remove "dialects"',
-    );
 }
