@@ -1,7 +1,7 @@
 /** Notices an export that has collapsed. Agreement cannot, if the exports of most banks fail in the same way. */
 
 import { join } from 'node:path';
-import { struct, u53 } from '../../crypto/encoding/encoding.js';
+import { bool, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { StateFile } from '../../host/storage/state-file.js';
 import { counted, grouped } from '../../report/text/numbers.js';
@@ -34,19 +34,26 @@ export function expectMinRows(rows: number, minRows = 0): void {
   );
 }
 
-/** Returns the number of rows of the last export that the results mention. Unlike the state folder, they are part of a backup. */
-function lastOfferedRows(results: string): number {
+/** Returns the details of the last export that the results mention. Unlike the state folder, they are part of a backup. */
+function lastOffered(results: string): { rows: number; hasLineEnd: boolean } {
   for (const folder of epochFolders(results).reverse()) {
     const info = unlessRefused(() => readJson(join(folder, 'epoch.json')) as EpochInfo | null);
-    if (Number.isSafeInteger(info?.records)) return info!.records! + (info!.otherPartitionRows ?? 0);
+    const { records, otherPartitionRows = 0, hasLineEnd = false } = info ?? {};
+    if (Number.isSafeInteger(records)) return { rows: records! + otherPartitionRows, hasLineEnd };
   }
-  return 0;
+  return { rows: 0, hasLineEnd: false };
 }
 
-/** Compares the number of rows of each read with that of the previous one, which it keeps across restarts. */
+/** Returns whether a node's last accepted export ended with a line end. */
+export const lastExportHadLineEnd = (state: StateFile, results: string): boolean =>
+  state.get('export-line-end', bool) ?? lastOffered(results).hasLineEnd;
+
+/** Compares the number of rows of each read with that of the previous one. It keeps that number and the file's ending across restarts. */
 export class RowWatch {
   /** The latest collapse, or null if there was none. */
   collapse: Collapse | null;
+  /** Whether the last accepted export ended with a line end. */
+  hadLineEnd: boolean;
   #previous: number;
 
   /** @throws `INPUT_UNREADABLE` if the state file is damaged */
@@ -56,7 +63,8 @@ export class RowWatch {
     results: string,
     private readonly minRows = 0,
   ) {
-    this.#previous = state.get('export-rows', u53) ?? lastOfferedRows(results);
+    this.#previous = state.get('export-rows', u53) ?? lastOffered(results).rows;
+    this.hadLineEnd = lastExportHadLineEnd(state, results);
     this.collapse = state.get('export-collapse', collapseCodec);
   }
 
@@ -69,10 +77,12 @@ export class RowWatch {
    * Takes the number of rows of a read. A collapse only warns, because a daily table shrinks so on a holiday.
    * @throws `RECORDS_TOO_FEW`, and the read then does not count as the previous one
    */
-  accept(epoch: number, rows: number): void {
+  accept(epoch: number, rows: number, hasLineEnd?: boolean | null): void {
     expectMinRows(rows, this.minRows);
     const previous = this.#previous;
-    if (rows === previous) return;
+    const hadLineEnd = this.hadLineEnd;
+    this.hadLineEnd = hasLineEnd ?? hadLineEnd;
+    if (rows === previous && this.hadLineEnd === hadLineEnd) return;
     const collapse = this.isAlarming(rows) ? { rows, previous, at: Math.floor(wallTime()) } : null;
     this.#previous = rows;
     this.collapse = collapse ?? this.collapse;
@@ -80,8 +90,9 @@ export class RowWatch {
     try {
       if (collapse) this.state.set('export-collapse', collapseCodec, collapse);
       this.state.set('export-rows', u53, rows);
+      if (this.hadLineEnd !== hadLineEnd) this.state.set('export-line-end', bool, this.hadLineEnd);
     } catch (error) {
-      // The count serves only a warning, so a full disk must not make the records unreadable.
+      // The results repeat these facts, so a full disk must not make the records unreadable.
       this.log.throttled('warn', 'row count not saved', errorFields(error));
     }
   }

@@ -7,8 +7,8 @@ import { StateFile } from '../../../src/host/storage/state-file.js';
 import type { FeedSink } from '../../../src/node/feeds/feed.js';
 import { RecordReader } from '../../../src/node/reconciliation/record-reader.js';
 import { RowWatch } from '../../../src/node/reconciliation/row-watch.js';
-import { describeReadFailure } from '../../../src/node/service/data-source.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
+import { describeReadFailure } from '../../../src/node/service/read-failure.js';
 import { Folder } from '../../cli/folder.js';
 import { definition, sealed } from '../feeds/tables.js';
 
