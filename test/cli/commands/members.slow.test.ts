@@ -135,6 +135,7 @@ describe('the guide to changing members and terms, under the private profile', (
     const line = changeLine;
     const fields = { ...SCHEMA.fields, branch: { type: 'string', optional: true } };
     folder.write('next-schema.json', { ...SCHEMA, version: 2, fields });
+    folder.write('export.csv', 'account,balance,branch\n1,10,\n2,20,\n');
     const mistyped = start(`${line} --delta 999`, 'north');
     await said([mistyped], 'waiting for');
     mistyped.child.kill();

@@ -129,15 +129,6 @@ describe('a node whose export has cents', () => {
     await run('node restore a.tgz --out restored');
     expect(folder.json('restored/node.json').data).toMatchObject({ dialect: CENTS });
   });
-
-  it.each(['change', 'recover --from 1'])('refuses `%s` to a schema with another dialect', async (step) => {
-    await run(`${INIT} --data day-0.csv --dialect cents.json`);
-    const command = `node ${step} --schema schema.json --config a/node.json`;
-    folder.alter('schema.json', { version: 2, dialects: { '*': {} } });
-    expect(await run(command, 2)).toContain('its dialect is not this node’s');
-    folder.alter('schema.json', { fields: { id: fields.id, amount: fields.balance } });
-    expect(await run(command, 2)).toContain('first adapt "data.dialect"');
-  });
 });
 
 it('a node logs and shows a notice when it is new, without the cell', async () => {

@@ -1,0 +1,145 @@
+import { rmSync, utimesSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { type BankConfig, openBank } from '../../../src/node/index.js';
+import { readConfig } from '../../../src/node/service/config.js';
+import { withoutFields } from '../../../src/sources/dialects/dialect.js';
+import {
+  DIALECT,
+  expectedTable,
+  NEXT_DIALECT,
+  NEXT_SCHEMA,
+  OperatedWorld,
+  SCHEMA,
+} from './operated-world.js';
+
+const CHANGE = 'change --schema ./next.json';
+const AT_A = '--exchange ./exchange --config ./a/node.json';
+const CHECK = 'node check --config ./a/node.json';
+const NEXT_TABLE = expectedTable(1, { isNext: true });
+
+/** Returns a consortium of one bank that has sealed an epoch. */
+async function create(): Promise<OperatedWorld> {
+  const world = await OperatedWorld.create('a');
+  await world.runOnce(['a'], 0);
+  return world;
+}
+
+/** Makes a change, and returns the first table that is sealed after it. */
+async function tableAfter(world: OperatedWorld, change: string, epoch = 1): Promise<string> {
+  const { ended } = await world.propose(['a'], change);
+  await world.runOnce(['a'], epoch);
+  expect(await ended).toEqual([0]);
+  return world.sealedTable('a', epoch);
+}
+
+const setData = (world: OperatedWorld, data: object): void =>
+  world.alter('a/node.json', { data: { source: world.at('export.csv'), ...data } });
+
+it('--dialect wins over the schema’s entry, outlasts a change of terms, and is carried over to a third schema', async () => {
+  const world = await create();
+  world.alter('next.json', { dialects: { a: {} } });
+  world.write('own.json', NEXT_DIALECT);
+  expect(await tableAfter(world, `${CHANGE} --dialect ./own.json`)).toBe(NEXT_TABLE);
+  expect(world.printed).toContain(`${JSON.stringify(NEXT_DIALECT)}, from ${world.at('own.json')}`);
+  expect(await world.command(`node ${CHANGE} --dialect ./own.json ${AT_A}`)).toContain(
+    '--dialect has no effect',
+  );
+  expect(await tableAfter(world, 'change --delta 400', 2)).toBe(expectedTable(2, { isNext: true }));
+  world.write('next.json', {
+    ...NEXT_SCHEMA,
+    version: 3,
+    fields: { ...NEXT_SCHEMA.fields, balance: undefined },
+  });
+  expect(await tableAfter(world, CHANGE, 3)).toBe('id,tax\n1,0.75\n2,0.75\n');
+});
+
+it('the next dialect applies beside an old dialect file, is corrected where the check says, and hides no other edit', async () => {
+  const world = await create();
+  setData(world, {});
+  world.write('export.dialect.json', DIALECT);
+  expect(await tableAfter(world, CHANGE)).toBe(NEXT_TABLE);
+  await world.command('node backup ./a.tgz --config ./a/node.json');
+
+  const corrected = { ...NEXT_DIALECT, negate: ['tax'] };
+  world.write('export.dialect.json', corrected);
+  expect(await world.command(CHECK, 2)).toContain('export.dialect.json, which was edited since');
+  rmSync(world.at('export.dialect.json'));
+  setData(world, { dialect: corrected });
+  const said = await world.command(CHECK, 2);
+  expect(said).toContain('"data.dialect", which was edited since');
+  world.write(/the dialect is in (\S+)/.exec(said)![1]!.slice(world.path.length), corrected);
+  setData(world, {});
+  await world.runOnce(['a'], 2);
+  expect(await world.sealedTable('a', 2)).toContain('1,3.25,-0.75');
+});
+
+it('a running bank with a configuration object takes the next dialect at the switch', async () => {
+  const world = await create();
+  const bank = await openBank({ config: readConfig(world.at('a/node.json')).orThrow() as BankConfig });
+  try {
+    await world.command(`node ${CHANGE} ${AT_A}`);
+    world.exportFor(1);
+    await expect.poll(() => bank.requestEpoch(), { timeout: 60_000 }).toBeDefined();
+    await world.sealed('a', 1);
+  } finally {
+    await bank.close();
+  }
+  expect(await world.sealedTable('a', 1)).toBe(NEXT_TABLE);
+});
+
+it('a recovery changes the dialect together with the schema', async () => {
+  const world = await create();
+  const said = await world.command(`node recover --from 5 --schema ./next.json --json ${AT_A}`);
+  expect(await world.command(CHECK)).toContain('"fee":"1.50"');
+  await world.command(`node recover --confirm ${/"code": ?"(\w+)"/.exec(said)![1]} ${AT_A}`);
+  await world.runOnce(['a'], 5);
+  expect(await world.sealedTable('a', 5)).toBe(expectedTable(5, { isNext: true }));
+});
+
+it('a change is refused for a missing column even in an old export, but not for an invalid cell', async () => {
+  const world = await create();
+  setData(world, { dialect: DIALECT, maxAgeSeconds: 3600 });
+  utimesSync(world.write('export.csv', 'id,balance,fee\n1,many,150\n'), 1, 1);
+  const fields = { ...SCHEMA.fields, note: { type: 'string', optional: true } };
+  world.write('next.json', { ...NEXT_SCHEMA, fields });
+  for (const step of ['change', 'recover --from 5'])
+    expect(await world.command(`node ${step} --schema ./next.json ${AT_A}`, 2)).toMatch(
+      /"constants": { "note": "" }.*--dialect FILE/,
+    );
+  world.write('own.json', { ...DIALECT, constants: { note: '' } });
+  expect(await tableAfter(world, `${CHANGE} --dialect ./own.json`)).toContain('1,2.25,1.50,\n');
+});
+
+it('a change is refused if the next dialect is in doubt, does not fit, or comes without a schema', async () => {
+  const world = await OperatedWorld.create('a');
+  const { fee, ...others } = SCHEMA.fields;
+  const refusalOf = (fields: object) => {
+    world.write('next.json', { ...NEXT_SCHEMA, fields: { ...others, ...fields } });
+    return world.command(`node ${CHANGE} ${AT_A}`, 2);
+  };
+  expect(await refusalOf({ charge: { ...fee, columns: ['fee'] } })).toContain('settings for "fee"');
+  expect(await refusalOf({ fee: { type: 'string' } })).toContain('needs another --dialect');
+  expect(await world.command(`node change --dialect ./next.json ${AT_A}`, 2)).toContain('requires --schema');
+});
+
+it('a dialect that is carried over loses only its settings for the fields that are gone', () => {
+  const general = { delimiter: ';', where: ['gone = 1'] };
+  const ofGone = {
+    constants: { gone: 1 },
+    debits: { gone: 'debit' },
+    minus: 'debit',
+    normalise: { gone: [] },
+  } as const;
+  const ofBoth = {
+    negate: ['gone', 'kept'],
+    impliedDecimals: { gone: 2, kept: 3 },
+    nulls: { gone: ['-'], '*': ['?'] },
+  };
+  expect(withoutFields({ ...general, ...ofGone, ...ofBoth }, ['gone'])).toEqual({
+    ...general,
+    negate: ['kept'],
+    impliedDecimals: { kept: 3 },
+    nulls: { '*': ['?'] },
+  });
+  expect(withoutFields({ ...ofGone, nulls: ['other'] }, ['other'])).toEqual({ ...ofGone, nulls: ['other'] });
+});

@@ -1,0 +1,145 @@
+import { rmSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { BANKS, freeAddresses, until } from '../service/world.js';
+import { expectedTable, OperatedWorld } from './operated-world.js';
+
+it.each([
+  ['schema', 'change --schema ./next.json', BANKS],
+  ['terms', 'change --max-differences 1000', BANKS],
+  ['members', 'remove-bank d', ['a', 'b', 'c']],
+  ['keys', null, BANKS],
+])(
+  'banks seal their exports through a restart, --once, a backup, a restore and a withdrawal while a change of %s is pending',
+  { timeout: 300_000 },
+  async (kind, change, staying) => {
+    const world = await OperatedWorld.create('abcd');
+    const statusOf = (bank: string) => world.nodes.get(bank)!.service.monitor.status();
+    let epoch = 0;
+    let isNext = false;
+
+    async function expectExportSealed(banks: readonly string[]): Promise<void> {
+      const holder = banks[(await world.sealed(banks, epoch)).indexOf('complete')]!;
+      expect(await world.sealedTable(holder, epoch)).toBe(expectedTable(epoch, { isNext }));
+      // A bank that misread its export would be outvoted, and show only as a break.
+      expect(world.text('sealed/breaks.csv').trim().split('\n')).toHaveLength(1);
+    }
+
+    /** Seals epochs until one has the records of bank a, which sits out three after a restore. */
+    async function sealWithA(banks: readonly string[]): Promise<void> {
+      const isInput = () =>
+        world.lines.some(
+          (line) =>
+            line.msg === 'epoch sealed' && line.epoch === epoch && (line.inputs as string[]).includes('a'),
+        );
+      do {
+        expect(++epoch).toBeLessThan(15);
+        world.exportFor(epoch);
+        await until(() =>
+          banks.every((bank) => world.nodes.get(bank)!.service.isInService && statusOf(bank).epoch === epoch),
+        );
+        world.request(banks);
+        await expectExportSealed(banks);
+      } while (!isInput());
+    }
+
+    await world.runOnce(BANKS, epoch);
+    const commands = change ? await world.propose(staying, change) : await world.proposeRotation(BANKS);
+    // Only bank a keeps its consent, so the change stays pending.
+    const renewals = staying.slice(1).map((bank) => world.withdraw(bank));
+    await world.runOnce(BANKS, ++epoch);
+    await expectExportSealed(BANKS);
+
+    await world.start(BANKS);
+    await world.command('node backup ./a.tgz --config ./a/node.json');
+    await world.halt('a');
+    rmSync(world.at('a'), { recursive: true });
+    await commands?.ended;
+    await world.command('node restore ./a.tgz --out ./a');
+    await world.command('verify --manifest ./a/manifest.json ./a/results/000001/seal.json');
+    await world.start('a');
+    expect(statusOf('a').isStoreLost).toBe(true);
+    await sealWithA(BANKS);
+    await until(() => statusOf('b').pendingChange?.includes('the consent of a'));
+
+    const renewOwn = world.withdraw('a');
+    await until(() => BANKS.every((bank) => !statusOf(bank).pendingChange));
+    await sealWithA(BANKS);
+    expect(statusOf('a').predecessor).toBeUndefined();
+
+    // Three other banks switch without the consent of a, which then needs the dialect or the keys from its backup.
+    if (kind === 'members') renewOwn();
+    for (const renew of renewals) renew();
+    await until(() => staying.every((bank) => statusOf(bank).predecessor));
+    isNext = kind === 'schema';
+    await sealWithA(staying);
+  },
+);
+
+describe('a bank with two partitions', () => {
+  const FIRST = 'a/partitions/0';
+  const SECOND = 'a/partitions/1';
+  const NODES = [FIRST, SECOND];
+  const NEW_SCHEMA = 'change --schema ./next.json';
+
+  async function create(): Promise<OperatedWorld> {
+    const world = await OperatedWorld.create('a', { partitions: ['2'] });
+    world.alter(`${SECOND}/node.json`, { listen: (await freeAddresses(1))[0] });
+    await world.runOnce(NODES, 0);
+    return world;
+  }
+
+  const switches = (world: OperatedWorld, epoch: number) =>
+    NODES.map((node) => world.hasSwitched(node, epoch));
+
+  it('withdraws for both with one file, and then takes both to another schema with its dialect', async () => {
+    const world = await create();
+    const withdrawn = await world.propose([FIRST], 'change --delta 400');
+    world.withdraw('a');
+    expect(await withdrawn.ended).toEqual([2]);
+    await world.runOnce(NODES, 1);
+    expect(switches(world, 1)).toEqual([false, false]);
+
+    const { ended } = await world.propose([FIRST], NEW_SCHEMA);
+    await world.runOnce(NODES, 2);
+    expect(await ended).toEqual([0]);
+    for (const [i, node] of NODES.entries())
+      expect(await world.sealedTable(node, 2)).toBe(expectedTable(2, { isNext: true, ids: [i + 1] }));
+  });
+
+  it('withdraws a rotation for both, and consents again for both', async () => {
+    const world = await create();
+    await world.proposeRotation([FIRST]);
+    const renew = world.withdraw('a');
+    await world.runOnce(NODES, 1);
+    expect(switches(world, 1)).toEqual([false, false]);
+    renew();
+    await world.runOnce(NODES, 2);
+    expect(switches(world, 2)).toEqual([true, true]);
+  });
+
+  it('can neither withdraw nor replace a change once partition 0 has switched', async () => {
+    const world = await create();
+    const { ended } = await world.propose([FIRST], NEW_SCHEMA);
+    await world.runOnce([FIRST], 1);
+    await ended;
+    world.withdraw('a');
+    const another = `node change --delta 400 --exchange ./exchange --config ./${FIRST}/node.json`;
+    expect(await world.command(another, 2)).toContain('let that come into force');
+    await world.runOnce([SECOND], 1);
+    expect(switches(world, 1)).toEqual([true, true]);
+  });
+
+  it('completes a withdrawn change to which only the other partition has switched', async () => {
+    const world = await create();
+    const withdrawn = await world.propose([FIRST], NEW_SCHEMA);
+    await world.runOnce([SECOND], 1);
+    world.withdraw('a');
+    await withdrawn.ended;
+    const { ended } = await world.propose([FIRST], NEW_SCHEMA);
+    await world.runOnce([FIRST], 1);
+    expect(await ended).toEqual([0]);
+    await world.runOnce(NODES, 2);
+    expect(switches(world, 2)).toEqual([false, false]);
+    expect(world.lines.filter(({ msg }) => msg === 'successor not taken')).toEqual([]);
+  });
+});
