@@ -36,7 +36,8 @@ export function expectMinRows(rows: number, minRows = 0): void {
 
 /** Returns the details of the last export that the results mention. Unlike the state folder, they are part of a backup. */
 function lastOffered(results: string): { rows: number; hasLineEnd: boolean } {
-  for (const folder of epochFolders(results).reverse()) {
+  const folders = unlessRefused(() => epochFolders(results)) ?? [];
+  for (const folder of folders.reverse()) {
     const info = unlessRefused(() => readJson(join(folder, 'epoch.json')) as EpochInfo | null);
     const { records, otherPartitionRows = 0, hasLineEnd = false } = info ?? {};
     if (Number.isSafeInteger(records)) return { rows: records! + otherPartitionRows, hasLineEnd };
