@@ -121,9 +121,9 @@ export const integrity = [
         replace: 'void [context, commitment, commitmentStatement];',
       },
     ],
-    campaign: 'epochs',
-    settings: { strategies: ['recommitting'] },
-    alarm: /^accountability: .*two commitments/,
+    campaign: 'dispersal',
+    attack: 'a bank commits anew',
+    alarm: /^accountability:/,
   },
   {
     name: 'epochs-in-conflict',

@@ -172,7 +172,7 @@ describe('slices', () => {
 
   it('are released by a bank that has not decided only if the request shows a valid commit certificate', () => {
     const [from, to] = others(fixture, leader) as [number, number];
-    const heard = ['new-view', 'sketch-request', 'draft', 'slices', 'release'];
+    const heard = ['new-view', 'sketch-request', 'draft', 'slices', 'release', 'records'];
     const net = run(
       { delay: (packet) => (packet.to === to && !heard.includes(packet.message.type) ? null : 100) },
       5 * DELTA,
