@@ -231,7 +231,7 @@ const TOLERANCE = 0.05;
 
 /**
  * Runs epochs without faults, then simulates them with the same keys and datasets. Compares the simulator's bytes with
- * the TCP payload, less what this simulation leaves out: the start barrier, signatures for receipts, acknowledgements,
+ * the TCP payload, less what this simulation leaves out: the start barrier, acknowledgements,
  * heartbeats, framing and TLS. Bytes of no known purpose count as messages.
  */
 export async function wire(testbed, options) {
