@@ -106,11 +106,12 @@ function measure(name: string, { title, legend, program, isPlainText }: Measurem
   console.log(stdout);
   if (status !== 0) return null;
   const commit = execFileSync('git', ['rev-parse', '--short', 'HEAD'], { encoding: 'utf8' }).trim();
+  const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
   const date = new Date().toISOString().slice(0, 10);
   const output = stdout.replace(/^\n+/, '').trimEnd();
   return [
     `# ${title}`,
-    `\`npm run measure -- ${name}\` ran \`node ${program}\` at commit ${commit} on ${date}.`,
+    `\`npm run measure -- ${name}\` ran \`node ${program}\` for ${version}, at commit ${commit} on ${date}.`,
     legend,
     isPlainText ? `\`\`\`text\n${output}\n\`\`\`` : output,
   ].join('\n\n');
