@@ -28,7 +28,7 @@ const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
     title: 'Whole nodes',
     legend: [
       'Whole nodes run on simulated computers, with 20 equal records under the `shared` profile. Every message takes Δ/2, so a wait of Δ counts as two delays. Delays run from the request for an epoch until the last honest node has sealed it. Every message on every channel counts until six seconds after that, with the byte that names its channel. Framing, acknowledgements, [heartbeats](../explanation/costs.md#an-idle-day) and TLS do not count.',
-      'The cases follow each other in one consortium, after its first epoch. In the idle minute, no epoch runs. In the dispute, half of the banks have another value for one key. A mute leader keeps its links up and sends nothing. None of the *f* banks that are down leads first, and messages that are queued for them count. A round trip takes a whole second here, so the first node to seal also requests some signatures.',
+      'The cases follow each other in one consortium, after its first epoch. In the idle minute, no epoch runs. In the dispute, half of the banks have another value for one key. A mute leader keeps its links up and sends nothing. None of the *f* banks that are down leads first, and messages that are queued for them count.',
     ].join('\n\n'),
     program: 'tools/run.mjs tools/measurements/nodes.ts 4 7 31',
   },
@@ -57,7 +57,7 @@ const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
   'slow-links': {
     title: 'Slow links',
     legend:
-      'Whole nodes run on simulated computers, and each bank sends and receives at the given rate. The first epoch runs at the default Δ, and the other tasks at [the advised one](../guides/links.md#choose-the-delay-for-a-slow-link). Each is compared with unlimited links at the default. The new bank joins after one epoch and fetches the table. In the disputes, half of the banks have another value for every key. Every message between two banks counts when it is queued, until 20 s after the task; framing and TLS do not. The warnings are those that fast links do not cause.',
+      'Whole nodes run on simulated computers, and each bank sends and receives at the given rate. The first epoch runs at a Δ of one second, and the other tasks at [the advised one](../guides/links.md#choose-the-delay-for-a-slow-link). Each is compared with unlimited links at one second. The new bank joins after one epoch and fetches the table. In the disputes, half of the banks have another value for every key. Every message between two banks counts when it is queued, until 20 s after the task; framing and TLS do not. The warnings are those that fast links do not cause.',
     program: 'tools/run.mjs tools/measurements/slow-links.ts',
   },
   formulas: {

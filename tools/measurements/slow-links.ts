@@ -7,12 +7,12 @@ import { printHeader, printRow } from './markdown.js';
 import { shareKeyProofs } from './shared-key-proofs.js';
 import { advisedDelta, runCase, type SlowLinkCase } from './slow-link-cases.js';
 
-const DEFAULT_DELTA = 1000;
+const SHORT_DELTA = 1000;
 const CASES: readonly SlowLinkCase[] = [
   { task: 'new bank', profile: 'shared', banks: 4, rows: 10_000, kbit: 64, delta: advisedDelta(64) },
   { task: 'disputes', profile: 'shared', banks: 4, rows: 1000, kbit: 64, delta: advisedDelta(64) },
-  { task: 'first epoch', profile: 'private', banks: 4, rows: 500, kbit: 64, delta: DEFAULT_DELTA },
-  { task: 'first epoch', profile: 'private', banks: 4, rows: 200, kbit: 32, delta: DEFAULT_DELTA },
+  { task: 'first epoch', profile: 'private', banks: 4, rows: 500, kbit: 64, delta: SHORT_DELTA },
+  { task: 'first epoch', profile: 'private', banks: 4, rows: 200, kbit: 32, delta: SHORT_DELTA },
 ];
 
 shareKeyProofs();
@@ -30,7 +30,7 @@ printHeader([
 ]);
 for (const each of CASES) {
   const { task, profile, banks, rows, kbit, delta } = each;
-  const fast = await runCase({ ...each, kbit: Infinity, delta: DEFAULT_DELTA });
+  const fast = await runCase({ ...each, kbit: Infinity, delta: SHORT_DELTA });
   const { bytes, warnings } = await runCase(each);
   const numbers = [banks, rows, kbit, delta, bytes, fast.bytes].map(grouped);
   const added = [...warnings.keys()].filter((event) => !fast.warnings.has(event));
