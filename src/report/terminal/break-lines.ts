@@ -1,17 +1,16 @@
 import { countOccurrences } from '../../data/maps.js';
-import { firstBreaks } from '../model/break-order.js';
 import type { ReconcileOutcome } from '../model/dry-run-report.js';
 import type { NamedBreak, OutcomeDetails } from '../model/outcome-details.js';
 import { patternInWords } from '../text/bank-words.js';
 import { labelledLines, listed } from '../text/facts.js';
 import { countsByState, leadsWithResult } from '../text/findings.js';
-import { joinedIfShort, label } from '../text/layout.js';
+import { joinedIfShort } from '../text/layout.js';
 import { fewInWords, firstFew, grouped } from '../text/numbers.js';
 import type { Paint } from '../text/paint.js';
+import { printable } from '../text/printable.js';
 import { breakTable } from './break-table.js';
 
-/** The most breaks whose values are shown, and the most columns whose breaks are counted. */
-const MAX_BREAKS = 5;
+/** The most columns whose breaks are counted. */
 const MAX_COLUMNS = 10;
 
 /**
@@ -19,14 +18,25 @@ const MAX_COLUMNS = 10;
  * patterns. A verbose summary also says why keys stayed unresolved. After an attack, which takes up the screen, only a verbose
  * one has the values.
  */
-export function breakLines(outcome: ReconcileOutcome, paint: Paint, verbose = false): string[] {
+export function breakLines(
+  outcome: ReconcileOutcome,
+  paint: Paint,
+  verbose = false,
+  isByKey = false,
+): string[] {
   const { breaks, patterns = [], report } = outcome;
   if (breaks.length === 0) {
     const none = report.notCompared.length > 0 ? 'unknown, because not all records were compared' : 'none';
     return labelledLines([['Breaks', none]], paint);
   }
+  // Without a schema, the user knows a field only by its header.
+  const titles = new Map(
+    outcome.schema.fields.map(({ name, columns }) => [name, isByKey ? printable(columns[0]!) : name]),
+  );
   const byState = countsByState(breaks).replace('divergent', '$& (decided against some bank)');
-  const byColumn = mostFrequent(breaks.map(subjectOf)).map(([name, count]) => `${name} ${grouped(count)}`);
+  const byColumn = mostFrequent(breaks.map(subjectOf)).map(
+    ([name, count]) => `${titles.get(name) ?? name} ${grouped(count)}`,
+  );
   const texts = joinedIfShort([`${byState}:`, fewInWords(byColumn, MAX_COLUMNS, 'column')], ' ');
   if (verbose) texts.push(...reasonsInWords(breaks));
   if (verbose || outcome.reportOf) texts.push(whoseInWords(outcome));
@@ -35,17 +45,9 @@ export function breakLines(outcome: ReconcileOutcome, paint: Paint, verbose = fa
   if (rest > 0) shown.push(`and ${grouped(rest)} more in report.html`);
   return [
     ...labelledLines(listed('Breaks', texts), paint),
-    ...(verbose || leadsWithResult(report) ? valueLines(outcome, paint) : []),
+    ...(verbose || leadsWithResult(report) ? breakTable(outcome, titles, paint) : []),
     ...labelledLines(listed('Patterns', shown), paint),
   ];
-}
-
-function valueLines({ breaks, report, schema }: ReconcileOutcome, paint: Paint): string[] {
-  const banks = report.perBank.map(({ id }) => id);
-  const lines = breakTable(firstBreaks(breaks, MAX_BREAKS), schema.key.join(' / '), banks, paint);
-  const unlisted = breaks.length - MAX_BREAKS;
-  if (unlisted > 0) lines.push(...label('', `and ${grouped(unlisted)} more in breaks.csv`, paint));
-  return ['', ...lines, ''];
 }
 
 /** Returns the column of a break, or what is wrong with its whole row. */

@@ -1,5 +1,7 @@
 // The first breaks of a run in a terminal, each with the value of every side.
 
+import { firstBreaks } from '../model/break-order.js';
+import type { ReconcileOutcome } from '../model/dry-run-report.js';
 import type { NamedBreak, NamedSide } from '../model/outcome-details.js';
 import { excerpts } from '../text/excerpts.js';
 import { fewNames } from '../text/findings.js';
@@ -12,7 +14,7 @@ import {
   widthOf,
   wrapped,
 } from '../text/layout.js';
-import { counted } from '../text/numbers.js';
+import { counted, grouped } from '../text/numbers.js';
 import type { Paint } from '../text/paint.js';
 import { printable } from '../text/printable.js';
 
@@ -21,6 +23,7 @@ const WIDTH = PAGE_WIDTH - LABEL_WIDTH;
 const MAX_VALUE = 36;
 /** The most sides that are listed for one break. */
 const MAX_SIDES = 10;
+const MAX_BREAKS = 5;
 const GAP = '   ';
 
 /** A break with its texts ready for the terminal. */
@@ -33,19 +36,15 @@ interface BreakRow {
 /**
  * Returns a table with a column for each bank or, if that is too wide, a list with a line for each side. It shows what the
  * breaks contain, so they must be masked already.
+ * @param titles the name to show for each field
  */
-export function breakTable(
-  breaks: readonly NamedBreak[],
-  keyTitle: string,
-  banks: readonly string[],
-  paint: Paint,
-): string[] {
-  const keys = excerpts(
-    breaks.map(({ keyText, id }) => keyText ?? `(id ${id})`),
-    WIDTH,
-    widthOf,
-  );
-  const rows = breaks.map((each, i) => rowOf(each, keys[i]!));
+export function breakTable(outcome: ReconcileOutcome, titles: Map<string, string>, paint: Paint): string[] {
+  const breaks = firstBreaks(outcome.breaks, MAX_BREAKS);
+  const banks = outcome.report.perBank.map(({ id }) => id);
+  const keyTitle = outcome.schema.key.map((name) => titles.get(name)).join(' / ');
+  const keyTexts = breaks.map(({ keyText, id }) => keyText ?? `(id ${id})`);
+  const keys = excerpts(keyTexts, WIDTH, widthOf);
+  const rows = breaks.map((each, i) => rowOf(each, keys[i]!, each.field ? titles.get(each.field)! : '(row)'));
   const table = aligned([
     [keyTitle, 'column', ...banks.map(printable)],
     ...rows.map(({ key, column, sides }) => [
@@ -56,18 +55,20 @@ export function breakTable(
   ]);
   const lines = table.every((line) => widthOf(line) <= WIDTH)
     ? table.with(0, paint.bold(table[0]!))
-    : rows.flatMap((row) => sideLines(row, paint));
-  return lines.map((line) => ' '.repeat(LABEL_WIDTH) + line);
+    : rows.flatMap((row) => sideLines(row, keyTitle, paint));
+  const unlisted = outcome.breaks.length - breaks.length;
+  if (unlisted > 0) lines.push(`and ${grouped(unlisted)} more in breaks.csv`);
+  return ['', ...lines.map((line) => ' '.repeat(LABEL_WIDTH) + line), ''];
 }
 
-function rowOf(each: NamedBreak, key: string): BreakRow {
+function rowOf(each: NamedBreak, key: string, column: string): BreakRow {
   const values = each.sides.flatMap(({ value }) => value || []);
   const shown = excerpts(values, MAX_VALUE, widthOf);
-  const sides = each.sides.map((side) => ({
-    banks: side.banks,
-    text: side.value ? shown[values.indexOf(side.value)]! : holdingOf(side, each),
-  }));
-  return { key, column: each.field ?? '(row)', sides };
+  const texts = each.sides.map((side) => shown[values.indexOf(side.value ?? '')] ?? holdingOf(side, each));
+  // Masked or hidden versions look alike, so a number shows which banks hold the same one.
+  const numbered = (text: string, i: number): string =>
+    texts.indexOf(text) === texts.lastIndexOf(text) ? text : `#${i + 1} ${text}`;
+  return { key, column, sides: each.sides.map(({ banks }, i) => ({ banks, text: numbered(texts[i]!, i) })) };
 }
 
 /** Describes a side that has no value to show. Brackets set the description apart from the values of other sides. */
@@ -79,7 +80,7 @@ function holdingOf({ hasRecord, holds, value, record }: NamedSide, { about }: Na
   return record ? '(a row)' : '(hidden)';
 }
 
-function sideLines({ key, column, sides }: BreakRow, paint: Paint): string[] {
+function sideLines({ key, column, sides }: BreakRow, keyTitle: string, paint: Paint): string[] {
   const commonFirst = sides.toSorted((a, b) => b.banks.length - a.banks.length);
   const valueWidth = Math.min(MAX_VALUE, Math.max(...sides.map(({ text }) => widthOf(text))));
   const lines = commonFirst
@@ -91,7 +92,7 @@ function sideLines({ key, column, sides }: BreakRow, paint: Paint): string[] {
     );
   if (sides.length > MAX_SIDES) lines.push(`and ${counted(sides.length - MAX_SIDES, 'other value')}`);
   return [
-    ...joinedIfShort([key, column], GAP).map((line) => paint.bold(line)),
+    ...joinedIfShort([keyTitle, key, `· ${column}`], ' ').map((line) => paint.bold(truncated(line, WIDTH))),
     ...lines.map((line) => truncated(GAP + line, WIDTH)),
   ];
 }

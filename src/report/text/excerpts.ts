@@ -16,7 +16,7 @@ export function visibleText(text: string): string {
 
 /**
  * Returns the {@link visibleText} of each text. If one is wider than `width`, all are cut down to the places where
- * they first differ, with `…` for the rest. Different texts stay different, even if very many then exceed the width.
+ * they first differ, with `…` for the rest. Cutting never makes them equal, even if very many then exceed the width.
  * @param widthOf measures a text; by default, it counts UTF-16 units
  */
 export function excerpts(

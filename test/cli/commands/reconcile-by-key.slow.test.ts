@@ -33,6 +33,7 @@ describe('reconcile --key', () => {
       const table = (last: string) => `Value Date,id,Сумма\nMon,1,5\nTue,1,${last}\n`;
       const { breaks, said } = await compare({ 'a.csv': table('6'), 'b.csv': table('7') }, key);
       expect(breaks()).toEqual([expect.stringMatching(/^1.+Tue field$/)]);
+      expect(said).toContain('Сумма 1 id / Value Date column a b 1 / Tue Сумма 6 7');
       expect(said).toContain('"Value Date" is called value_date, "Сумма" is called field');
     },
   );
@@ -61,6 +62,23 @@ describe('reconcile --key', () => {
       'a.jsonl': '{"id":1,"v":"b"}',
     };
     expect((await compare(files)).said).toContain('id column a.csv a.jsonl 1 v a b');
+  });
+
+  it('refuses a dialect that two files with one stem would share', async () => {
+    const files = { 'a.csv': 'id\n1\nTotal\n', 'a.txt': 'id\n1\n2\n', 'a.dialect.json': { footerRows: 1 } };
+    expect(await compare(files)).toMatchObject({
+      code: 2,
+      said: expect.stringContaining('a.csv.dialect.json'),
+    });
+  });
+
+  it('tells an unnamed column from a header like its name, and selects an empty part of a key', async () => {
+    const table = (cell: string) => `,id,column_1\n${cell},A,\n${cell},A,x\n`;
+    const { breaks } = await compare({ 'a.csv': table('1'), 'b.csv': table('2') }, [
+      '--key=id,column_1',
+      '--where=column_1=',
+    ]);
+    expect(breaks()).toEqual(['A / (empty) column_1_unnamed']);
   });
 
   it('points out a key that R has shortened', async () => {
@@ -99,10 +117,18 @@ describe('reconcile --key', () => {
     ['b.csv', 'id\n1\n', 'b.csv: it lacks the column "v" of a.csv'],
     ['b.csv', 'no,v\n1,a\n', '--key "id" is not among ["no","v"]'],
     ['b.csv', 'Report,,\nid,v\n1,a\n', 'declare "skipLines"'],
-    ['b.json', '{"rows":[{"id":1,"v":"a"}]}', 'name their "array" in a dialect, the file b.dialect.json'],
+    [
+      'b.json',
+      '{"rows":[{"id":1,"v":"a"}]}',
+      'name their "array" in a dialect, the file b.json.dialect.json',
+    ],
     ['b.sta', ':20:1\n:25:A\n:28C:1\n:60F:C260302EUR1,\n:62F:C260302EUR1,\n-\n', 'would ignore its balances'],
     ['b.csv', 'id,v\n1,a,b\n', 'the row has 3 cells'],
-    ['b.csv', 'id,v\n1,a\n1,b\n', 'has the key "1" too'],
+    [
+      'b.csv',
+      'id,v\n1,a\n1,b\n',
+      'has the key "1" too, and differs; if a key repeats, add a column to --key',
+    ],
     ['b.jsonl', '{"id":1,"v":"a"}\n{"id":2,"w":{"x":1}}', 'it lacks the column "w.x"'],
     ['b.jsonl', '{"id":1,"v":["a"]}', 'is a JSON array'],
   ])('refuses the file %s with %j', async (name, text, reason) => {

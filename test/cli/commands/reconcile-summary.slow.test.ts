@@ -45,6 +45,7 @@ it.each([
 it('shows where long values of ten files differ in white space, also in the report', async () => {
   const row = (space: string) => `A,${'銀'.repeat(300)}Alder${space}Ltd${'x'.repeat(300)}`;
   const { stdout, said, folder } = await compare(tables(row('  '), row('\t'), ...Array(8).fill(row(' '))));
+  expect(said).toContain('id A · v');
   expect(said).toMatch(/Alder Ltdx*… bank-2, .* and 4 more/);
   expect(said).toMatch(/Alder␣␣Ltdx*… bank-0/);
   expect(said).toMatch(/Alder<TAB>Ltdx*… bank-1/);
@@ -58,7 +59,7 @@ it('masks sensitive keys and values, even with --unmasked-breaks', async () => {
   const schema = { name: 't', version: 1, absence: 'vote', key: ['id'], fields: { id: field, v: field } };
   const files = { ...tables('secret-1,secret-2', 'secret-1,secret-3'), 'schema.json': schema };
   const { said } = await compare(files, ['--schema=schema.json', '--unmasked-breaks']);
-  expect(said).toContain('*** #1 v *** ***');
+  expect(said).toContain('*** #1 v #1 *** #2 ***');
   expect(said).not.toContain('secret');
 });
 
