@@ -67,7 +67,7 @@ describe('an input that cannot be read ends with 2, one line, and no output', ()
   it('a missing column, with the names that were looked for', async () => {
     put('bank-2.csv', table().replace('owner', 'holder'));
     expect(await refused()).toContain(
-      'bank-2.csv:1: no column for "owner" (looked for "owner"); if it is among the unused columns ("holder")',
+      'bank-2.csv:1: no column for "owner" (looked for "owner"); if "owner" is among the unused columns ("holder")',
     );
   });
   it('a quote that is never closed, with its line', async () => {

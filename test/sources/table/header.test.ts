@@ -40,15 +40,15 @@ describe('a field without a column stops the read, and the error', () => {
     const text = 'id,currency,charge,\nA,EUR,9,x\n';
     const hint = await hintFor(text);
     expect(hint).toBe(
-      'if it is among the unused columns ("charge", ""), rename that column; ' +
-        'if this source does not have it, add "constants": { "fee": "", "note": "" } to its dialect',
+      `if "fee" or "note" is among the unused columns ("charge", ""), rename that column or add it to the field's "columns"; ` +
+        'if this source has no "fee" or "note", add "constants": { "fee": "", "note": "" } to its dialect (see `concordat check --help`)',
     );
     expect(await feesOf(text, JSON.parse(`{${/"constants".*\}/.exec(hint)}}`))).toEqual([null]);
   });
 
   it('extends the constants that a dialect has, without showing them', async () =>
     expect(await hintFor('id,note\nA,x\n', { constants: { currency: 'EUR' } })).toBe(
-      'if this source does not have it, add "fee": "" to the "constants" of its dialect',
+      'if this source has no "fee", add "fee": "" to the "constants" of its dialect (see `concordat check --help`)',
     ));
 
   it('asks for a value if the field is required', async () =>
@@ -56,7 +56,7 @@ describe('a field without a column stops the read, and the error', () => {
 
   it('suggests no constant for a field with a debit column', async () =>
     expect(await hintFor('id,currency,in,out,note\n', { debits: { fee: 'out' } })).toBe(
-      'if it is among the unused columns ("in"), rename that column',
+      `if "fee" is among the unused columns ("in"), rename that column or add it to the field's "columns"`,
     ));
 
   it('does not quote a first row that may be a record', async () =>
@@ -94,3 +94,19 @@ describe('JSON', () => {
     expect(await feesOf(text, { constants: { fee: '', note: '' } })).toEqual([null]);
   });
 });
+
+it.each([
+  ['a.jsonl', '{"id":"A","currency":"EUR","note":"x"}', {}, true],
+  ['a.csv', 'id,currency,note,charge\n', { fee: '' }, true],
+  ['a.csv', 'id,currency,note\n', { fee: '' }, false],
+])(
+  '%s with %j and the constants %j has a notice about its empty field: %s',
+  async (name, text, constants, isNoted) => {
+    const source = await openSource(folder.write(name, text), {
+      schema,
+      dialect: defineDialect({ constants }),
+    });
+    const { notices } = await readSource(schema, source);
+    expect(notices.join().includes('no value, for fee')).toBe(isNoted);
+  },
+);
