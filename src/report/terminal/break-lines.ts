@@ -33,7 +33,7 @@ export function breakLines(
   const titles = new Map(
     outcome.schema.fields.map(({ name, columns }) => [name, isByKey ? printable(columns[0]!) : name]),
   );
-  const byState = countsByState(breaks).replace('divergent', '$& (decided against some bank)');
+  const byState = countsByState(breaks);
   const byColumn = mostFrequent(breaks.map(subjectOf)).map(
     ([name, count]) => `${titles.get(name) ?? name} ${grouped(count)}`,
   );
@@ -51,8 +51,9 @@ export function breakLines(
 }
 
 /** Returns the column of a break, or what is wrong with its whole row. */
-function subjectOf({ field, about, isRepeat }: NamedBreak): string {
+function subjectOf({ field, about, isRepeat, state, dissenters }: NamedBreak): string {
   if (isRepeat) return 'repeated row';
+  if (!field && state === 'divergent' && dissenters.length === 0) return 'hidden row that may be right';
   return field ?? (about === 'existence' ? 'missing row' : 'whole row');
 }
 

@@ -6,7 +6,7 @@ import { defineSchema, reconcile } from '../../../src/index.js';
 import { parseCsv } from '../../../src/sources/dialects/csv-parser.js';
 import { Folder } from '../../cli/folder.js';
 import { banksWith, entryOf, judge, judgeWords, type Told, toldBy } from './judge.js';
-import { FIELDS, type Files, hasBreak, keysOf, lineOf, type Table } from './oracle.js';
+import { FIELDS, type Files, hasBreak, isLone, keysOf, lineOf, type Table } from './oracle.js';
 import { filesOf, nameOf, type Scenario, schemaOf } from './scenario.js';
 
 export const objectsOf = (table: Table) => [...table].map(([id, cells]) => ({ id, ...cells }));
@@ -97,13 +97,14 @@ export async function throughCommand(scenario: Scenario, run = spawnCommand): Pr
     };
     const isPartial = told.notCompared.length > 0;
     const isBroken = [...keysOf(files)].some((key) => hasBreak(scenario, files, key));
+    const hasLoneKey = scenario.absence === 'abstain' && [...keysOf(files)].some((key) => isLone(files, key));
     const codes = [json.code, summary.code];
     return [
       ...judgeDryRun(scenario, files, told),
       ...judgeWords(summary.stdout, told),
       ...judgeWords(folder.text('out/report.html'), told),
       ...(isBroken && /Breaks +none/.test(summary.stdout) ? ['words: the summary has no breaks'] : []),
-      ...(isDeepStrictEqual(codes, [isBroken || isPartial, isPartial].map(Number))
+      ...(isDeepStrictEqual(codes, [isBroken || isPartial, isPartial || hasLoneKey].map(Number))
         ? []
         : [`gates: the exit codes are ${codes}`]),
       ...(renamingBank === undefined ? [] : await judgeRenaming(folder, nameOf(renamingBank), summarise)),

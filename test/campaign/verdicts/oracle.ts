@@ -132,10 +132,13 @@ export function isolatedBanks({ absence }: Terms, files: Files): string[] {
     .map(([bank]) => bank);
 }
 
+/** Returns whether exactly one file has a key. */
+export const isLone = (files: Files, key: string): boolean =>
+  [...files.values()].filter((table) => table.has(key)).length === 1;
+
 /** Returns the number of keys that only this bank holds, and that get a row nevertheless. */
 export function acceptedLoneKeys(terms: Terms, files: Files, bank: string): number {
-  const isLone = (key: string) => [...files.values()].filter((table) => table.has(key)).length === 1;
   return [...files.get(bank)!.keys()].filter(
-    (key) => isLone(key) && typeof fateOf(terms, files, key) === 'object',
+    (key) => isLone(files, key) && typeof fateOf(terms, files, key) === 'object',
   ).length;
 }
