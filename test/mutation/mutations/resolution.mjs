@@ -12,7 +12,7 @@ export const resolution = [
     ...SEARCH,
     name: 'output-adopted-from-f',
     fault: 'signs an output that only f executors have signed',
-    find: 'votes.aggregate(manifest.faults + 1)',
+    find: 'votes.aggregate(manifest.quorum - manifest.faults)',
     replace: 'votes.aggregate(manifest.faults)',
     alarm: /^validity: no honest function/,
   },

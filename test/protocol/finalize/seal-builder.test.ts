@@ -122,6 +122,31 @@ describe.each([
   );
 });
 
+it('one bank of three cannot get a false result endorsed by a bank that is still fetching the data', async () => {
+  const three = await consortium(3, 0);
+  const faulty = new Net(three).leader(0);
+  const [honest, leftOut] = others(three, faulty) as [number, number];
+  const net = new Net(three, {
+    datasets: others(three).map((bank) => sampleDataset(bank === leftOut ? { 2: 1 } : {}, 3)),
+    delay({ from, message: { type } }) {
+      if (from === leftOut && ['commitment', 'inclusion-request'].includes(type)) return null;
+      if (type === 'result' && from !== faulty) return 300;
+      return type === 'records' ? 900 : 100;
+    },
+  });
+  const input = net.input.bind(net);
+  net.input = (bank, given) => {
+    if (bank !== faulty || given.type !== 'reconciled') return input(bank, given);
+    return input(bank, { ...given, outcome: { ...given.outcome, root: new Uint8Array(32) } });
+  };
+  const { seal, outcome } = net
+    .start()
+    .run(60 * DELTA)
+    .output(honest, 'sealed')[0]!;
+  expect(seal.header.inputs).not.toContain(leftOut);
+  expect(seal).toMatchObject({ root: outcome?.root, executors: [honest, leftOut] });
+});
+
 describe('an executor that was left out and lacks the data', () => {
   /** Two banks are left out of the inputs and cannot catch up, and what two others vote is up to the test. */
   function leftOut(options: Pick<NetOptions, 'byzantine'> = {}, silent: readonly number[] = []): Net {
@@ -141,7 +166,7 @@ describe('an executor that was left out and lacks the data', () => {
   const out = (): number[] => others(fixture, leader).slice(0, 2);
   const inputs = (): number[] => others(fixture, ...out());
 
-  it('signs the result that f + 1 executors signed, so that f silent ones cannot stop the seal', () => {
+  it('signs the result that q − f executors signed, so that f silent ones cannot stop the seal', () => {
     const silent = inputs()
       .filter((bank) => bank !== leader)
       .slice(0, 2);
