@@ -11,7 +11,7 @@ function bundle(listed: number): Uint8Array {
   const list = new Uint8Array(PAIRS / 8);
   for (let i = 0; i < listed; i++) list[i >> 3]! |= 1 << (i & 7);
   const own = concatBytes(new Uint8Array(2), list, new Uint8Array(64));
-  const commitment = 2 + 1 + 32 + 32 + 1 + 32 + 64;
+  const commitment = 2 + 1 + 32 + 1 + 32 + 64;
   const silent = new Uint8Array(commitment + 32 + 32 + 64 + 1);
   return concatBytes(
     encode(varint, PAIRS),
