@@ -3,16 +3,17 @@ import { decodeFrame, encodeFrame } from '../../src/host/transport/channels.js';
 import { encodeSealedEpoch } from '../../src/protocol/sync/history-sync.js';
 import type { Output } from '../../src/protocol/wire/effects.js';
 import { Disk } from '../host/storage/disk.js';
-import { dealingConsortium, Net, others, sampleDataset } from '../protocol/fixtures/network.js';
+import { consortium, Net, others, sampleDataset } from '../protocol/fixtures/network.js';
 import { CalledNode } from './called-node.js';
 
 it('a node begins no epoch that its host did not ask for', async () => {
-  // A first draft has a bank's signature only if that bank deals.
-  const fixture = await dealingConsortium(4, 1);
+  const fixture = await consortium(4, 1);
   const { manifest, secrets, suite } = fixture;
-  const net = new Net(fixture).start().run();
-  const leader = net.leader(0);
-  const self = others(fixture, leader)[0]!;
+  // A draft has the banks' signatures only after view 0, so the first leader is absent.
+  const absent = new Net(fixture).leader(0);
+  const net = new Net(fixture, { absent: [absent] }).start().run();
+  const leader = net.leader(1);
+  const self = others(fixture, absent, leader)[0]!;
   const page = encodeSealedEpoch(manifest, net.output(leader, 'sealed')[0]!);
   // Its disk comes back from a copy made before epoch 0.
   let receive!: (from: number, bytes: Uint8Array) => void;
