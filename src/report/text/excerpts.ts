@@ -7,11 +7,11 @@ const WHITE_SPACE: Readonly<Record<string, string>> = { '\t': '<TAB>', '\n': '<L
 /** Spells out control and invisible characters, and writes `␣` for each space that is not alone between two words. */
 export function visibleText(text: string): string {
   return text
-    .replace(/ {2,}|^ | $/g, (spaces) => '␣'.repeat(spaces.length))
     .replace(
-      /(?! )[\p{Cc}\p{Cf}\p{Z}\p{DI}]/gu,
+      /(?! )[\p{Cc}\p{Cf}\p{Z}\p{DI}␣]/gu,
       (character) => WHITE_SPACE[character] ?? codePointLabel(character),
-    );
+    )
+    .replace(/ {2,}|^ | $/g, (spaces) => '␣'.repeat(spaces.length));
 }
 
 /**

@@ -6,6 +6,7 @@ import { widthOf } from '../../../src/report/text/layout.js';
 it.each([
   ['Alder Ltd', 'Alder Ltd'],
   [' Alder  Ltd ', '␣Alder␣␣Ltd␣'],
+  ['Alder␣', 'Alder<U+2423>'],
   ['a\tb\r\n', 'a<TAB>b<CR><LF>'],
   ['\u001b[2J\u00a0\u202e\u2028\ufe0f', '<U+001B>[2J<U+00A0><U+202E><U+2028><U+FE0F>'],
 ])('shows %j as %s', (text, shown) => expect(visibleText(text)).toBe(shown));
