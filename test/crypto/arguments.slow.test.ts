@@ -1,5 +1,6 @@
 // The internal primitives either return or throw a typed error, whatever data they are given. Backends, groups and
 // codecs come only from our own code, so they are bound and not varied.
+
 import * as blst from '@chainsafe/blst';
 import { describe, expect, it } from 'vitest';
 import { ProvenKey } from '../../src/crypto/bls/bls.js';
@@ -43,6 +44,7 @@ import {
   rowCommitment,
   statisticsProofCodec,
 } from '../../src/crypto/proofs/statistics-proof.js';
+import { feldman } from '../../src/crypto/sharing/basis.js';
 import * as pedersen from '../../src/crypto/sharing/pedersen.js';
 import * as shamir from '../../src/crypto/sharing/shamir.js';
 import * as sharing from '../../src/crypto/sharing/verifiable-sharing.js';
@@ -79,8 +81,8 @@ const shape = { n: 4, k: 2, f: 1 };
 const dealt = slices.deal({ ...shape, payload: bytes(9), context: bytes(2), entropy: secret });
 const dispersal = slices.Dispersal.accept(dealt.header, bytes(2), shape, 100);
 const sharingOptions = { threshold: 2, shares: 3, coefficients: bytes(48) };
-const shared = sharing.deal(sharing.feldman(), [5n], sharingOptions);
-const commitments = sharing.SharingCommitments.decode(sharing.feldman(), 2, shared.commitments);
+const shared = sharing.deal(feldman(), [5n], sharingOptions);
+const commitments = sharing.SharingCommitments.decode(feldman(), 2, shared.commitments);
 const proof = ell2.prove(secret, bytes(3));
 const { u8, list } = encoding;
 const subject = { binding: secret, columns: [{ mandatory: true, min: 0n, max: 9n }] };
@@ -314,12 +316,11 @@ const ROWS: Readonly<Record<string, Row>> = {
 
   'shamir.split': row(shamir.split, 5n, sharingOptions),
 
-  'sharing.feldman': row(sharing.feldman, 1),
   'sharing.pedersen': row(sharing.pedersen, 1),
-  'sharing.deal': row(sharing.deal.bind(null, sharing.feldman()), [5n], sharingOptions),
+  'sharing.deal': row(sharing.deal.bind(null, feldman()), [5n], sharingOptions),
   'sharing.addShares': row(sharing.addShares, [shared.shares[0], shared.shares[0]]),
   'sharing.SharingCommitments.decode': row(
-    sharing.SharingCommitments.decode.bind(null, sharing.feldman()),
+    sharing.SharingCommitments.decode.bind(null, feldman()),
     2,
     shared.commitments,
   ),

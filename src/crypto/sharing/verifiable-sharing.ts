@@ -1,6 +1,5 @@
-// Verifiable secret sharing (VSS) of vectors on Baby Jubjub, after Feldman (1987) and Pedersen (1991). The
-// two schemes differ only in their basis of generators. It builds on shamir.ts and pedersen.ts in this
-// folder.
+// Verifiable secret sharing (VSS) of vectors on Baby Jubjub, after Pedersen (1991), over a given basis of
+// generators. It builds on shamir.ts and pedersen.ts in this folder.
 import { expectList, expectObject, wrongType } from '../encoding/argument.js';
 import { expectBytes } from '../encoding/bytes.js';
 import { ConcordatError, messageOf } from '../encoding/error.js';
@@ -23,7 +22,7 @@ import {
 } from './shamir.js';
 
 /** @internal */
-export { type Basis, feldman, pedersen } from './basis.js';
+export { type Basis, pedersen } from './basis.js';
 
 /** The errors of dealing, decoding or adding sharings. */
 export type SharingError =

@@ -1,4 +1,5 @@
 // No error, log or copy of anything shows a secret.
+
 import { format, inspect } from 'node:util';
 import { serialize } from 'node:v8';
 import * as blst from '@chainsafe/blst';
@@ -15,6 +16,7 @@ import { createBankKeystore, openBankKeystore } from '../../../src/crypto/keys/b
 import { identity } from '../../../src/crypto/keys/identity.js';
 import { BankSecrets, deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
 import { decryptKeystore, encryptKeystore } from '../../../src/crypto/keys/keystore.js';
+import { feldman } from '../../../src/crypto/sharing/basis.js';
 import * as pedersen from '../../../src/crypto/sharing/pedersen.js';
 import { split } from '../../../src/crypto/sharing/shamir.js';
 import * as sharing from '../../../src/crypto/sharing/verifiable-sharing.js';
@@ -61,7 +63,7 @@ const wide = (count: number) => randomness('wide', count * WIDE_LENGTH);
 const cheap = { password, random, cost: 10 };
 const keystore = createBankKeystore(words, nobleBls, cheap);
 const sum = (secrets: readonly bigint[]) =>
-  sharing.deal(sharing.feldman(), secrets, { threshold: 2, shares: 3, coefficients: wide(1) });
+  sharing.deal(feldman(), secrets, { threshold: 2, shares: 3, coefficients: wide(1) });
 
 /** A refusal of every function that takes a secret, with the secret in what was wrong. */
 const refusals: Readonly<Record<string, () => unknown>> = {
@@ -133,7 +135,7 @@ const refusals: Readonly<Record<string, () => unknown>> = {
   'sharing.deal, a secret': () => sum([big]),
   'sharing.deal, the count': () => sum([number, number]),
   'sharing.deal, the randomness': () =>
-    sharing.deal(sharing.feldman(), [number], { threshold: 3, shares: 3, coefficients: marked(48) }),
+    sharing.deal(feldman(), [number], { threshold: 3, shares: 3, coefficients: marked(48) }),
   'sharing.addShares': () =>
     sharing.addShares([
       { x: 1, ys: [number] },

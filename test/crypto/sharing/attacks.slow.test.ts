@@ -1,4 +1,5 @@
 // Attacks from the literature, carried out: each works on the arithmetic underneath, and none on what is built on it.
+
 import * as blst from '@chainsafe/blst';
 import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { bytesToNumberBE } from '@noble/curves/utils.js';
@@ -10,8 +11,9 @@ import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { concatBytes, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { ORDER, scalarFromBytes, WIDE_LENGTH } from '../../../src/crypto/groups/babyjubjub.js';
 import { leafHash, MerkleTree, verifyInclusion } from '../../../src/crypto/merkle/merkle.js';
+import { feldman } from '../../../src/crypto/sharing/basis.js';
 import { split } from '../../../src/crypto/sharing/shamir.js';
-import { deal, feldman, SharingCommitments } from '../../../src/crypto/sharing/verifiable-sharing.js';
+import { deal, SharingCommitments } from '../../../src/crypto/sharing/verifiable-sharing.js';
 import { encodeG1, encodeG2, infinity, torsionG1, torsionG2 } from '../fixtures/bls-points.js';
 import { codeOf, combine, randomness, subsets } from '../fixtures/sharing-fixture.js';
 

@@ -12,13 +12,13 @@ import {
   ZERO,
 } from '../../../src/crypto/groups/babyjubjub.js';
 import { scalar as scalarCodec } from '../../../src/crypto/groups/scalars.js';
+import { feldman } from '../../../src/crypto/sharing/basis.js';
 import * as commitment from '../../../src/crypto/sharing/pedersen.js';
 import { MAX_SHARES } from '../../../src/crypto/sharing/shamir.js';
 import {
   addShares,
   type Basis,
   deal,
-  feldman,
   pedersen,
   SharingCommitments,
   type VectorShare,

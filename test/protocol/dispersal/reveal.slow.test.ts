@@ -179,3 +179,10 @@ it('all banks seal within 32Δ, and nobody is accused, if the leader hides the d
   expect(net.packets('timeout')).toEqual([]);
   expect(net.now).toBeLessThan(32 * DELTA);
 });
+
+it('all banks seal within 32Δ where votes go to all, if the leader withholds its votes and certificates from a dealer', () => {
+  const hidden = ['vote', 'proposal', 'certificate', 'seal', 'compact-seal'];
+  const hide = (packet: Packet) =>
+    packet.to === dealer && hidden.includes(packet.message.type) ? [] : [packet];
+  expect(run({ byzantine: { [calm.leader(0)]: hide } }).now).toBeLessThan(32 * DELTA);
+});
