@@ -90,20 +90,16 @@ const NOTICES_SHARE = 0.1;
 const ON_REVEALS = ['withdraw', 'open-selectively', 'wrong-key'];
 /** The share of scenarios with disputed keys in which the Byzantine banks also attack the opening of their payloads. */
 const REVEALS_SHARE = 0.2;
-/** Strategies against disputes, which are drawn only where Byzantine banks hold minority versions. */
-const ON_DISPUTES = [
-  'serve-nothing',
-  'false-reveal',
-  'frame-dealer',
-  'early-release-request',
-  'commit-after-draft',
-];
+/** Strategies that act before the decision, and leave the bank's own dispersal intact. */
+const BEFORE_DECISION = ['frame-dealer', 'early-release-request', 'commit-after-draft'];
+/** Strategies that spoil the opening of a valid dispersal, as those against reveals do. */
+const AFTER_DECISION = ['serve-nothing', 'false-reveal'];
+/** Strategies that are drawn only where Byzantine banks hold minority versions. */
+const ON_DISPUTES = [...BEFORE_DECISION, ...AFTER_DECISION];
 /** Strategies that falsify a dispersal, which changes a row only if no honest bank deals the same version. */
 const ON_DEALING = ['corrupt-slices', 'split-slices', 'bad-shares', 'withhold-slices'];
 /** The share of scenarios in which Byzantine banks hold minority versions. */
 const MINORITY_SHARE = 0.5;
-/** The share of those in which they also attack the disputes. */
-const DISPUTES_SHARE = 0.6;
 /** The number of consecutive losses that Δ allows for on lossy links. */
 const LOSSES_IN_DELTA = 3;
 
@@ -128,14 +124,16 @@ export function drawEpochScenario(seed: number, banks?: number, isGuarded = fals
   return withMinorityVersions(drawUnderAnyProfile(seed, banks, isGuarded));
 }
 
-/** In some scenarios, gives the Byzantine banks versions of their own, and often one more strategy, against the disputes. */
+/** In some scenarios, gives the Byzantine banks versions of their own, and one or two more strategies, against the disputes. */
 function withMinorityVersions(drawn: Scenario): Scenario {
   const random = new Random(drawn.seed).fork('minority versions');
   if (drawn.byzantine.length === 0 || !random.chance(MINORITY_SHARE)) return drawn;
   // Noise gives every bank its own amount, so each has a version to deal.
-  const scenario = { ...drawn, byzantineErrors: true, noise: 0.2 };
-  if (scenario.outages?.length || !random.chance(DISPUTES_SHARE)) return scenario;
-  return withStrategy(scenario, random.pick([...ON_DISPUTES, ...ON_REVEALS, ...ON_DEALING]));
+  const scenario = { ...drawn, byzantineErrors: true, noise: Math.max(0.2, 1 / drawn.records) };
+  // While an honest bank is down, an extra Byzantine bank must not withhold anything.
+  if (scenario.outages?.length) return scenario;
+  const attacked = withStrategy(scenario, random.pick([...ON_DEALING, ...ON_REVEALS, ...AFTER_DECISION]));
+  return random.chance(0.5) ? withStrategy(attacked, random.pick(BEFORE_DECISION)) : attacked;
 }
 
 function drawUnderAnyProfile(seed: number, banks: number | undefined, isGuarded: boolean): Scenario {
