@@ -251,8 +251,13 @@ describe('secrets that are overwritten after use', () => {
       return { ...module, keyedHash };
     });
     vi.doMock('@noble/ciphers/chacha.js', async (original) => {
-      const { chacha20poly1305 } = await original<typeof import('@noble/ciphers/chacha.js')>();
+      const { chacha20, chacha20poly1305 } = await original<typeof import('@noble/ciphers/chacha.js')>();
       return {
+        chacha20: (...args: Parameters<typeof chacha20>) => {
+          const stream = chacha20(...args);
+          derived!.push(args[0], stream);
+          return stream;
+        },
         chacha20poly1305: (...args: Parameters<typeof chacha20poly1305>) => {
           expect(args[0].some((byte) => byte !== 0)).toBe(true);
           dealt!.push(args[0]);
@@ -265,11 +270,11 @@ describe('secrets that are overwritten after use', () => {
     const options = { ...shape, payload: marked(9), context: marked(2), entropy: marked(32) };
     const { header, slices } = deal(options);
     expect(options).toEqual({ ...shape, payload: marked(9), context: marked(2), entropy: marked(32) });
-    // The seed, two halves of the secret and of the coefficient; and the key. What they are hashes of: see sha256.test.ts.
+    // The seed, the keys and outputs of the streams for the secret and for the coefficients, and the cipher's key.
     expect([derived!.length, dealt!.length]).toEqual([5, 1]);
     const opened = open(Dispersal.accept(header, marked(2), shape, 99), slices);
     expect(opened).toEqual({ verdict: 'opened', payload: marked(9) });
-    expect(dealt).toHaveLength(2);
+    expect([derived!.length, dealt!.length]).toEqual([7, 2]);
     for (const bytes of [...derived!, ...dealt!]) expect(bytes).toEqual(new Uint8Array(bytes.length));
   });
 });

@@ -20,7 +20,7 @@ import { RATE_LIMIT_TIMER } from '../../../src/protocol/wire/response-rate-limit
 import { PAGE_EPOCHS } from '../../../src/protocol/wire/statements.js';
 import { type LogEntry, logEntryCodec, recoveryLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { codeOf } from '../../code-of.js';
-import { consortium, dealingConsortium, type Fixture, Net } from '../fixtures/network.js';
+import { consortium, type Fixture, Net } from '../fixtures/network.js';
 
 const EPOCHS = 4;
 const LIFE = new Uint8Array(16).fill(5);
@@ -363,10 +363,9 @@ describe('a bank that lost its log', () => {
     expect(remembers.bank.hasAmnesia).toBe(false);
   });
 
-  it('detects the loss from a signature of its own that is not in the log, and stops signing at once', async () => {
-    // A first draft has a bank's signature only if that bank deals.
-    const fixture = await dealingConsortium(4, 1);
-    const net = new Net(fixture);
+  it('detects the loss from a signature of its own that is not in the log, and stops signing at once', () => {
+    // A draft has the banks' signatures only after view 0, so the first leader is absent.
+    const net = new Net(fixture, { absent: [new Net(fixture).leader(0)] });
     net.start().run();
     const draft = net.packets('draft')[0]!;
     const self = draft.message.draft.header.inputs.find((bank) => bank !== draft.from)!;

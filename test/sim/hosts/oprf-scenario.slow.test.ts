@@ -19,7 +19,12 @@ import { type Consortium, createConsortium, keysFrom } from '../../../src/virtua
 import type { EpochRecord } from '../../../src/virtual/epoch-record.js';
 import { Random } from '../../../src/virtual/random.js';
 import { calm } from '../../campaign/epochs/calm-scenario.js';
-import { drawScenario, ON_OPENINGS, ON_RESOLUTIONS } from '../../campaign/epochs/draw-scenario.js';
+import {
+  drawEpochScenario,
+  drawScenario,
+  ON_OPENINGS,
+  ON_RESOLUTIONS,
+} from '../../campaign/epochs/draw-scenario.js';
 import { EpochCampaign } from '../../campaign/epochs/run.js';
 import { CoalitionSearch, transcriptOf } from '../confidentiality/confidentiality-fixture.js';
 import { type Guesser, GuessSearch, type Intercepted } from '../confidentiality/guess-search.js';
@@ -340,7 +345,9 @@ describe('attacks on the OPRF', () => {
   });
 
   it('are drawn by the campaign under private, beside all others', () => {
-    const drawn = Array.from({ length: 3000 }, (_, seed) => drawScenario(seed)).filter(({ oprf }) => oprf);
+    const drawn = Array.from({ length: 3000 }, (_, seed) => drawEpochScenario(seed)).filter(
+      ({ oprf }) => oprf,
+    );
     const strategies = drawn.flatMap(({ byzantine }) => byzantine.flatMap((bank) => bank.strategies));
     const elsewhere: readonly string[] = [...ON_OPENINGS, ...ON_RESOLUTIONS];
     const applicable = Object.keys(adversaries).filter((name) => !elsewhere.includes(name));
