@@ -122,6 +122,38 @@ it('a change is refused if the next dialect is in doubt, does not fit, or comes 
   expect(await world.command(`node change --dialect ./next.json ${AT_A}`, 2)).toContain('requires --schema');
 });
 
+it('the schema’s entry does not replace a dialect with which the bank has overridden it', async () => {
+  const world = await OperatedWorld.create('a');
+  for (const [dialect, entry] of [
+    [DIALECT, {}],
+    [{}, DIALECT],
+    [{ decimal: ',' }, {}],
+  ]) {
+    setData(world, { dialect });
+    world.write('next.json', { ...SCHEMA, version: 2, dialects: { '*': entry } });
+    expect(await world.command(`node ${CHANGE} ${AT_A}`, 2)).toContain('choose with --dialect');
+  }
+});
+
+it('a change is refused while a condition would fail or select other rows, until --dialect restates it', async () => {
+  const world = await create();
+  world.alter('next.json', { dialects: {} });
+  const ownChange = `${CHANGE} --dialect ./own.json`;
+  world.write('own.json', { ...NEXT_DIALECT, where: ['status = A'] });
+  for (const [data, change, reason] of [
+    [{}, ownChange, 'neither a field nor one column'],
+    [{ asOf: 0 }, CHANGE, 'must name a date field'],
+    [{ where: ['fee = 1.50'] }, ownChange, 'may select other rows'],
+    [{ where: ['tax = 75'] }, CHANGE, 'may select other rows'],
+    [{ dialect: { ...DIALECT, where: ['FEE = 1.50'] } }, CHANGE, 'may select other rows'],
+  ] as const) {
+    setData(world, { dialect: DIALECT, ...data });
+    expect(await world.command(`node ${change} ${AT_A}`, 2)).toContain(reason);
+  }
+  world.write('own.json', { ...NEXT_DIALECT, where: ['fee = 150'] });
+  expect(await tableAfter(world, ownChange)).toBe(NEXT_TABLE);
+});
+
 it('a dialect that is carried over loses only its settings for the fields that are gone', () => {
   const general = { delimiter: ';', where: ['gone = 1'] };
   const ofGone = {
