@@ -9,6 +9,7 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { dialectFileOf, parseDialect } from '../../sources/bank-tables.js';
@@ -22,8 +23,15 @@ import { readJsonAs } from '../../system/json-file.js';
 import { type NodeConfig, shortId } from './config.js';
 import type { ConsortiumConfiguration } from './reconfiguration.js';
 
-/** The section `data` of `node.json`, with the path of the stored dialect if one has replaced `data.dialect`. */
-export type DataSettings = NonNullable<NodeConfig['data']> & { readonly storedDialect?: string };
+/** The section `data` of `node.json`, with the paths of the dialects that came with changes of schema. */
+export type DataSettings = NonNullable<NodeConfig['data']> & {
+  /** The dialect that has replaced `data.dialect`. */
+  readonly storedDialect?: string;
+  /** The stored dialect before that one. */
+  readonly earlierDialect?: string | undefined;
+  /** The file that the last change of schema should have left, and that an older backup lacks. */
+  readonly missingDialect?: string;
+};
 
 /** Returns the path of the dialect that comes with a successor manifest, if the schema changes. */
 export const successorDialect = (folder: string, consortiumId: Uint8Array): string =>
@@ -35,12 +43,16 @@ export const replacedDialectsFile = (stored: string): string =>
 
 /** Returns a node's `data` under a configuration, with the latest dialect that came with a successor manifest. */
 export function dataInForce(
-  config: Pick<NodeConfig, 'data' | 'successors'>,
+  config: Pick<NodeConfig, 'bank' | 'data' | 'successors'>,
   { manifest, previous }: ConsortiumConfiguration,
 ): DataSettings | undefined {
-  if (!config.data || !previous) return config.data;
+  if (!config.data || !previous || previous.manifest.indexOf(config.bank) < 0) return config.data;
   const storedDialect = successorDialect(config.successors, manifest.consortiumId);
-  return existsSync(storedDialect) ? { ...config.data, storedDialect } : dataInForce(config, previous);
+  const before = dataInForce(config, previous)!;
+  if (existsSync(storedDialect))
+    return { ...config.data, storedDialect, earlierDialect: before.storedDialect };
+  const hasSameSchema = equalBytes(manifest.schema.digest, previous.manifest.schema.digest);
+  return hasSameSchema ? before : { ...before, missingDialect: storedDialect };
 }
 
 /** The JSON of a dialect, which has not been validated. */
@@ -88,12 +100,14 @@ export function declaredDialect(
  */
 function readStoredDialect(stored: string, others: readonly DeclaredDialect[], schema: Schema): Dialect {
   const json = readJson(stored);
-  const known = [json, ...readJsonAs(v.array(v.unknown()), replacedDialectsFile(stored))];
+  const list = replacedDialectsFile(stored);
+  // A dialect that the operator has stored by hand has no list.
+  const known = [json, ...(existsSync(list) ? readJsonAs(v.array(v.unknown()), list) : [])];
   const edited = others.find((other) => !known.some((each) => isDeepStrictEqual(each, other.json)));
   if (edited)
     inputError(
       stored,
-      `it has replaced ${edited.file}, which was edited since: write the right dialect into this file, remove the other, and restart the node`,
+      `it has replaced ${edited.file}, which differs: write the right dialect into this file, remove the other, and restart the node`,
     );
   return parseDialect(schema, stored, '', json);
 }
@@ -106,7 +120,7 @@ export function dialectInForce(data: DataSettings, schema: Schema, epoch: number
   const { source, dialect: setting, storedDialect } = data;
   const files = filesBeside(source, epoch);
   if (storedDialect) {
-    const others = files.map(declaredIn);
+    const others = files.concat(data.earlierDialect ?? []).map(declaredIn);
     if (setting) others.push({ file: '"data.dialect"', json: setting });
     return { dialect: readStoredDialect(storedDialect, others, schema), declaredIn: storedDialect };
   }

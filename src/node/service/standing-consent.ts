@@ -4,7 +4,7 @@
  * while partition 0 consents to the same change. One file therefore gives or withdraws the consent for all.
  */
 
-import { dirname } from 'node:path';
+import { resolve } from 'node:path';
 import * as v from 'valibot';
 import { hexOf, integerIn } from '../../consortium/manifest/document-shapes.js';
 import type { Suite } from '../../consortium/signing/suite.js';
@@ -29,7 +29,7 @@ export const conditionFile = (consent: string): string =>
  * @throws `INPUT_UNREADABLE`, `USAGE_INVALID`
  */
 export function hasConsent(
-  { keys, successors }: Pick<NodeConfig, 'keys' | 'successors'>,
+  { manifest, successors }: Pick<NodeConfig, 'manifest' | 'successors'>,
   inForce: ConsortiumConfiguration,
   suite: Suite,
 ): boolean {
@@ -37,7 +37,8 @@ export function hasConsent(
   if (!existsSync(own)) return false;
   if (!existsSync(conditionFile(own))) return true;
   const { consortiumId, epoch } = readJsonAs(conditionShape, conditionFile(own));
-  const first = readConfig(partitionConfig(dirname(keys.keystore), 0)).orThrow();
+  // The manifest is `partitions/N/manifest.json` in the bank's folder, whereas the keystore may be kept elsewhere.
+  const first = readConfig(partitionConfig(resolve(manifest, '../../..'), 0)).orThrow();
   const leading = consentFile(first.successors, { chain: { epoch } });
   if (existsSync(leading)) return readJsonAs(successorShape, leading).consortiumId === consortiumId;
   // Once partition 0 has switched, a withdrawal could only split the partitions.

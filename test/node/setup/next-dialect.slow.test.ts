@@ -51,6 +51,9 @@ it('--dialect wins over the schema’s entry, outlasts a change of terms, and is
     fields: { ...NEXT_SCHEMA.fields, balance: undefined },
   });
   expect(await tableAfter(world, CHANGE, 3)).toBe('id,tax\n1,0.75\n2,0.75\n');
+  const { consortiumId } = world.json('a/successors/after-0.manifest.json');
+  world.write(`a/successors/${consortiumId!.slice(0, 16)}.dialect.json`, { decimal: ',' });
+  expect(await world.command(CHECK, 2)).toContain('dialect.json, which differs');
 });
 
 it('the next dialect applies beside an old dialect file, is corrected where the check says, and hides no other edit', async () => {
@@ -62,11 +65,11 @@ it('the next dialect applies beside an old dialect file, is corrected where the 
 
   const corrected = { ...NEXT_DIALECT, negate: ['tax'] };
   world.write('export.dialect.json', corrected);
-  expect(await world.command(CHECK, 2)).toContain('export.dialect.json, which was edited since');
+  expect(await world.command(CHECK, 2)).toContain('export.dialect.json, which differs');
   rmSync(world.at('export.dialect.json'));
   setData(world, { dialect: corrected });
   const said = await world.command(CHECK, 2);
-  expect(said).toContain('"data.dialect", which was edited since');
+  expect(said).toContain('"data.dialect", which differs');
   world.write(/the dialect is in (\S+)/.exec(said)![1]!.slice(world.path.length), corrected);
   setData(world, {});
   await world.runOnce(['a'], 2);
@@ -152,6 +155,35 @@ it('a change is refused while a condition would fail or select other rows, until
   }
   world.write('own.json', { ...NEXT_DIALECT, where: ['fee = 150'] });
   expect(await tableAfter(world, ownChange)).toBe(NEXT_TABLE);
+});
+
+it('a repeated command does not replace the dialect that the operator chose', async () => {
+  const world = await create();
+  world.alter('next.json', { dialects: {} });
+  world.write('own.json', NEXT_DIALECT);
+  const { ended } = await world.propose(['a'], `${CHANGE} --dialect ./own.json`);
+  expect(await world.command(`node ${CHANGE} ${AT_A}`, 2)).toContain('has another dialect for this change');
+  await world.runOnce(['a'], 1);
+  await ended;
+  expect(await world.sealedTable('a', 1)).toBe(NEXT_TABLE);
+});
+
+it('a node from a backup that predates the schema names the file for its dialect', async () => {
+  const world = await create();
+  await world.command('node backup ./a.tgz --config ./a/node.json');
+  const dialect = { impliedDecimals: { balance: 2, fee: 2, tax: 2 } };
+  world.alter('next.json', { fields: { ...SCHEMA.fields, ...NEXT_SCHEMA.fields }, dialects: { a: dialect } });
+  await tableAfter(world, CHANGE);
+  const succession = world.text('a/successors/1.succession.json');
+  rmSync(world.at('a'), { recursive: true });
+  await world.command('node restore ./a.tgz --out ./a');
+  world.write('a/successors/1.succession.json', succession);
+  const [, file] = /predates the schema: adapt it, move it to (\S+),/.exec(await world.command(CHECK))!;
+  world.write(file!.slice(world.path.length), dialect);
+  setData(world, {});
+  const said = await world.command(CHECK);
+  expect(said).toContain('"tax":"0.75"');
+  expect(said).not.toContain('predates');
 });
 
 it('a dialect that is carried over loses only its settings for the fields that are gone', () => {

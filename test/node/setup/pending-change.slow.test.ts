@@ -106,8 +106,11 @@ describe('a bank with two partitions', () => {
       expect(await world.sealedTable(node, 2)).toBe(expectedTable(2, { isNext: true, ids: [i + 1] }));
   });
 
-  it('withdraws a rotation for both, and consents again for both', async () => {
+  it('withdraws a rotation for both, and consents again for both, wherever its keystore is', async () => {
     const world = await create();
+    world.secret('elsewhere.json', world.text('a/a.keystore.json'));
+    for (const node of NODES)
+      world.alter(`${node}/node.json`, { keys: { keystore: world.at('elsewhere.json') } });
     await world.proposeRotation([FIRST]);
     const renew = world.withdraw('a');
     await world.runOnce(NODES, 1);
