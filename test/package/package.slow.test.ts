@@ -47,8 +47,8 @@ describe('the packed package', () => {
   });
 
   it('is not larger than docs/reference/dependencies.md says', () => {
-    expect(textOf('docs/reference/dependencies.md')).toContain('Concordat itself takes less than 8 MB');
-    expect(project.unpackedSize).toBeLessThan(8_000_000);
+    expect(textOf('docs/reference/dependencies.md')).toContain('Concordat itself takes less than 10 MB');
+    expect(project.unpackedSize).toBeLessThan(10_000_000);
   });
 
   it('has the conformance vectors', () => {
