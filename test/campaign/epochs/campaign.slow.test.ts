@@ -105,7 +105,9 @@ describe('scenarios generated from seeds', () => {
 
   it('have every strategy, mixes, triggers and kinds of fault in them', () => {
     const used = new Set(drawn.flatMap(({ byzantine }) => byzantine.flatMap(({ strategies }) => strategies)));
-    expect([...used, ...ON_RESOLUTIONS].sort()).toEqual(Object.keys(adversaries).sort());
+    expect([...used, ...ON_RESOLUTIONS].sort()).toEqual(
+      [...Object.keys(adversaries), 'hide-decision'].sort(),
+    );
     expect(
       share(drawn, ({ byzantine }) => byzantine.some(({ strategies }) => strategies.length > 1)),
     ).toBeGreaterThan(0.2);

@@ -41,6 +41,7 @@ const LEADING: ReadonlySet<string> = new Set([
   'copycat',
   'fork-schedule',
   'greedy-leader',
+  'hide-decision',
   'key-splitter',
   'lying-leader',
   'reorder-slots',
@@ -90,8 +91,8 @@ const NOTICES_SHARE = 0.1;
 const ON_REVEALS = ['withdraw', 'open-selectively', 'wrong-key'];
 /** The share of scenarios with disputed keys in which the Byzantine banks also attack the opening of their payloads. */
 const REVEALS_SHARE = 0.2;
-/** Strategies that act before the decision, and leave the bank's own dispersal intact. */
-const BEFORE_DECISION = ['frame-dealer', 'early-release-request', 'commit-after-draft'];
+/** Strategies that act up to the decision, and leave the bank's own dispersal intact. */
+const BEFORE_DECISION = ['frame-dealer', 'early-release-request', 'commit-after-draft', 'hide-decision'];
 /** Strategies that spoil the opening of a valid dispersal, as those against reveals do. */
 const AFTER_DECISION = ['serve-nothing', 'false-reveal'];
 /** Strategies that are drawn only where Byzantine banks hold minority versions. */

@@ -16,6 +16,7 @@ import { slowestNetwork } from '../worst-case-networks.js';
 import { BaseCoverage, type BaseSituation } from './base-coverage.js';
 import { checkCost, costOf, draftSketchBytes } from './costs.js';
 import { networkOf, startsOf } from './draw-scenario.js';
+import { hideDecision } from './hide-decision.js';
 import { datasetsOf, idsOf, parametersOf } from './inputs.js';
 import { type Configuration, ReconfigurationRun } from './reconfiguration.js';
 import { plannedRuns } from './runs.js';
@@ -88,7 +89,9 @@ export class EpochCampaign {
   constructor(
     suite: Suite,
     private readonly patience = PATIENCE,
-    private readonly customStrategies: Readonly<Record<string, Adversary>> = {},
+    private readonly customStrategies: Readonly<Record<string, Adversary>> = {
+      'hide-decision': hideDecision,
+    },
     private readonly keysOf = (name: string): BankKeys => drawKeys(suite.bls, new Random(name)),
   ) {
     this.#suite = { ...suite, bls: provingOnce(suite.bls) };
