@@ -47,9 +47,9 @@ export function removalDoubtsOf(
     );
     return { tiedIds: tied.map((each) => keyIdOf(outcome, each)) };
   }
-  // If f is 0, even an input that shared no key has supplied rows, which are lost when it is left out.
+  // A silent input may have supplied rows that it shared with nobody. Only a bank that was left out has surely supplied none.
   const newlySilent = silent.filter(
-    (now) => !silentBefore.some((then) => then.bank === now.bank && (then.isLeftOut || !now.isLeftOut)),
+    ({ bank }) => !silentBefore.some((then) => then.bank === bank && then.isLeftOut),
   );
   // A row had more than f holders, whereas an undecided key may have had only one.
   return { mayLackRows: newlySilent.length > faults, mayLackUndecidedKeys: silent.length > 0 };

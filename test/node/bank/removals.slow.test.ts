@@ -55,3 +55,10 @@ it.each([
   expect(await seal('p', 'p', null)).toEqual(['removed,q']);
   expect(await seal('p', 'p', 'p')).toEqual(['removed,t']);
 });
+
+it('exports that become empty one after the other remove no row', async () => {
+  const seal = consortium('ab', 'abstain');
+  await seal('pq', 'pq');
+  await seal('pq', '');
+  expect(await seal('', '')).toEqual(['undecided,p', 'undecided,q']);
+});
