@@ -31,6 +31,15 @@ it.each<[string, Scenario]>([
       keys: MISTAKES,
     },
   ],
+  [
+    'a lapsed break that other banks repeat much later',
+    {
+      ...DAILY,
+      absence: 'abstain',
+      outages: '... ... ... ... ... ... ... ... ...',
+      keys: ['zxy -xx -xx -xx -xx -xx -xx -xy -xx'],
+    },
+  ],
   ['exports drawn from a seed', drawScenario(1)],
 ])('no break vanishes, and no bank gets a false alarm, with %s', async (_, scenario) => {
   expect((await runScenario(scenario)).violations).toEqual([]);

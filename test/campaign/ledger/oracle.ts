@@ -5,6 +5,9 @@ import { MISSING, type Scenario } from './scenario.js';
 /** The value of a row whose field is unresolved. */
 export const UNRESOLVED = '?';
 
+/** The epochs after a difference within which a correction surely clears its break. */
+const EPOCHS_TO_CORRECT = 6;
+
 export class KeyOracle {
   /** The banks that this bank saw differ, and that have corrected nothing since. */
   readonly #uncorrected = new Set<string>();
@@ -16,7 +19,12 @@ export class KeyOracle {
   /** Whether all banks were inputs of the last epoch, and none of them differed. */
   #isQuiet = true;
   #mustBeOpen = false;
-  /** The banks that differed when none of the uncorrected ones had yet gone away. */
+  #hasDiffered = false;
+  /** The last epoch that began without a doubtful bank. */
+  #doubtfulSince = 0;
+  /** Whether a correction may have come too late to clear the break. */
+  #isOverdue = false;
+  /** The banks that differed in the last epoch. The list is kept while an uncorrected one of them is away. */
   #lastDiffering: readonly string[] = [];
 
   constructor(
@@ -30,14 +38,17 @@ export class KeyOracle {
    * @param cells the cell of each input
    * @param sealed the sealed value, {@link UNRESOLVED} or {@link MISSING}
    */
-  add(cells: ReadonlyMap<string, string>, sealed: string): void {
+  add(epoch: number, cells: ReadonlyMap<string, string>, sealed: string): void {
     const { absence, masterTable } = this.scenario;
+    if (this.#doubtful.size === 0) this.#doubtfulSince = epoch;
+    this.#isOverdue ||= epoch - this.#doubtfulSince > EPOCHS_TO_CORRECT;
     const inputs = [...cells.keys()];
     const holders = inputs.filter((bank) => cells.get(bank) !== MISSING);
     const isLackWrong = absence === 'vote' && 2 * holders.length >= inputs.length;
     const differing = inputs.filter((bank) =>
       holders.includes(bank) ? cells.get(bank) !== sealed : isLackWrong,
     );
+    this.#hasDiffered ||= differing.includes(this.reader);
     const isKnown = sealed !== MISSING || holders.includes(this.reader);
     const isFewHolders = holders.length <= (absence === 'vote' ? (inputs.length - 1) / 2 : 1);
     this.#isQuiet = differing.length === 0 && inputs.length === this.banks.length;
@@ -79,7 +90,9 @@ export class KeyOracle {
     if (this.#mustBeOpen && !isOpen) yield 'vanished: it is not open';
     if (!this.#isQuiet) return;
     if (isOpen) yield 'false alarm: it is open although no bank differs or is away';
+    if (this.#isOverdue && this.#hasDiffered) return;
     if (!this.#doubtful.has(this.reader) && isListed) yield 'false alarm: a bank that is right lists it';
-    if (this.#doubtful.size === 0 && !isCleared) yield 'false alarm: it is corrected, but not cleared';
+    if (!this.#isOverdue && this.#doubtful.size === 0 && !isCleared)
+      yield 'false alarm: it is corrected, but not cleared';
   }
 }

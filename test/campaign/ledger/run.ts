@@ -57,7 +57,7 @@ class Run {
         .map((history, key) => `${key},${this.#cell(history, epoch, node.name)}`)
         .filter((row) => !row.endsWith(MISSING));
       if (outage === 'u') rows.push('no number,x');
-      node.write('export.csv', `${['k,v', COMMON_ROW, ...rows].join('\n')}\n`);
+      node.write('export.csv', `${['k,v', ...(outage === 'e' ? [] : [COMMON_ROW, ...rows])].join('\n')}\n`);
       if (outage === 'd') node.computer.crash('power');
       else if (!node.isRunning) await node.start();
     }
@@ -90,7 +90,8 @@ class Run {
     const reader = this.#readers.get(node.name)!;
     for await (const result of node.handle!.results({ after: reader.epoch })) {
       const { epoch } = result;
-      const inputs = this.#banks.filter((bank) => this.#cell(outages, epoch, bank) === '.');
+      const inputs = this.#banks.filter((bank) => '.e'.includes(this.#cell(outages, epoch, bank)));
+      const empty = inputs.filter((bank) => this.#cell(outages, epoch, bank) === 'e');
       if (`${[...result.seal.inputs].sort()}` !== `${inputs}`)
         this.violations.push(`inputs: epoch ${epoch} has ${result.seal.inputs}, and not ${inputs}`);
       if (result.state === 'complete') {
@@ -98,7 +99,11 @@ class Run {
         for await (const { k, v } of result.rows) sealed.set(Number(k), String(v));
         for (const [key, history] of keys.entries()) {
           const cells = new Map(inputs.map((bank) => [bank, this.#cell(history, epoch, bank)]));
-          reader.oracles[key]!.add(cells, sealed.get(key) ?? MISSING);
+          // An empty export votes against every row, or else says as little as an absent bank.
+          for (const bank of empty)
+            if (this.scenario.absence === 'vote') cells.set(bank, MISSING);
+            else cells.delete(bank);
+          reader.oracles[key]!.add(epoch, cells, sealed.get(key) ?? MISSING);
         }
       }
       reader.epoch = epoch;

@@ -1,4 +1,4 @@
-// The scenarios of the campaign `ledger`: a week of exports of a daily table or a master table, with mistakes and outages.
+// The scenarios of the campaign `ledger`: up to eleven exports of a daily table or a master table, with mistakes and outages.
 import { Random } from '../../../src/virtual/random.js';
 
 /** The cell of a bank that lacks the row. */
@@ -8,27 +8,27 @@ export interface Scenario {
   readonly absence: 'vote' | 'abstain';
   readonly profile: 'shared' | 'guarded' | 'private';
   readonly masterTable: boolean;
-  /** One word for each epoch, with one character for each bank: `.` if it works, `d` if it is down, `u` if a row is unreadable. */
+  /** One word for each epoch, with one character for each bank: `.` if it works, `d` if it is down, `u` if a row is unreadable, `e` if its export is empty. */
   readonly outages: string;
   /** The history of each key, in the same form. A character is the bank's value, or {@link MISSING}. */
   readonly keys: readonly string[];
 }
 
-/** No break of so short a scenario outlives the epochs in which nodes look for its correction. */
-const EPOCHS = 7;
 const KEYS = 40;
 
 /** Returns the business day that each epoch exports. Now and then, the banks reconcile an earlier day again. */
 function drawDays(random: Random): number[] {
+  // Only in the longer scenarios can a break outlive the epochs in which nodes look for its correction.
+  const epochs = random.pick([5, 7, 11]);
   const days = [0];
-  while (days.length < EPOCHS) days.push(random.chance(0.4) ? random.pick(days) : days.length);
+  while (days.length < epochs) days.push(random.chance(0.4) ? random.pick(days) : days.length);
   return days;
 }
 
 /** Returns the true value of a key of a master table in each epoch. */
-function drawLife(random: Random): string[] {
+function drawLife(random: Random, epochs: number): string[] {
   const life = [random.pick(['x', 'x', MISSING])];
-  while (life.length < EPOCHS)
+  while (life.length < epochs)
     life.push(random.chance(0.3) ? random.pick(['x', 'w', MISSING]) : life.at(-1)!);
   return life;
 }
@@ -56,7 +56,9 @@ export function drawScenario(seed: number): Scenario {
     const booked = random.pick(days);
     const isExported = (epoch: number) => masterTable || days[epoch] === booked;
     const value = random.chance(0.2) ? MISSING : 'x';
-    const truth = masterTable ? drawLife(random) : days.map((day) => (day === booked ? value : MISSING));
+    const truth = masterTable
+      ? drawLife(random, days.length)
+      : days.map((day) => (day === booked ? value : MISSING));
     const careless = [random.pick(banks), ...banks.filter(() => random.chance(0.15))];
     const cells = banks.map((bank) =>
       careless.includes(bank) ? drawCells(random, truth, isExported) : truth,
@@ -64,8 +66,12 @@ export function drawScenario(seed: number): Scenario {
     return days.map((_, epoch) => cells.map((own) => own[epoch]).join('')).join(' ');
   });
   const outages = days.map(() => {
-    const away = banks.length > 2 && random.chance(0.35) ? random.pick(banks) : null;
-    return banks.map((bank) => (bank === away ? random.pick(['d', 'u']) : '.')).join('');
+    const spare = banks.length === 6 ? 2 : Number(banks.length > 2);
+    const away = random
+      .shuffle(banks)
+      .slice(0, spare)
+      .filter(() => random.chance(0.35));
+    return banks.map((bank) => (away.includes(bank) ? random.pick(['d', 'u', 'e']) : '.')).join('');
   });
   return {
     absence: random.pick(['vote', 'abstain'] as const),
