@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { termsOfFunction } from '../../../src/consortium/manifest/find-function.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
+import { DEAD_LINK_MS } from '../../../src/host/transport/limits.js';
 import { SOFTWARE_VERSION } from '../../../src/system/software.js';
 import { Cluster, type ClusterOptions } from '../../../src/testing/cluster.js';
 import { Random } from '../../../src/virtual/random.js';
@@ -74,7 +75,8 @@ async function scrapeReconciliation(): Promise<string[]> {
   }
   banks[0]!.apply([], new Date(Date.UTC(2026, 0, 1)));
   await banks[0]!.requestEpoch();
-  await clock.advance(40_000);
+  // Idle banks count as the cause of a halt only once a dead link would have been noticed.
+  await clock.advance(DEAD_LINK_MS + 10_000);
   return scrape();
 }
 
