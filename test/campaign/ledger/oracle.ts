@@ -24,7 +24,7 @@ export class KeyOracle {
   #doubtfulSince = 0;
   /** Whether a correction may have come too late to clear the break. */
   #isOverdue = false;
-  /** The banks that differed in the last epoch. The list is kept while an uncorrected one of them is away. */
+  /** The banks that differed in the last epoch. While an uncorrected one is away, it keeps those that have been away ever since. */
   #lastDiffering: readonly string[] = [];
 
   constructor(
@@ -74,7 +74,7 @@ export class KeyOracle {
       (bank) => !cells.has(bank) && this.#lastDiffering.includes(bank),
     );
     this.#mustBeOpen = (isKnown && differing.length > 0) || (this.#mustBeOpen && isAwaited);
-    if (!isAwaited) this.#lastDiffering = differing;
+    this.#lastDiffering = isAwaited ? this.#lastDiffering.filter((bank) => !cells.has(bank)) : differing;
     this.#sealed = sealed;
   }
 
