@@ -59,7 +59,7 @@ export function accusationStrategies() {
       const { slot } = draft.header;
       if (slot.view !== received.slot.view || slot.index !== received.slot.index) continue;
       const decoded = decodeDraft(context, draft);
-      if (!decoded) continue;
+      if (!decoded?.dealers.includes(input.from)) continue;
       const header = headerOf(decoded, input.from, received.dispersal);
       const forged = { ...header, commitment: new Uint8Array(32).fill(7) };
       return {
