@@ -7,6 +7,7 @@ import { formatKey } from '../../../src/data/schema/record.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
 import { datasetsOutcome } from '../../../src/sim/simulate/datasets-plan.js';
+import { defineDialect } from '../../../src/sources/dialects/dialect.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 import { describeWithExternalData, HAS_EXTERNAL_DATA } from '../../external-data.js';
 import { FAILED_BANKS_SCHEMA, readFailedBanks } from '../../fixtures/failed-banks.js';
@@ -30,9 +31,11 @@ const schema = defineSchema({
 const LARGEST = 5000n;
 const SPLIT = new Set([24735n, 6782n]);
 const FAULTS = 3;
+/** Not every copy has the last column. */
+const dialect = defineDialect({ constants: { last: '' } });
 
 const copies = (HAS_EXTERNAL_DATA ? readFailedBanks() : []).map(({ file, bytes }) => {
-  const { dataset } = readCsv(schema, bytes, { file, skipBadRows: true });
+  const { dataset } = readCsv(schema, bytes, { file, skipBadRows: true, dialect });
   const rows = dataset.entries.map(({ values }) => values);
   const kept = rows.filter(([cert]) => (cert as bigint) <= LARGEST || SPLIT.has(cert as bigint));
   return { id: file.replace('.csv', ''), dataset: Dataset.fromRecords(schema, kept) };
