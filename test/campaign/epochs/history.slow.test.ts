@@ -16,6 +16,8 @@ it.each(BASE_STRATEGIES)('every guarantee holds while %s acts', (strategy) => {
   const { violations, acted } = campaign.run({
     ...changing,
     byzantine: [{ bank: 0, strategies: [strategy], trigger: { kind: 'always' } }],
+    // A leader sends no commitment.
+    ...(strategy === 'other-base' && { firstLeader: 1 }),
     ...(needsFetcher && { epochs: 3, outages: [{ bank: 3, from: 0, afterMs: 0, until: 2 }] }),
   });
   expect(violations).toEqual([]);
