@@ -70,7 +70,7 @@ it('the next dialect applies beside an old dialect file, is corrected where the 
   setData(world, { dialect: corrected });
   const said = await world.command(CHECK, 2);
   expect(said).toContain('"data.dialect", which differs');
-  world.write(/the dialect is in (\S+)/.exec(said)![1]!.slice(world.path.length), corrected);
+  world.write(/the dialect is in (\S+):/.exec(said)![1]!.slice(world.path.length), corrected);
   setData(world, {});
   await world.runOnce(['a'], 2);
   expect(await world.sealedTable('a', 2)).toContain('1,3.25,-0.75');
