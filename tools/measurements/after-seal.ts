@@ -67,7 +67,7 @@ function requestsOf(
   const sizes = (whole: number) => FRACTIONS.map((fraction) => Math.ceil(fraction * whole));
   const requests: Message[] = [
     signMessage({ type: 'want', epoch, value }, context),
-    { type: 'release-request', certificate },
+    { type: 'release-request', certificate, dealers: [...context.manifest.banks.keys()] },
   ];
   for (const count of sizes(ids.length)) {
     requests.push(signMessage({ type: 'fetch', epoch, value, ids: ids.slice(0, count) }, context));

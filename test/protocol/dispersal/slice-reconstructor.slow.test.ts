@@ -50,7 +50,11 @@ const expectSame = (net: Net): void => {
 };
 
 function askAgain(net: Net, from: number, to: number, certificate: QuorumCertificate) {
-  const bytes = fixture.encode({ type: 'release-request', certificate });
+  const bytes = fixture.encode({
+    type: 'release-request',
+    certificate,
+    dealers: [...fixture.manifest.banks.keys()],
+  });
   const { send, output } = net.input(to, { type: 'message', from, bytes })!;
   return {
     released: send.filter((each) => fixture.decode(each.bytes).type === 'release').map((each) => each.to),
