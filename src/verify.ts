@@ -11,10 +11,10 @@
  * @module concordat/verify
  */
 
-export type { ErrorCode } from '../api/error-codes.js';
 export type { ManifestDocument } from './consortium/manifest/documents.js';
 export { ConcordatError, isConcordatError } from './crypto/encoding/error.js';
 export type { Totals } from './data/outcome/totals.js';
+export type { ErrorCode } from './error-codes.js';
 export type { SealDocument } from './protocol/seal/documents.js';
 export type { PartitionsDocument, VerifiedPartitions } from './protocol/seal/partitions.js';
 export type { VerifiedClaim, VerifiedReceipt } from './protocol/seal/receipts/claim.js';

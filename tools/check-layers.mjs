@@ -90,7 +90,7 @@ function readSources(root) {
       const imports = [...code.matchAll(IMPORT)]
         .filter(([text]) => !text.startsWith('export') || / from '|import\(/.test(text))
         // The generated type of error codes has no code and no imports, so it belongs to no layer.
-        .filter(([, typeOnly, specifier]) => !(typeOnly && specifier.endsWith('/api/error-codes.js')))
+        .filter(([, typeOnly, specifier]) => !(typeOnly && specifier.endsWith('/error-codes.js')))
         .map(([, typeOnly, specifier, dynamic]) => {
           const target = specifier ?? dynamic;
           const isFile = target.startsWith('.');

@@ -13,7 +13,7 @@ function withImports(start: string): string[] {
   // The generated list of error codes is no source.
   for (const file of files)
     for (const [, path] of textOf(file).matchAll(/(?:\bfrom |\bimport\()'(\.[^']+)\.js'/g))
-      if (!path!.endsWith('/api/error-codes')) files.add(`${posix.join(posix.dirname(file), path!)}.ts`);
+      if (!path!.endsWith('/error-codes')) files.add(`${posix.join(posix.dirname(file), path!)}.ts`);
   return [...files];
 }
 

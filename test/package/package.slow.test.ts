@@ -37,7 +37,7 @@ describe('the packed package', () => {
 
   it('has nothing that is only for work on the project', () => {
     const wanted =
-      /^(dist|circuits|conformance|examples|docs)\/|^(README|CHANGELOG|SECURITY)\.md$|^(LICENSE|package\.json|api\/error-codes\.d\.ts)$/;
+      /^(dist|circuits|conformance|examples|docs)\/|^(README|CHANGELOG|SECURITY)\.md$|^(LICENSE|package\.json)$/;
     expect(project.files.filter((file) => !wanted.test(file))).toEqual([]);
     expect(
       project.files.filter((file) =>

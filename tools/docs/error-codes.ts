@@ -18,10 +18,10 @@ const NOT_CODES = [
   /^(USE_EXISTING|READ_ONLY|LZ4_RAW|DICTIONARY_PAGE|FIXED_LEN_BYTE_ARRAY|TIME(STAMP)?_(MILLIS|MICROS))$/,
 ];
 
-/** Returns the text of every TypeScript file in `src`, by its path. */
+/** Returns the text of every TypeScript file in `src`, by its path. It omits the generated list, which would keep removed codes alive. */
 export function readSources(): Map<string, string> {
-  const paths = readdirSync('src', { recursive: true, encoding: 'utf8' }).filter((path) =>
-    path.endsWith('.ts'),
+  const paths = readdirSync('src', { recursive: true, encoding: 'utf8' }).filter(
+    (path) => path.endsWith('.ts') && `src/${path}` !== CODES_FILE,
   );
   return new Map(paths.sort().map((path) => [`src/${path}`, readFileSync(`src/${path}`, 'utf8')]));
 }
@@ -54,7 +54,7 @@ export function findCodes(sources: ReadonlyMap<string, string>): FoundCodes {
 }
 
 /** The generated declaration of the type `ErrorCode`. */
-export const CODES_FILE = 'api/error-codes.d.ts';
+export const CODES_FILE = 'src/error-codes.ts';
 
 /** Returns the text of {@link CODES_FILE}. */
 export const codesDeclaration = (found = findCodes(readSources())): string =>
