@@ -1,5 +1,5 @@
-// `node tools/readme-images.mjs [sweep|report]` updates the README. `sweep` runs the commands above its table of bytes, rewrites that
-// table, and plots the first command. `report` takes a screenshot of the report of `npm start`, which needs Chromium.
+// `node tools/readme-images.mjs [sweep|playground|report]` redraws the pictures in docs/images. `sweep` runs the commands above the
+// tutorial's table of profiles, rewrites that table, and plots the first command. The other two are screenshots, which need Chromium.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -8,9 +8,12 @@ import { cumulative, runsOf } from '../dist/report/model/sweep.js';
 import { byteSize, grouped } from '../dist/report/text/numbers.js';
 import { launchChromium } from './chromium.mjs';
 
-/** Matches the README's block of sweeps, and the table that follows it. */
+const TUTORIAL = 'docs/tutorials/message-sizes.md';
+/** Matches the tutorial's block of sweeps, and the table that follows it. */
 const SWEEPS_AND_TABLE = /```sh\n((?:npx concordat sweep .+\n)+)```\n\n((?:\|.+\n)+)/;
 const MAX_SCREENSHOT_BYTES = 120_000;
+/** The share of its run after which the playground is photographed. */
+const PLAYGROUND_MOMENT = 0.5;
 
 /** The lines of the plot, with their colours on a light and on a dark background. */
 const LINES = [
@@ -122,40 +125,68 @@ function sweepTable(rows) {
 }
 
 function writeSweep() {
-  const readme = readFileSync('README.md', 'utf8');
-  const [, block, table] = SWEEPS_AND_TABLE.exec(readme);
+  const tutorial = readFileSync(TUTORIAL, 'utf8');
+  const [, block, table] = SWEEPS_AND_TABLE.exec(tutorial);
   const commands = block.trim().split('\n');
   const results = commands.map((command) =>
     JSON.parse(node('dist/cli/main.js', ...command.split(' ').slice(2), '--json')),
   );
-  writeFileSync('README.md', readme.replace(table, sweepTable(results.flatMap(({ rows }) => rows))));
+  writeFileSync(TUTORIAL, tutorial.replace(table, sweepTable(results.flatMap(({ rows }) => rows))));
   writeFileSync('docs/images/sweep.svg', sweepSvg(results[0], commands[0]));
 }
 
-async function writeScreenshot() {
-  node('tools/start.mjs');
+/** Opens `url`, and saves the picture that `capture` takes of that page. */
+async function writeScreenshot(name, url, capture) {
   // Text in shades of grey makes a smaller file.
   const browser = await launchChromium(['--disable-lcd-text']);
   try {
-    const page = await browser.newPage({ viewport: { width: 1200, height: 800 }, colorScheme: 'light' });
-    await page.goto(pathToFileURL('out/report.html').href);
-    // The picture ends below the verdict and the note that this is a dry run.
-    const { y, height } = await page.locator('.origin').boundingBox();
-    const png = await page.screenshot({ clip: { x: 0, y: 0, width: 1200, height: y + height + 12 } });
+    // With reduced motion, the playground does not start to play by itself.
+    const page = await browser.newPage({
+      viewport: { width: 1200, height: 800 },
+      colorScheme: 'light',
+      reducedMotion: 'reduce',
+    });
+    page.setDefaultTimeout(120_000);
+    await page.goto(url);
+    const png = await capture(page);
     if (png.length > MAX_SCREENSHOT_BYTES)
       throw new Error(`the screenshot is too large: ${byteSize(png.length)}`);
-    writeFileSync('docs/images/report.png', png);
+    writeFileSync(`docs/images/${name}.png`, png);
   } finally {
     await browser.close();
   }
 }
 
-const IMAGES = { sweep: writeSweep, report: writeScreenshot };
+/** Photographs the report of `npm start`, down to the note that this is a dry run. */
+function writeReport() {
+  node('tools/start.mjs');
+  return writeScreenshot('report', pathToFileURL('out/report.html').href, async (page) => {
+    const { y, height } = await page.locator('.origin').boundingBox();
+    return page.screenshot({ clip: { x: 0, y: 0, width: 1200, height: y + height + 12 } });
+  });
+}
+
+/** Photographs the attack with which the playground opens, while messages are in flight. */
+function writePlayground() {
+  return writeScreenshot('playground', pathToFileURL('dist/playground/index.html').href, async (page) => {
+    await page.setViewportSize({ width: 1000, height: 1200 });
+    await page.locator('#status', { hasText: 'All four' }).waitFor();
+    const end = Number(await page.getAttribute('#position', 'max'));
+    await page.fill('#position', String(Math.round(PLAYGROUND_MOMENT * end)));
+    await page.locator('#position').blur();
+    const theatre = await page.locator('#theatre').boundingBox();
+    const outcome = await page.locator('.outcome').boundingBox();
+    return page.screenshot({ clip: { ...theatre, height: outcome.y - theatre.y - 2 } });
+  });
+}
+
+const IMAGES = { sweep: writeSweep, playground: writePlayground, report: writeReport };
 
 process.chdir(resolve(import.meta.dirname, '..'));
 mkdirSync('docs/images', { recursive: true });
 for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(IMAGES)) {
-  if (!Object.hasOwn(IMAGES, name)) throw new Error(`there is no image "${name}"; choose sweep or report`);
+  if (!Object.hasOwn(IMAGES, name))
+    throw new Error(`there is no image "${name}"; choose sweep, playground or report`);
   await IMAGES[name]();
   console.log(`wrote the ${name} image to docs/images`);
 }

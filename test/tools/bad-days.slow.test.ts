@@ -1,21 +1,21 @@
 import { describe, expect, it } from 'vitest';
 import { adversaries } from '../../src/sim/index.js';
 import { MILD_DAYS, measureDay } from '../../tools/measurements/bad-day-cases.js';
-import { withBadDays } from '../../tools/measurements/readme-excerpt.js';
+import { COSTS_PAGE, withBadDays } from '../../tools/measurements/bad-days-excerpt.js';
 import { textOf } from '../package/documents.js';
 
 describe('the table that `npm run measure -- bad-days` writes', () => {
   const measurements = textOf('docs/generated/measurements.md');
-  const readme = textOf('README.md');
+  const costs = textOf(COSTS_PAGE);
 
-  it('has the rows that the README shows', () => {
-    expect(readme).toBe(withBadDays(readme, measurements));
+  it('has the rows that the page on costs shows', () => {
+    expect(costs).toBe(withBadDays(costs, measurements));
   });
 
-  it('corrects a row of the README that differs', () => {
-    const edited = readme.replace('are silent | ', 'are silent | 1');
-    expect(edited).not.toBe(readme);
-    expect(withBadDays(edited, measurements)).toBe(readme);
+  it('corrects a row of the page on costs that differs', () => {
+    const edited = costs.replace('are silent | ', 'are silent | 1');
+    expect(edited).not.toBe(costs);
+    expect(withBadDays(edited, measurements)).toBe(costs);
   });
 
   it.each(MILD_DAYS)('has the current figures of seven banks: $name', async (day) => {

@@ -7,7 +7,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { writeSection } from '../bench/sections.js';
-import { withBadDays } from './readme-excerpt.js';
+import { COSTS_PAGE, withBadDays } from './bad-days-excerpt.js';
 
 const FILE = 'docs/generated/measurements.md';
 
@@ -19,8 +19,8 @@ interface Measurement {
   readonly program: string;
   /** Marks output that is not Markdown, and so goes into a code block. */
   readonly isPlainText?: boolean;
-  /** Returns the README with its excerpt of the new section. */
-  readonly updateReadme?: (readme: string, section: string) => string;
+  /** Returns the page on costs with its excerpt of the new section. */
+  readonly updateCostsPage?: (page: string, section: string) => string;
 }
 
 const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
@@ -46,7 +46,7 @@ const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
       'To find the costliest attacks, *f* of seven banks ran each built-in strategy for two epochs, between which 1% of the records changed. Strategies are ranked by the bytes that honest banks sent in the costlier epoch, because an attacker can itself send as many as it likes. The first three then ran among 31 banks. This is no upper bound: another size, seed or mix of strategies may cost more, and some strategies act only on disputed keys, as leaders, or with features that are off by default.',
     ].join('\n\n'),
     program: 'tools/run.mjs tools/measurements/bad-days.ts',
-    updateReadme: withBadDays,
+    updateCostsPage: withBadDays,
   },
   'after-seal': {
     title: 'Requests after the seal',
@@ -130,6 +130,6 @@ for (const name of names) {
     continue;
   }
   writeSection(FILE, section);
-  const { updateReadme } = MEASUREMENTS[name]!;
-  if (updateReadme) writeFileSync('README.md', updateReadme(readFileSync('README.md', 'utf8'), section));
+  const { updateCostsPage } = MEASUREMENTS[name]!;
+  if (updateCostsPage) writeFileSync(COSTS_PAGE, updateCostsPage(readFileSync(COSTS_PAGE, 'utf8'), section));
 }
