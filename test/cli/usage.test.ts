@@ -126,6 +126,11 @@ describe('help', () => {
     for (const line of stdout.split('\n')) expect(line.length).toBeLessThanOrEqual(80);
   });
 
+  it('is printed if no command is given', async () => {
+    const { stdout } = await concordat(cwd, '--help');
+    expect(await concordat(cwd)).toMatchObject({ code: 0, stdout, stderr: '' });
+  });
+
   it('groups the commands by who uses them, and says how to list the adversaries where they can be named', async () => {
     const { stdout } = await concordat(cwd, '--help');
     expect(stdout).toMatch(

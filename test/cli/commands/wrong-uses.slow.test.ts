@@ -78,7 +78,6 @@ const withSchema = (schema: string): string[] => [
 
 /** Arguments, and what the one line on stderr must say of them. */
 const WRONG: readonly (readonly [string[], string])[] = [
-  [[], 'no command is given; `concordat --help` lists the commands'],
   [['recon'], "unknown command 'recon'; see `concordat --help`"],
   [['simulat'], 'Did you mean simulate?'],
   [['constructor'], "unknown command 'constructor'"],
