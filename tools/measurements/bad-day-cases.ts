@@ -74,7 +74,7 @@ async function runRandomHalves(banks: number): Promise<Report> {
 export const attack = (strategy: string, epochs: number): GeneratedPlanOptions => ({
   adversaries: [strategy],
   records: RECORDS,
-  change: 0.01,
+  churn: 0.01,
   epochs,
 });
 

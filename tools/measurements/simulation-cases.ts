@@ -5,7 +5,7 @@ import { type GeneratedPlanOptions, simulationReport } from '../../src/sim/simul
 export const CASES: readonly GeneratedPlanOptions[] = [
   { banks: 4, records: 1000 },
   { banks: 4, records: 1000, statistics: 'none' },
-  { banks: 4, records: 1000, epochs: 2, change: 0.01 },
+  { banks: 4, records: 1000, epochs: 2, churn: 0.01 },
   { banks: 10, records: 1000 },
   { banks: 10, records: 1000, statistics: 'none' },
   { banks: 10, records: 10000 },
@@ -16,7 +16,7 @@ export const CASES: readonly GeneratedPlanOptions[] = [
   { banks: 4, records: 200, adversaries: ['silent'], seed: 2 },
   { banks: 4, records: 200, adversaries: ['censor'], seed: 2 },
   { banks: 4, records: 200, profile: 'private' },
-  { banks: 4, records: 200, profile: 'private', epochs: 2, change: 0.01 },
+  { banks: 4, records: 200, profile: 'private', epochs: 2, churn: 0.01 },
 ];
 
 export const COLUMNS = [

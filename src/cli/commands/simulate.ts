@@ -64,7 +64,7 @@ export function define(command: Command): void {
     )
     .option('--seed <n>', 'seed of the data, the keys, the network and the adversaries', wholeNumber(0), 1)
     .option('--epochs <n>', 'number of consecutive epochs', wholeNumber(1), 1)
-    .option('--change <share>', 'share of records that change between epochs (default: all are new)', share);
+    .option('--churn <share>', 'share of records that change between epochs (default: 0.01)', share);
   addDryRunOptions(addNetworkOptions(command))
     .addOption(choice('--protocol <name>', 'protocol to run', PROTOCOLS).default('concordat'))
     .option('--report <file.html>', 'write a page with plots')

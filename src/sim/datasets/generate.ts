@@ -121,32 +121,32 @@ export function generate(options: GenerateOptions): GeneratedDatasets {
 export interface GenerateEpochsOptions extends GenerateOptions {
   /** The number of epochs, 1 or more. */
   readonly epochs: number;
-  /**
-   * The fraction of records, from 0 to 1, that change between epochs. If omitted, every epoch has entirely
-   * new records.
-   */
-  readonly change?: number;
+  /** The fraction of records, from 0 to 1, that change between epochs. */
+  readonly churn: number;
   /** Supplies the true table of the first epoch. All calls that share a cache must have the same seed and schema. */
   readonly truths?: TruthCache | undefined;
 }
 
+/** The share of records that change between epochs, unless `simulate` or `sweep` is given another. */
+export const DEFAULT_CHURN = 0.01;
+
 /**
  * Generates the datasets of consecutive epochs, each like {@link generate}.
  *
- * With `change`, the true table of each later epoch is the previous one with that fraction of its records
+ * The true table of each later epoch is the previous one with the fraction `churn` of its records
  * changed in one field outside the key. The banks have fixed their old errors and make the same number of new
  * ones, so one epoch predicts the number of differences in the next, but not their location. The first epoch
- * does not depend on `change`.
+ * does not depend on `churn`.
  * The caller must have checked the options, as `checkDataOptions` does.
  */
 export function generateEpochs(options: GenerateEpochsOptions): GeneratedDatasets[] {
-  const { epochs, change } = options;
+  const { epochs, churn } = options;
 
   let last: Truth | undefined;
   return Array.from({ length: epochs }, (_, epoch) => {
     const own = { ...options, random: options.random.fork(`data/${epoch}`) };
     if (last === undefined) last = options.truths?.get(own) ?? drawTruth(own);
-    else last = change === undefined ? drawTruth(own) : changeTruth(last, change, own.random.fork('changes'));
+    else last = changeTruth(last, churn, own.random.fork('changes'));
     return datasetsOf(last, own);
   });
 }

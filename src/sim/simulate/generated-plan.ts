@@ -9,7 +9,7 @@ import { DRY_RUN_OPTIONS, type DryRunOptions, setUpDryRun } from '../../virtual/
 import { Random } from '../../virtual/random.js';
 import { resolveAdversary } from '../adversaries/adversaries.js';
 import type { Adversary } from '../adversaries/adversary.js';
-import { generateEpochs, type TruthCache } from '../datasets/generate.js';
+import { DEFAULT_CHURN, generateEpochs, type TruthCache } from '../datasets/generate.js';
 import { checkDataOptions, type DataOptions, shareOption } from './generate-datasets.js';
 import {
   booleanOption,
@@ -40,10 +40,10 @@ export interface GeneratedOptions extends DataOptions {
   /** The number of consecutive epochs; 1 by default. */
   readonly epochs?: number;
   /**
-   * The share of records that change from one epoch to the next. Banks make new errors in each epoch. By default every epoch has
-   * entirely new records.
+   * The share of records that change from one epoch to the next, from 0 to 1; 0.01 by default, as in `sweep`.
+   * Banks make new errors in each epoch.
    */
-  readonly change?: number;
+  readonly churn?: number;
 }
 
 /** The options of a simulation on generated data. */
@@ -61,7 +61,7 @@ const OPTIONS: Readonly<Record<keyof GeneratedPlanOptions, true | 'internal'>> =
   adversaries: true,
   seed: true,
   epochs: true,
-  change: true,
+  churn: true,
   ...NETWORK_OPTIONS,
   ...DRY_RUN_OPTIONS,
 };
@@ -95,7 +95,7 @@ export async function planOnGeneratedData(
   const seed = integerOption('seed', options.seed ?? 1, 0, Number.MAX_SAFE_INTEGER);
   const shape = checkDataOptions(options, banks);
   const { records, divergence, disputed, noise } = shape;
-  const changing = options.change === undefined ? {} : { change: shareOption('change', options.change) };
+  const churn = shareOption('churn', options.churn ?? DEFAULT_CHURN);
   const network = networkOf(options, banks);
 
   const random = new Random(seed);
@@ -103,7 +103,7 @@ export async function planOnGeneratedData(
   const chosen = places.slice(0, byzantine).sort((a, b) => a - b);
   const adversaries = new Map(chosen.map((bank, i) => [bank, named[i % named.length]!]));
   const honest = places.filter((bank) => !adversaries.has(bank)).sort((a, b) => a - b);
-  const data = generateEpochs({ ...shape, ...changing, banks, faults, random, honest, epochs, truths });
+  const data = generateEpochs({ ...shape, churn, banks, faults, random, honest, epochs, truths });
   const epochDatasets = data.map(({ datasets }) => datasets);
   const setup = await setUpDryRun(options, { schema: data[0]!.schema, faults, seed, epochs: epochDatasets });
   return {
@@ -124,7 +124,7 @@ export async function planOnGeneratedData(
       ...(options.disputed === undefined ? {} : { disputed }),
       ...(options.noise === undefined ? {} : { noise }),
       epochs,
-      ...changing,
+      ...(epochs > 1 && { churn }),
     },
     compress: booleanOption('compress', options.compress),
   };

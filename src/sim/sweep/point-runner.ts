@@ -26,7 +26,7 @@ export class PointRunner {
     const { adversary, ...options } = point;
     const adversaries = attacks.get(adversary)!;
     const plan = await planOnGeneratedData(
-      { ...options, ...networkOptions, adversaries, seed, epochs, change: churn },
+      { ...options, ...networkOptions, adversaries, seed, epochs, churn },
       this.#truths,
     );
     const consortium = new MeasuredConsortium({

@@ -67,8 +67,8 @@ export function datasetsOf(scenario: Scenario, epoch: number): GeneratedDatasets
   const honest = honestOf(banks, scenario.byzantineErrors ? [] : scenario.byzantine);
   const options = { banks, faults, records, divergence, disputed, noise, absence, authority, random, honest };
   const { history, oprf } = scenario;
-  const untilNow = (change: number) =>
-    generateEpochs({ ...options, random: new Random(seed), epochs: epoch + 1, change });
+  const untilNow = (churn: number) =>
+    generateEpochs({ ...options, random: new Random(seed), epochs: epoch + 1, churn });
   let generated: GeneratedDatasets;
   if (history) generated = applyHistory(history, untilNow(history.changed), seed);
   else generated = oprf ? untilNow(0.3)[epoch]! : generate(options);

@@ -46,7 +46,7 @@ describe('simulate', () => {
       ...SMALL,
       '--epochs',
       '2',
-      '--change',
+      '--churn',
       '0.1',
       '--compress',
       '--json',
@@ -56,7 +56,7 @@ describe('simulate', () => {
       agreement: true,
       accuracy: 1,
       violations: [],
-      parameters: { change: 0.1 },
+      parameters: { churn: 0.1 },
     });
     for (const { rounds, roundsToSeal } of report.byEpoch) expect(roundsToSeal).toBeGreaterThan(rounds);
     expect(report.naive.compressedBytes).toBeLessThan(report.naive.bytes);

@@ -43,7 +43,7 @@ it.each(['shared', 'guarded', 'private'] as const)(
       divergence: 0.2,
       disputed: 0.2,
       epochs: 2,
-      change: 0.3,
+      churn: 0.3,
       profile,
       proofs: 'required',
       prover: 'stand-in',

@@ -20,23 +20,21 @@ function differences(a: Dataset, b: Dataset): unknown[] {
 }
 
 describe('the datasets of several epochs', () => {
-  it('are generated independently without the change option, which does not affect the first epoch', () => {
-    const own = (epoch: number) =>
-      generate({ ...options, random: new Random(1).fork(`data/${epoch}`) }).datasets;
-    for (const epochs of [generateEpochs(options), generateEpochs({ ...options, change: 0.5 }).slice(0, 1)])
-      for (const [epoch, { datasets }] of epochs.entries())
-        expect(own(epoch).flatMap((dataset, bank) => differences(dataset, datasets[bank]!))).toEqual([]);
+  it.each([0, 0.5])('begin with an epoch that a churn of %d does not affect', (churn) => {
+    const alone = generate({ ...options, random: new Random(1).fork('data/0') }).datasets;
+    const { datasets } = generateEpochs({ ...options, churn })[0]!;
+    expect(alone.flatMap((dataset, bank) => differences(dataset, datasets[bank]!))).toEqual([]);
   });
 
   it.each([0, 0.1, 1])(
     'differ from the previous epoch in the fraction %d of records, with the same number of errors on other keys',
-    (change) => {
-      const epochs = generateEpochs({ ...options, change });
+    (churn) => {
+      const epochs = generateEpochs({ ...options, churn });
       const errors = epochs.map(({ truth, datasets }) =>
         datasets.flatMap((dataset) => differences(dataset, truth)),
       );
       for (const epoch of [1, 2]) {
-        expect(differences(epochs[epoch]!.truth, epochs[epoch - 1]!.truth)).toHaveLength(200 * change);
+        expect(differences(epochs[epoch]!.truth, epochs[epoch - 1]!.truth)).toHaveLength(200 * churn);
         expect(errors[epoch]).toHaveLength(8);
         expect(errors[epoch]).not.toEqual(errors[epoch - 1]);
       }

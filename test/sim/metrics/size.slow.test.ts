@@ -45,10 +45,10 @@ describe('the size of messages', () => {
   });
 
   it('an epoch that follows another takes 125 kB among ten banks, and less than naive broadcast of 24 records among four', async () => {
-    const second = await simulationReport({ banks: 10, records: 1000, epochs: 2, change: 0.01 });
+    const second = await simulationReport({ banks: 10, records: 1000, epochs: 2, churn: 0.01 });
     expect(second.bytes.total).toBeLessThan(125_000);
     expect(
-      ratio(await simulationReport({ banks: 4, records: 24, divergence: 0, epochs: 2 })),
+      ratio(await simulationReport({ banks: 4, records: 24, divergence: 0, epochs: 2, churn: 1 })),
     ).toBeGreaterThan(1);
   });
 

@@ -187,7 +187,7 @@ describe('the seed', () => {
 
 describe('several epochs', () => {
   it('run one after the other, each on data of its own, under leaders that change', async () => {
-    const report = await simulationReport({ ...small, epochs: 3 });
+    const report = await simulationReport({ ...small, epochs: 3, churn: 1 });
     expectSound(report);
     expect(report.epochs).toBe(3);
     // Each epoch counts its own delays.
@@ -203,7 +203,7 @@ describe('several epochs', () => {
 
   it('hold every guarantee while the same banks go on lying, through leaders good and bad', async () => {
     const adversaries = ['lying-leader', 'equivocate'];
-    const report = await simulationReport({ banks: 7, records: 60, epochs: 3, adversaries });
+    const report = await simulationReport({ banks: 7, records: 60, epochs: 3, churn: 1, adversaries });
     expect(report.violations).toEqual([]);
     expect(report.byEpoch.map(({ agreement }) => agreement)).toEqual([true, true, true]);
     expect(report.perBank.every(({ honest, evidence }) => !honest || evidence.length === 0)).toBe(true);
@@ -340,7 +340,7 @@ describe('options that make no sense', () => {
     ['divergence', [-0.01, 1.01, Number.NaN, 'x']],
     ['disputed', [-0.01, 0.995, 1.01, Number.NaN, 'x']],
     ['noise', [-0.01, 1.01, Number.NaN, 'x']],
-    ['change', [-0.01, 1.01, Number.NaN, 'x']],
+    ['churn', [-0.01, 1.01, Number.NaN, 'x']],
     ['disclosureRateLimit', [-1, 0.5, 2 ** 32, Number.NaN, '7']],
     ['network', ['lan', '', 'toString', 7]],
     ['statistics', ['all', '']],

@@ -36,7 +36,7 @@ describe('sweep', () => {
         adversaries,
         seed,
         epochs: epoch,
-        change: churn,
+        churn,
         compress: true,
       });
       expect(row).toMatchObject({
@@ -63,7 +63,7 @@ describe('sweep', () => {
     { network: { ...networkPreset('lossy', { banks: 4 }), loss: 0.2 } },
   ] as const)('takes the same adversaries and network as simulate (%#)', async (network) => {
     const options = { ...network, adversaries: [mute] };
-    const { report } = await simulate({ ...options, banks: 4, records: 20, change: 0.01, compress: true });
+    const { report } = await simulate({ ...options, banks: 4, records: 20, compress: true });
     const { bytes: naiveBytes, compressedBytes: naiveCompressedBytes } = report.naive;
     expect(await sweep({ ...options, banks: [4], records: [20] })).toMatchObject({
       network: 'lossy',
@@ -73,7 +73,7 @@ describe('sweep', () => {
 
   it('runs a list of strategies together', async () => {
     const adversaries = [mute, 'falsify'] as const;
-    const { report } = await simulate({ banks: 7, records: 20, change: 0.01, adversaries });
+    const { report } = await simulate({ banks: 7, records: 20, adversaries });
     const { rows } = await sweep({ banks: [7], records: [20], adversaries: [adversaries] });
     expect(rows).toMatchObject([{ adversary: 'mute,falsify', bytes: report.bytes.total }]);
   });

@@ -7,8 +7,12 @@ import type { Build } from './build.js';
 /** The share of records that change between epochs, and of keys on which a bank has an error. */
 export const SHARE = 0.01;
 
-/** Returns whether a build has the options `change` and `compress`, which came with `generateEpochs`. */
+/** Returns whether a build can change records between epochs and has the option `compress`. Both came with `generateEpochs`. */
 export const canChangeDatasets = ({ sim }: Build): boolean => 'generateEpochs' in sim;
+
+/** Returns the option that changes 1% of the records between epochs. Before 1.0.0-rc.5, its name was `change`. */
+export const churnOption = ({ sim }: Build) =>
+  ({ ['DEFAULT_CHURN' in sim ? 'churn' : 'change']: SHARE }) as { churn: number };
 
 /** The settings of a run of two epochs. The first has no faults. */
 export interface LatencyOptions {
@@ -92,7 +96,7 @@ function generateTwoEpochs(
   const { sim } = build;
   const options = { banks, records, honest, divergence: SHARE, random: new sim.Random(1) };
   return canChangeDatasets(build)
-    ? sim.generateEpochs({ ...options, epochs: 2, change: SHARE })
+    ? sim.generateEpochs({ ...options, epochs: 2, ...churnOption(build) })
     : [0, 1].map((epoch) => sim.generate({ ...options, random: options.random.fork(`data/${epoch}`) }));
 }
 

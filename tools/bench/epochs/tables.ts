@@ -120,7 +120,7 @@ const flightsRow: Row = {
 const bytes: Section = {
   title: 'Epochs: bytes',
   about: `Banks × records: bytes on the wire in the second of two epochs, with the first in parentheses. Unless stated otherwise, runs use
-seed 1, 1% divergence, statistics and no Byzantine bank. Between epochs 1% of the records change; a build without \`--change\`
+seed 1, 1% divergence, statistics and no Byzantine bank. Between epochs 1% of the records change; a build too old for that
 generates all of them again. The cost of a disputed key is the extra bytes over the run without disputes, divided by their number. The flights
 (Li, Dong, Lyons, Meng and Srivastava, PVLDB 2013) are one epoch among their sources, with every claim kept as text.`,
   rows: [
