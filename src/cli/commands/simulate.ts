@@ -9,6 +9,7 @@ import { dryRunDetails } from '../../report/model/dry-run-report.js';
 import { summarise } from '../../report/terminal/summary.js';
 import { labelledLines, listed } from '../../report/text/facts.js';
 import { widthOf, wrapped } from '../../report/text/layout.js';
+import { primitiveFacts } from '../../report/text/primitive-words.js';
 import { STRATEGY_TARGETS } from '../../sim/adversaries/targets.js';
 import { type GeneratedOptions, planOnGeneratedData } from '../../sim/simulate/generated-plan.js';
 import { runConsortium } from '../../sim/simulate/measured-consortium.js';
@@ -105,11 +106,16 @@ async function run(given: SimulateFlags): Promise<void> {
     usageError('--report and --breaks name the same file');
   const progress = progressOn(process.stderr);
   const options = { ...withLibraryNames(others), ...(await dryRunOptionsOf(flags, progress.show)) };
-  const { report, details } = await planOnGeneratedData(options)
+  const { report, details, primitives } = await planOnGeneratedData(options)
     .then(async (plan) => {
-      if (protocol === 'naive') return { report: naiveReport(plan), details: null };
+      if (protocol === 'naive') return { report: naiveReport(plan), details: null, primitives: [] };
       const finished = await runConsortium(plan);
-      return { report: finished.report, details: dryRunDetails(finished, finished.timeline) };
+      const { report, timeline } = finished;
+      return {
+        report,
+        details: dryRunDetails(finished, timeline),
+        primitives: primitiveFacts(finished, report),
+      };
     })
     .finally(progress.clear);
   progress.show('writing the result');
@@ -138,7 +144,7 @@ async function run(given: SimulateFlags): Promise<void> {
   const breaksLocation = breaksFile ?? 'the file of `--breaks FILE.csv`';
   const findings = { differences: details && differencesOf(details), skippedRows: 0, breaksLocation };
   printPage(flags, { ...report, ...(details && detailsJson(details, findings.differences!)) }, (paint) => [
-    ...summarise(report, title, paint, findings, { command: 'simulate', verbose }),
+    ...summarise(report, title, paint, findings, { command: 'simulate', verbose, primitives }),
     ...labelledLines([['Data', addsDisputes ? CLOSE_VOTES_NOTICE : null]], paint),
     ...labelledLines(listed('Written', files), paint),
   ]);
