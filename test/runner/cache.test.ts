@@ -1,8 +1,17 @@
 import { readdirSync } from 'node:fs';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { beforeEach, expect, it, vi } from 'vitest';
 import { loadBls } from '../../src/crypto/bls/load.js';
 import { edwardsKeyFault } from '../../src/crypto/keys/public-key.js';
-import { oncePerProcess, oncePerRun, withCachedMethods } from './cache.js';
+import { isCaching, oncePerProcess, oncePerRun, withCachedMethods } from './cache.js';
+import { IS_UNCACHED_RUN } from './cached-crypto.js';
+
+const wasCachingAtStart = isCaching();
+
+// These tests need the cache even in a run without it.
+beforeEach(() => {
+  vi.stubEnv('CONCORDAT_TEST_CACHE', process.env.CONCORDAT_TEST_RUN);
+  return () => void vi.unstubAllEnvs();
+});
 
 it('computes once for equal arguments, and never confuses different ones', () => {
   const point = { X: 1n, Y: 2n, Z: 3n };
@@ -30,7 +39,6 @@ it('computes a result whose claim is never released, and keeps no claim after a 
 
 it('computes every time if the cache is turned off', () => {
   vi.stubEnv('CONCORDAT_TEST_CACHE', '');
-  onTestFinished(() => void vi.unstubAllEnvs());
   let calls = 0;
   const cached = oncePerRun('off', () => calls++);
   expect([cached(), cached()]).toEqual([0, 1]);
@@ -43,9 +51,12 @@ it('shares the named methods among the backends of one library, and with no othe
   expect([library, library, {}].map((each) => create(each).next())).toEqual([0, 0, 1]);
 });
 
-it('is applied to the sources', () => {
+it('is applied to the sources, except in an uncached run', () => {
+  expect(wasCachingAtStart).toBe(!IS_UNCACHED_RUN);
   expect(edwardsKeyFault(new Uint8Array(32))).toBe('small-order');
-  expect(readdirSync(process.env.CONCORDAT_TEST_RUN!).join()).toContain('edwardsKeyFault-');
+  expect(readdirSync(process.env.CONCORDAT_TEST_RUN!).join().includes('edwardsKeyFault-')).toBe(
+    !IS_UNCACHED_RUN,
+  );
 });
 
 it('never gives the verdict on a signature to another key, an unproven key or another message', async () => {

@@ -2,10 +2,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, expect } from 'vitest';
 import { STOP_SIGNALS } from '../../src/system/signals.js';
+import { IS_UNCACHED_RUN } from './cached-crypto.js';
 
 // The tests of the cryptography compute everything. The choice is in the environment, so that child processes follow it.
 const isCryptoTest = /test[\\/]crypto[\\/]/.test(expect.getState().testPath!);
-process.env.CONCORDAT_TEST_CACHE = isCryptoTest ? '' : process.env.CONCORDAT_TEST_RUN;
+process.env.CONCORDAT_TEST_CACHE = isCryptoTest || IS_UNCACHED_RUN ? '' : process.env.CONCORDAT_TEST_RUN;
 
 // The processes that tests start can run on another Node.js than the tests do. .ci/run gives the reason.
 if (process.env.CONCORDAT_TEST_NODE) process.execPath = process.env.CONCORDAT_TEST_NODE;
