@@ -1,6 +1,6 @@
 // Runs four banks over byte streams of your own, such as a proxy, a tunnel or a relay. Here the streams are pipes in
 // memory. `secureTransport` runs TLS over them, and the banks are ordinary nodes, with every profile and feature.
-// Run after `npm run build`. Before Node 22.13, first install `@photostructure/sqlite`.
+// Run after `npm run build`. Before Node 22.13, first install `@photostructure/sqlite@1.2.1`.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

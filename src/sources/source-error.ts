@@ -7,7 +7,7 @@ export const CHANGED_WHILE_READ = 'it changed while it was read';
 export type SourceError = {
   /**
    * The kind of failure.
-   * - `SOURCE_PACKAGE_MISSING`: an optional package is not installed.
+   * - `SOURCE_PACKAGE_MISSING`: an optional package is missing, has an unsupported version, or fails to load.
    * - `SOURCE_INVALID`: the name or options are incomplete or wrong.
    * - `SOURCE_UNREADABLE`: the source is missing, damaged, refused by its server, or changed while it was
    * read.
@@ -41,19 +41,6 @@ export function sourceFailed(source: string, error: unknown): never {
   if (isConcordatError(error)) throw error;
   const message = errorMessage(error);
   return sourceError('SOURCE_UNREADABLE', source, message.split('\n', 1)[0]!.slice(0, 300));
-}
-
-/**
- * Awaits the import of optional packages.
- * @throws `SOURCE_PACKAGE_MISSING`, which says to install `names`
- */
-export async function importOptional<T>(source: string, names: string, loading: Promise<T>): Promise<T> {
-  try {
-    return await loading;
-  } catch (error) {
-    if (!/MODULE_NOT_FOUND/.test(String((error as { code?: unknown }).code))) sourceFailed(source, error);
-    return sourceError('SOURCE_PACKAGE_MISSING', source, `reading it needs: npm install ${names}`);
-  }
 }
 
 /** Throws `SOURCE_COLUMN_TYPE`. */

@@ -98,7 +98,7 @@ describe('the prover', () => {
       env: {},
     });
     expect(stdout + stderr).toBe(
-      'ZK_PACKAGE_MISSING proofs need two more packages: npm install snarkjs@0.7.6 circom2@0.2.23\n',
+      'ZK_PACKAGE_MISSING proofs need snarkjs, which is not installed: npm install --save-exact snarkjs@0.7.6 circom2@0.2.23\n',
     );
   });
 });

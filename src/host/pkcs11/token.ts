@@ -9,10 +9,11 @@ import { DeviceError, errorMessage, isConcordatError } from '../../crypto/encodi
 import { identity } from '../../crypto/keys/identity.js';
 import { BankSecrets } from '../../crypto/keys/keys.js';
 import { getOrInsert } from '../../data/maps.js';
+import { importPackages } from '../../system/optional-packages.js';
 
 /** The errors of a {@link Token}. */
 export type TokenError =
-  /** The optional package is missing, or not built for this machine. */
+  /** The optional package is missing, has an unsupported version, or is not built for this machine. */
   | { readonly code: 'TOKEN_PACKAGE_MISSING'; readonly install: string }
   /** There is not exactly one token with that label, or one key of that bank. */
   | { readonly code: 'TOKEN_LOOKUP'; readonly what: 'token' | 'key'; readonly found: number }
@@ -74,7 +75,6 @@ interface Library {
 }
 
 const PACKAGE = 'pkcs11js';
-const INSTALL = 'npm install pkcs11js@2.1.7';
 
 // Constants from PKCS #11 3.0. The package lacks those for Edwards curves.
 const CKA = {
@@ -206,12 +206,16 @@ export class Token {
   /** Loads the library and logs in. */
   static async open(options: TokenOptions): Promise<Token> {
     const { module, label } = options;
-    const { default: binding } = (await import(PACKAGE).catch((cause) =>
-      fail(
-        { code: 'TOKEN_PACKAGE_MISSING', install: INSTALL },
-        `a token needs a package: ${INSTALL} (in a clone of Concordat: node tools/ci-packages/install.mjs)`,
-        cause,
-      ),
+    const importBinding = () => import(PACKAGE);
+    const { default: binding } = (await importPackages(
+      [PACKAGE],
+      importBinding,
+      ({ install, needs, cause }) =>
+        fail(
+          { code: 'TOKEN_PACKAGE_MISSING', install },
+          `a token needs ${needs} (in a clone of Concordat: node tools/ci-packages/install.mjs)`,
+          cause,
+        ),
     )) as { default: { PKCS11: new () => Library; CK_PARAMS_AES_GCM_v240: number } };
     const load = () => loadLibrary(module, new binding.PKCS11());
     const library = tokenOperation('load its library', () => getOrInsert(libraries, module, load));

@@ -4,6 +4,7 @@
 
 import { createRequire } from 'node:module';
 import { ConcordatError, isError } from '../../crypto/encoding/error.js';
+import { loadProblem, type PackageProblem, versionProblem } from '../../system/optional-packages.js';
 import { facility } from '../../system/platform.js';
 
 /** The part of `node:sqlite` that is used. */
@@ -30,7 +31,7 @@ export interface PreparedQuery {
   run(...values: Parameter[]): unknown;
 }
 
-const INSTALL = 'npm install @photostructure/sqlite@1.2.1';
+const PACKAGE = '@photostructure/sqlite';
 
 // The primary result codes are listed in https://www.sqlite.org/rescode.html.
 export const SQLITE_ERROR = 1;
@@ -47,20 +48,29 @@ const SQLITE_NOTADB = 26;
  */
 export const loadSqlite = (): Sqlite => sqliteLoader()();
 
-export const sqliteLoader = facility(loadRealSqlite);
+/** The binding is chosen once, because two copies of SQLite in one process would release each other's locks. */
+let binding: Sqlite | undefined;
+
+export const sqliteLoader = facility((): Sqlite => (binding ??= loadRealSqlite()));
 
 function loadRealSqlite(): Sqlite {
+  const problem = versionProblem([PACKAGE]);
+  if (problem) return fallBackToBuiltIn(problem);
   try {
-    return createRequire(import.meta.url)('@photostructure/sqlite') as Sqlite;
+    return createRequire(import.meta.url)(PACKAGE) as Sqlite;
   } catch (cause) {
-    const builtIn = process.getBuiltinModule('node:sqlite') as Sqlite | undefined;
-    if (builtIn) return builtIn;
-    throw new ConcordatError(
-      { code: 'SQLITE_PACKAGE_MISSING', install: INSTALL },
-      `a node stores its data in SQLite, which this Node.js lacks: use Node.js 22.13 or newer, or run ${INSTALL}`,
-      { cause },
-    );
+    return fallBackToBuiltIn(loadProblem([PACKAGE], cause));
   }
+}
+
+function fallBackToBuiltIn({ install, needs, cause }: PackageProblem): Sqlite {
+  const builtIn = process.getBuiltinModule('node:sqlite') as Sqlite | undefined;
+  if (builtIn) return builtIn;
+  throw new ConcordatError(
+    { code: 'SQLITE_PACKAGE_MISSING', install },
+    `a node stores its data in SQLite, so it needs either Node.js 22.13 or newer, or ${needs}`,
+    { cause },
+  );
 }
 
 /** Returns an error like SQLite's own for damage that SQLite does not notice. */

@@ -1,14 +1,19 @@
 /** Loads Temporal's optional packages, and defines what workers and clients have in common. */
 
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import { importPackages } from '../../system/optional-packages.js';
 import type { PartitionedBank } from '../setup/partitions.js';
 
-const INSTALL =
-  'npm install @temporalio/activity@1.28.0 @temporalio/client@1.28.0 @temporalio/worker@1.28.0 @temporalio/workflow@1.28.0';
+const PACKAGES = [
+  '@temporalio/activity',
+  '@temporalio/client',
+  '@temporalio/worker',
+  '@temporalio/workflow',
+] as const;
 
 /** The failures of {@link runWorker} and {@link runEpoch}. Each is the `detail` of a `ConcordatError`. */
 export type TemporalError =
-  /** The optional packages are missing. `install` is the command that adds them. */
+  /** An optional package is missing, has an unsupported version, or fails to load. `install` is the command to run. */
   | { readonly code: 'TEMPORAL_PACKAGE_MISSING'; readonly install: string }
   /** The Temporal service cannot be reached, or refuses a call. */
   | { readonly code: 'TEMPORAL_UNAVAILABLE'; readonly address: string }
@@ -50,17 +55,14 @@ export const taskQueueOf = ({ bank, consortiumId }: PartitionedBank): string =>
  * Returns a module that imports Temporal's packages.
  * @throws `TEMPORAL_PACKAGE_MISSING`
  */
-export async function withPackages<T>(loading: Promise<T>): Promise<T> {
-  try {
-    return await loading;
-  } catch (cause) {
-    if ((cause as { code?: unknown }).code !== 'ERR_MODULE_NOT_FOUND') throw cause;
+export function withPackages<T>(load: () => Promise<T>): Promise<T> {
+  return importPackages(PACKAGES, load, ({ install, needs, cause }) => {
     throw new ConcordatError<TemporalError>(
-      { code: 'TEMPORAL_PACKAGE_MISSING', install: INSTALL },
-      `partitions on Temporal need: ${INSTALL} (in a clone of Concordat: node tools/ci-packages/install.mjs)`,
+      { code: 'TEMPORAL_PACKAGE_MISSING', install },
+      `partitions on Temporal need ${needs} (in a clone of Concordat: node tools/ci-packages/install.mjs)`,
       { cause },
     );
-  }
+  });
 }
 
 /**
@@ -69,7 +71,7 @@ export async function withPackages<T>(loading: Promise<T>): Promise<T> {
  * @throws `TEMPORAL_PACKAGE_MISSING`
  */
 export async function forwardNativeLog(): Promise<void> {
-  const { Runtime } = await withPackages(import('@temporalio/worker'));
+  const { Runtime } = await withPackages(() => import('@temporalio/worker'));
   Runtime.install({ telemetryOptions: { logging: { forward: {} } } });
 }
 

@@ -17,9 +17,10 @@ import { join, resolve } from 'node:path';
 import { promisify, stripVTControlCharacters } from 'node:util';
 import { bytesToNumberLE } from '@noble/curves/utils.js';
 import { CIRCUIT_DIGEST } from '../../crypto/proofs/circuit-constants.js';
+import { SUPPORTED_VERSIONS } from '../../system/optional-packages.js';
 import { SECRET_FOLDER } from '../../system/output.js';
 import { digestOf, readBounded, sectionsOf } from './formats.js';
-import { inPackage, PEERS, peerFolder } from './peers.js';
+import { inPackage, peerFolder } from './peers.js';
 import { withFile, zkError } from './zk-error.js';
 
 /** A compiled circuit. */
@@ -70,7 +71,8 @@ export async function compile(
     .filter((name) => name.endsWith('.circom'))
     .sort()
     .map((name) => [name, replaced[name] ?? sourceOf(name)] as const);
-  const folder = join(cacheFolder(), digestOf(JSON.stringify([PEERS.circom2, flags, sources])).slice(0, 32));
+  const digest = digestOf(JSON.stringify([SUPPORTED_VERSIONS.circom2, flags, sources]));
+  const folder = join(cacheFolder(), digest.slice(0, 32));
   if (!existsSync(folder)) await build([compiler, 'main.circom', ...flags], sources, folder);
   const r1cs = join(folder, 'main.r1cs');
   const bytes = readBounded(r1cs);

@@ -77,8 +77,8 @@ it('a missing package is named in one line', async () => {
   world.secret('x.keystore.json', { ...keystore, module: world.at('vendor.so') });
   const run = start('token login x.keystore.json --pin-file pin', '', ['--import', './hide.mjs']);
   expect(await run.ended).toBe(2);
-  expect(run.output).toBe(
-    'concordat: a token needs a package: npm install pkcs11js@2.1.7 (in a clone of Concordat: node tools/ci-packages/install.mjs)\n',
+  expect(run.output).toMatch(
+    /^concordat: a token needs pkcs11js, which .* npm install --save-exact pkcs11js@2\.1\.7 \(in a clone of Concordat: node tools\/ci-packages\/install\.mjs\)\n$/,
   );
 });
 

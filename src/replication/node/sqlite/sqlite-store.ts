@@ -6,7 +6,7 @@ import { type DurableEntries, type ReplicaStore, storeCorrupt } from '../../core
 
 /** The errors from opening an SQLite store. */
 export type SqliteError =
-  /** This Node.js has no SQLite, and the optional package that replaces it is missing. */
+  /** This Node.js has no SQLite, and the optional package that replaces it is missing, has an unsupported version, or fails to load. */
   | { readonly code: 'SQLITE_PACKAGE_MISSING'; readonly install: string }
   /** Another process has the file open. Two replicas with one state would contradict each other. */
   | { readonly code: 'SQLITE_IN_USE'; readonly path: string }

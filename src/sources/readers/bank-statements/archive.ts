@@ -2,8 +2,9 @@
 
 import { extname } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { importOptional } from '../../import-optional.js';
 import { LimitExceeded } from '../../sandbox/decoder.js';
-import { importOptional, sourceError } from '../../source-error.js';
+import { sourceError } from '../../source-error.js';
 import type { SourceBytes } from '../../source-file.js';
 import type { ZipMember } from '../zip.js';
 import type { BankStatement, Diagnostics } from './bank-statement.js';
@@ -73,7 +74,7 @@ export async function listBankStatementFiles(
 /** Lists the files of a ZIP archive. */
 export async function listMembers(archive: SourceBytes): Promise<ZipMember[]> {
   const path = archive.name;
-  const { listZip } = await importOptional(path, 'yauzl', import('../zip.js'));
+  const { listZip } = await importOptional(path, ['yauzl'], () => import('../zip.js'));
   const members = await listZip(archive).catch((error) => failed(path, error));
   return members.filter(({ name }) => !NO_CONTENT.test(name));
 }

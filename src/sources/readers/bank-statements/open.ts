@@ -1,9 +1,10 @@
 import { nextTurn } from '../../../system/time.js';
 import type { Dialect } from '../../dialects/dialect.js';
 import { decodeText, redactNotice } from '../../encodings/decode-text.js';
+import { importOptional } from '../../import-optional.js';
 import { expectSupportedOptions } from '../../options.js';
 import { inBatches, type Source, type SourceOptions } from '../../source.js';
-import { importOptional, sourceError } from '../../source-error.js';
+import { sourceError } from '../../source-error.js';
 import { readWholeFile, SourceFile } from '../../source-file.js';
 import { MAX_TABLE_BYTES } from '../csv/read-csv.js';
 import {
@@ -119,7 +120,7 @@ async function readCamt(
 ): Promise<BankStatement[]> {
   const bankStatements: BankStatement[][] = [];
   const first = files[0]!.diagnostics;
-  const { SaxesParser } = await importOptional(first.file, 'saxes', import('saxes'));
+  const { SaxesParser } = await importOptional(first.file, ['saxes'], () => import('saxes'));
   const camt = new CamtParser(first, dialect?.splitBatches ?? false, dialect?.zone ?? null);
   for (const { diagnostics, read } of files) {
     const bytes = await read();

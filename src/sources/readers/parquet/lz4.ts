@@ -1,5 +1,5 @@
 import type { Compressors } from 'hyparquet';
-import { importOptional } from '../../source-error.js';
+import { importOptional } from '../../import-optional.js';
 
 /** The most bytes that one byte of an LZ4 block can expand to. */
 const MAX_RATIO = 255;
@@ -13,7 +13,7 @@ type BlockDecoder = (block: Uint8Array, limit: number) => Buffer;
  * @param source the file's name, for the error if the package is missing
  */
 export async function lz4Compressors(source: string): Promise<Compressors> {
-  const { uncompressSync } = await importOptional(source, 'lz4-napi', import('lz4-napi'));
+  const { uncompressSync } = await importOptional(source, ['lz4-napi'], () => import('lz4-napi'));
   const decodeBlock: BlockDecoder = (block, limit) => {
     // The package takes the limit on the output from four bytes before the block.
     const prefix = Buffer.alloc(4);

@@ -2,9 +2,10 @@
 
 import type { Client, ClientConfig, FieldDef } from 'pg';
 import { isConcordatError } from '../../../crypto/encoding/error.js';
+import { importOptional } from '../../import-optional.js';
 import { databaseUrl } from '../../locate.js';
 import type { SourceOptions } from '../../source.js';
-import { columnTypeError, importOptional, sourceFailed } from '../../source-error.js';
+import { columnTypeError, sourceFailed } from '../../source-error.js';
 import type { FloatKind, SourceRow } from '../../source-row.js';
 
 /** The OID of `boolean` in `pg_type`. The server reports a domain under the OID of its base type. */
@@ -86,7 +87,7 @@ export async function createConnection(
   config: ClientConfig & { replication?: 'database' },
 ): Promise<Connection> {
   const url = databaseUrl(address);
-  const { default: pg } = await importOptional(address, 'pg', import('pg'));
+  const { default: pg } = await importOptional(address, ['pg'], () => import('pg'));
   let client: Client | undefined;
   const close = async (): Promise<void> => {
     const ended = client?.end();
