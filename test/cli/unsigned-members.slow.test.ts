@@ -113,7 +113,7 @@ describe.each([
   });
 
   it('is marked as not confirmed if the recovery skipped its epoch', async () => {
-    const link = recover(old, EPOCH + 1);
+    recover(old, EPOCH + 1);
     expect(await verify(line)).toMatchObject({
       code: 3,
       stdout: expect.stringContaining('! skipped, not confirmed'),
@@ -121,14 +121,27 @@ describe.each([
     });
     expect((await verify(`${line} --json`)).code).toBe(3);
     expect(JSON.parse((await verify(`${line} --json`)).stdout)).toMatchObject({ valid: true, skipped: true });
-    expect(await inLibrary(link)).toHaveProperty('skipped', true);
+  });
+
+  it('of a skipped epoch is refused by the library, unless allowSkipped is true', async () => {
+    const link = recover(old, EPOCH + 1);
+    const allowing = (allowSkipped: boolean) =>
+      check(manifestDocument(old.manifest), shown, { successors: [link], allowSkipped });
+    const detail = { code: 'EPOCH_SKIPPED', epoch: EPOCH };
+    await expect(inLibrary(link)).rejects.toMatchObject({ detail });
+    await expect(allowing(false)).rejects.toMatchObject({ detail });
+    await expect(allowing('false' as never)).rejects.toMatchObject({ code: 'ARGUMENT_WRONG_TYPE' });
+    expect(await allowing(true)).toHaveProperty('skipped', true);
     expect(await inLibrary()).not.toHaveProperty('skipped');
   });
 });
 
 it('each seal in a seal over seals of a skipped epoch is marked too', async () => {
   const successors = [recover(parts[0]!, EPOCH + 1)];
-  const whole = await verifyPartitions(folder.json('manifest.json'), seals, { successors });
+  const whole = await verifyPartitions(folder.json('manifest.json'), seals, {
+    successors,
+    allowSkipped: true,
+  });
   expect(whole.seals.map(({ skipped }) => skipped)).toEqual([true, true]);
 });
 

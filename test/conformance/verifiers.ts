@@ -136,13 +136,14 @@ export const ours: Verifier = {
     const manifest = await loadManifest(document);
     return { ...manifestDocument(manifest), banks: manifest.banks.map(({ id }) => id) };
   },
-  verifySeal: (manifest, seal, successors = []) => verifySeal(manifest, seal, { successors }),
+  verifySeal: (manifest, seal, successors = []) =>
+    verifySeal(manifest, seal, { successors, allowSkipped: true }),
   verifyTable,
   verifyPartitions: (manifest, partitions, successors = []) =>
-    verifyPartitions(manifest, partitions, { successors }),
+    verifyPartitions(manifest, partitions, { successors, allowSkipped: true }),
   verifyHistory,
   async verifyReceipt(manifest, receipt, successors = []) {
-    const verified = await verifyReceipt(manifest, receipt, { successors });
+    const verified = await verifyReceipt(manifest, receipt, { successors, allowSkipped: true });
     // The library returns typed values, whereas the facts have the verified texts.
     const { key, claim } = receipt as ReceiptDocument;
     return { ...verified, key, claim };

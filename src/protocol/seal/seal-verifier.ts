@@ -2,17 +2,18 @@
 
 import { readSeal } from './documents.js';
 import { checkSealWith, type VerifiedSeal } from './seal.js';
-import { loadFullVerifier, manifestsFor, type VerifyOptions } from './verifier.js';
+import { loadFullVerifier, type VerifyOptions, verifyInForce } from './verifier.js';
 
 /** Verifies a seal document, and returns its contents. */
-export async function verifySealDocument(
+export function verifySealDocument(
   manifest: unknown,
   document: unknown,
   options: VerifyOptions,
 ): Promise<VerifiedSeal> {
-  const { inForce, suite, marks } = await manifestsFor(manifest, document, options);
-  const seal = readSeal(document, inForce);
-  if (seal.evidence.length === 0) return { ...checkSealWith(inForce, seal, suite, null), ...marks };
-  const full = await loadFullVerifier();
-  return { ...full.checkSeal(inForce, seal, full.suite), ...marks };
+  return verifyInForce(manifest, document, options, async ({ inForce, suite }) => {
+    const seal = readSeal(document, inForce);
+    if (seal.evidence.length === 0) return checkSealWith(inForce, seal, suite, null);
+    const full = await loadFullVerifier();
+    return full.checkSeal(inForce, seal, full.suite);
+  });
 }

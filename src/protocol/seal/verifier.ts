@@ -8,6 +8,7 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { SignatureSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { expectList, expectObject, wrongType } from '../../crypto/encoding/argument.js';
+import { ConcordatError } from '../../crypto/encoding/error.js';
 import { identity } from '../../crypto/keys/identity.js';
 
 /**
@@ -22,18 +23,24 @@ export interface VerifyOptions {
    * may come from anybody. The document must then be signed under the manifest that was in force in its epoch. A missing last
    * reconfiguration cannot be detected, and leaves the keys that it retired in force. Recoveries are followed too. Two
    * reconfigurations of one manifest fail with `RECONFIGURATION_FORK`, unless one is a recovery that declares the other void.
-   * A document of an epoch that a recovery skipped does not fail, but its result has `skipped`.
    */
   readonly successors?: readonly unknown[];
+  /**
+   * Whether to accept a well-signed document of an epoch that a recovery among the `successors` skipped. By default it fails with
+   * `EPOCH_SKIPPED`, because retired keys could have made it. Pass true only if you have held the document since before that
+   * recovery, or if you test `skipped` in the result.
+   */
+  readonly allowSkipped?: boolean;
 }
+
+/** The signatures are valid, but a recovery skipped this `epoch`. Nothing later confirms the document, and retired keys could have made it. */
+type SkippedEpochError = { readonly code: 'EPOCH_SKIPPED'; readonly epoch: number };
 
 /** The manifest and the suite with which a document is verified. */
 interface Verifier {
   readonly suite: SignatureSuite;
   /** The manifest of the document's epoch: the one that the caller gave, or a successor. */
   readonly inForce: Manifest;
-  /** The members to add to the document's verified contents. */
-  readonly marks?: { readonly skipped?: true };
 }
 
 /** Loads the checks of evidence and of reconfigurations, with the complete suite. */
@@ -43,24 +50,36 @@ export async function loadFullVerifier() {
 }
 
 /**
- * Verifies the trusted manifest, and finds the one that was in force in the epoch that a seal or receipt claims. The check of the
- * document itself confirms that epoch. The manifest that the document names is ignored, because retired keys must not sign for
+ * Verifies the trusted manifest, and runs `check` under the one that was in force in the epoch that a seal or receipt claims.
+ * That check confirms the epoch. The manifest that the document names is ignored, because retired keys must not sign for
  * later epochs.
+ * @throws `EPOCH_SKIPPED`, but only after `check` has passed, so that a forgery never gets this milder code
  */
-export async function manifestsFor(
+export async function verifyInForce<Verified extends { readonly epoch: number }>(
   manifest: unknown,
   document: unknown,
   options: VerifyOptions,
-): Promise<Verifier> {
-  const { successors = [], ...others } = expectObject(options, 'options');
+  check: (verifier: Verifier) => Promise<Verified>,
+): Promise<Verified> {
+  const { successors = [], allowSkipped = false, ...others } = expectObject(options, 'options');
   // A misspelt option would leave retired keys in force.
   for (const name of Object.keys(others))
-    wrongType('options', `an object without \`${name}\`; the only option is \`successors\``);
+    wrongType(
+      'options',
+      `an object without \`${name}\`; the options are \`successors\` and \`allowSkipped\``,
+    );
+  if (typeof allowSkipped !== 'boolean') wrongType('allowSkipped', 'a boolean');
   const documents = expectList(successors, 'successors');
   const suite = { bls: await loadBls(), identity };
   const trusted = readManifest(manifest, suite);
-  if (documents.length === 0) return { suite, inForce: trusted };
+  if (documents.length === 0) return check({ suite, inForce: trusted });
   const full = await loadFullVerifier();
   const { configuration, marks } = full.configurationInForce(trusted, documents, document, full.suite);
-  return { suite, inForce: configuration.manifest, marks };
+  const verified = await check({ suite, inForce: configuration.manifest });
+  if (marks.skipped && !allowSkipped)
+    throw new ConcordatError<SkippedEpochError>(
+      { code: 'EPOCH_SKIPPED', epoch: verified.epoch },
+      `a recovery skipped epoch ${verified.epoch}, so retired keys could have made this document; ask for one of a later epoch, or pass allowSkipped: true if you have held it since before that recovery`,
+    );
+  return { ...verified, ...marks };
 }

@@ -7,14 +7,15 @@ import type { VerifyOptions } from './verifier.js';
  * root from them, and that no other root is sealed for that epoch.
  *
  * The manifest must come from a source that you trust, because anybody can create a consortium with the same names. Check
- * `epoch`, `dryRun` and `skipped` yourself. A seal does not show that earlier epochs were sealed; for that, compare its `parent`
+ * `epoch` and `dryRun` yourself. A seal does not show that earlier epochs were sealed; for that, compare its `parent`
  * with the `next` of the previous one.
  *
  * @param manifest the parsed JSON of `manifest.json`
  * @param seal the parsed JSON of `seal.json`
  * @throws a `ConcordatError` with a code: `DOCUMENT_…` or `ENCODING_…` for a malformed document, `MANIFEST_…` or `BLS_…` for an
- * invalid manifest, `RECONFIGURATION_…` for an invalid reconfiguration, and `SEAL_…` for an invalid seal. Only
- * `VERSION_UNSUPPORTED` is no verdict: this release cannot check that version, so treat the document as unverified.
+ * invalid manifest, `RECONFIGURATION_…` for an invalid reconfiguration, and `SEAL_…` for an invalid seal. Two codes leave the
+ * document unverified without calling it invalid: `VERSION_UNSUPPORTED` if this release cannot check its version, and
+ * `EPOCH_SKIPPED` if a recovery among the `successors` skipped its epoch and `allowSkipped` is not set.
  * @example
  * ```ts
  * import { defineSchema, reconcile } from 'concordat';
