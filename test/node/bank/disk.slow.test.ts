@@ -80,7 +80,7 @@ it('an unchanged epoch with 1,000 open breaks keeps at most 10 kB, and pruning k
 
   const [direct] = added.mock.calls.find(([{ bank, sealed }]) => bank === 'a' && sealed.epoch === 4)!;
   const ids = direct.sealed.outcome!.breaks.map((each) => Buffer.from(each.id).toString('hex'));
-  expect(last!.breaks!.map((each) => each.id).sort()).toEqual(ids.sort());
+  expect(last!.breaks!.map((each) => each.keyId).sort()).toEqual(ids.sort());
   const files = bankFiles(direct);
   const headers = { authorization: `Bearer ${TOKEN}` };
   for (const name of ['breaks.csv', 'explain.jsonl', 'report.html']) {
