@@ -50,8 +50,8 @@ const open = (name) =>
 
 await Promise.all(names.map(setUp));
 const banks = await Promise.all(names.map(open));
-await Promise.all(banks.map((bank) => bank.requestEpoch()));
-const results = await Promise.all(banks.map(async (bank) => (await bank.results().next()).value));
+const [epoch] = await Promise.all(banks.map((bank) => bank.requestEpoch()));
+const results = await Promise.all(banks.map((bank) => bank.result(epoch)));
 
 const roots = new Set();
 for (const { manifest, seal } of results) roots.add((await verifySeal(manifest, seal)).resultRoot);

@@ -33,13 +33,15 @@ function remote<T extends object>(process: SimulatedProcess, target: T): T {
       return awaitProcess(process, answer as Promise<unknown>).then(withRemoteStreams);
     return isStream(answer) ? remote(process, answer) : answer;
   };
-  /** Handles the step of an iterator. A result's rows are streams that read the bank's disk later. */
-  const withRemoteStreams = (step: unknown): unknown => {
-    if (!isObject(step) || !isObject(step.value)) return step;
-    const members: PropertyDescriptorMap = Object.getOwnPropertyDescriptors(step.value);
+  /** Handles a result, by itself or in the step of an iterator. Its rows are streams that read the bank's disk later. */
+  const withRemoteStreams = (answer: unknown): unknown => {
+    if (!isObject(answer) || ArrayBuffer.isView(answer)) return answer;
+    if (answer.done === false && isObject(answer.value))
+      return { ...answer, value: withRemoteStreams(answer.value) };
+    const members: PropertyDescriptorMap = Object.getOwnPropertyDescriptors(answer);
     const streams = Object.values(members).filter(({ value }) => isStream(value));
     for (const member of streams) member.value = remote(process, member.value);
-    return streams.length === 0 ? step : { ...step, value: Object.defineProperties({}, members) };
+    return streams.length === 0 ? answer : Object.defineProperties({}, members);
   };
   return new Proxy(target, {
     get(_, name) {

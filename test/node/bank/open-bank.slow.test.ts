@@ -288,6 +288,8 @@ describe('the results', () => {
     await world.said('a', 'results pruned');
     const again = world.bank('a');
     expect(await collect(again.results(), 2)).toEqual([1, 2]);
+    expect(await again.result()).toMatchObject({ epoch: 2 });
+    await expect(again.result(0)).rejects.toMatchObject({ code: 'RESULT_PRUNED' });
     expect(await world.result('a', 2)).toMatchObject({ rows: ROWS, breaks: [] });
     await expect(world.result('a', 0)).rejects.toMatchObject({
       detail: { code: 'RESULT_PRUNED', epoch: 0, next: 1 },

@@ -164,6 +164,7 @@ describe('a recovery lets the banks seal again', () => {
     await expectSeal(cluster, from);
     expect(await resultsUpTo(cluster, 'a', from)).toEqual([0, 1, 2]);
     expect(await resultsUpTo(cluster, 'd', from)).toEqual([0, 2]);
+    await expect(cluster.node('d').handle!.result(1)).rejects.toMatchObject({ code: 'RESULT_UNAVAILABLE' });
     expect(await auditLedger(cluster, cluster.node('a'))).toMatchObject({ seals: 3, missing: 0 });
   });
 
