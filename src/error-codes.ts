@@ -4,6 +4,19 @@
  * The code of a `ConcordatError`, or of an entry in a node's log. The page `docs/generated/errors.md` in this package gives
  * the cause and the remedy of each. A minor release may add codes.
  *
+ * Only these codes are stable:
+ * - Schemas and rows: `DATASET_DUPLICATE_KEY`, `DATASET_ROW_INVALID`, `SCHEMA_INVALID`, `SCHEMA_MISMATCH`, `VALUE_INVALID`
+ * - Reading a source: `CSV_COLUMN_MISSING`, `CSV_MALFORMED`, `CSV_ROW_INVALID`, `SOURCE_PACKAGE_MISSING`, `SOURCE_UNREADABLE`
+ * - Reconciling: `BANKS_LEFT_OUT`, `FUNCTION_FAILED`, `TOO_MANY_DIFFERENCES`, `TOO_MANY_FAULTS`
+ * - Opening a bank: `CONFIG_INVALID`, `LOG_CORRUPT`, `LOG_LOCKED`
+ * - Running a bank: `BANK_CLOSED`, `EPOCH_HALTED`, `FEED_DRIFTED`, `FEED_FAILED`, `FEED_LATE`, `RECORDS_FAILED`, `RECORDS_LATE`, `RECORDS_LEFT_OUT`, `RECORDS_TOO_FEW`, `RESOLUTION_UNCERTIFIED`, `TOKEN_FAILED`
+ * - Results and receipts: `OPRF_UNAVAILABLE`, `RECEIPT_KEY_ABSENT`, `RECEIPT_NOT_SIGNED`, `RECEIPT_SPELLING_UNCHECKED`, `RESULT_PRUNED`, `RESULT_UNAVAILABLE`
+ * - Verifying: `EPOCH_SKIPPED`, `RECEIPT_WRONG_CONSORTIUM`, `RECONFIGURATION_FORK`, `SEAL_WRONG_CONSORTIUM`, `VERSION_UNSUPPORTED`
+ * - Slices: `SLICES_DEALER_FAULTY`, `SLICES_TOO_FEW`
+ * - Testing: `TEST_STALLED`
+ *
+ * **All other codes are experimental.** A minor release may rename, merge or remove them, so log them but do not branch on them.
+ *
  * @category Errors
  * @stable
  */
@@ -93,6 +106,7 @@ export type ErrorCode =
   | 'ENTRY_UNKNOWN_SCHEMA'
   | 'ENTRY_UNREADABLE'
   | 'EPOCH_HALTED'
+  | 'EPOCH_SKIPPED'
   | 'ERASURE_BAD_LENGTH'
   | 'ERASURE_BAD_SHAPE'
   | 'ERASURE_INDEX_OUT_OF_RANGE'

@@ -1,7 +1,7 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type { Area } from '../../tools/docs/error-catalogue.js';
-import { findCodes } from '../../tools/docs/error-codes.js';
+import { CODES_FILE, findCodes } from '../../tools/docs/error-codes.js';
 import { errorsPage } from '../../tools/docs/errors.js';
 
 const codesIn = (source: string) => findCodes(new Map([['example.ts', source]]));
@@ -74,7 +74,7 @@ describe('the page of error codes', () => {
 
   it('has a row with the cause, the remedy and the exit code of each code', () => {
     expect(page(complete)).toContain(
-      '| `CSV_BAD` | A \\| B. | Correct it. | 2 |\n| `DISK_FULL` | No space. | Free some. | 1 |\n',
+      '| `CSV_BAD` | experimental | A \\| B. | Correct it. | 2 |\n| `DISK_FULL` | experimental | No space. | Free some. | 1 |\n',
     );
   });
 
@@ -95,5 +95,76 @@ describe('the page of error codes', () => {
     const isMissing = (name: string): boolean => !new RegExp(`${name}(?![\\w-])`).test(commands);
     expect(named.length).toBeGreaterThan(50);
     expect(named.filter(isMissing)).toEqual([]);
+  });
+});
+
+// Another test keeps the two generated files that are read here equal to the sources.
+describe('the stable error codes', () => {
+  /** The promise, written out so that regenerating cannot change it. Only a major release may remove or rename an entry. */
+  const PROMISED = [
+    'BANKS_LEFT_OUT',
+    'BANK_CLOSED',
+    'CONFIG_INVALID',
+    'CSV_COLUMN_MISSING',
+    'CSV_MALFORMED',
+    'CSV_ROW_INVALID',
+    'DATASET_DUPLICATE_KEY',
+    'DATASET_ROW_INVALID',
+    'EPOCH_HALTED',
+    'EPOCH_SKIPPED',
+    'FEED_DRIFTED',
+    'FEED_FAILED',
+    'FEED_LATE',
+    'FUNCTION_FAILED',
+    'LOG_CORRUPT',
+    'LOG_LOCKED',
+    'OPRF_UNAVAILABLE',
+    'RECEIPT_KEY_ABSENT',
+    'RECEIPT_NOT_SIGNED',
+    'RECEIPT_SPELLING_UNCHECKED',
+    'RECEIPT_WRONG_CONSORTIUM',
+    'RECONFIGURATION_FORK',
+    'RECORDS_FAILED',
+    'RECORDS_LATE',
+    'RECORDS_LEFT_OUT',
+    'RECORDS_TOO_FEW',
+    'RESOLUTION_UNCERTIFIED',
+    'RESULT_PRUNED',
+    'RESULT_UNAVAILABLE',
+    'SCHEMA_INVALID',
+    'SCHEMA_MISMATCH',
+    'SEAL_WRONG_CONSORTIUM',
+    'SLICES_DEALER_FAULTY',
+    'SLICES_TOO_FEW',
+    'SOURCE_PACKAGE_MISSING',
+    'SOURCE_UNREADABLE',
+    'TEST_STALLED',
+    'TOKEN_FAILED',
+    'TOO_MANY_DIFFERENCES',
+    'TOO_MANY_FAULTS',
+    'VALUE_INVALID',
+    'VERSION_UNSUPPORTED',
+  ];
+  const declaration = readFileSync(CODES_FILE, 'utf8');
+  const exists = (code: string): boolean => declaration.includes(`| '${code}'`);
+  const codesNamedIn = (text: string): string[] => text.match(/\b[A-Z]+(_[A-Z]+)+\b/g) ?? [];
+
+  it('all still exist', () => {
+    expect(PROMISED.filter((code) => !exists(code))).toEqual([]);
+  });
+
+  it('are exactly those that the type and the page call stable', () => {
+    const [docstring] = declaration.split('export type');
+    expect(codesNamedIn(docstring!).sort()).toEqual(PROMISED);
+    const marked = readFileSync('docs/generated/errors.md', 'utf8').match(/\w+(?=` \| \*\*stable)/g)!;
+    expect(marked.sort()).toEqual(PROMISED);
+  });
+
+  it('include every code that a tutorial names', () => {
+    const named = readdirSync('docs/tutorials')
+      .flatMap((name) => codesNamedIn(readFileSync(`docs/tutorials/${name}`, 'utf8')))
+      .filter(exists);
+    expect(named).toContain('RESULT_PRUNED');
+    expect(PROMISED).toEqual(expect.arrayContaining(named));
   });
 });

@@ -2,6 +2,7 @@
 // because the type checker would take many times as long.
 import { readdirSync, readFileSync } from 'node:fs';
 import ts from 'typescript';
+import { stableCodeList } from './stable-codes.js';
 
 /** The codes in some sources. Each maps to its documented cause, or to null if the sources give none. */
 export type FoundCodes = ReadonlyMap<string, string | null>;
@@ -63,6 +64,11 @@ export const codesDeclaration = (found = findCodes(readSources())): string =>
 /**
  * The code of a \`ConcordatError\`, or of an entry in a node's log. The page \`docs/generated/errors.md\` in this package gives
  * the cause and the remedy of each. A minor release may add codes.
+ *
+ * Only these codes are stable:
+ * ${stableCodeList().join('\n * ')}
+ *
+ * **All other codes are experimental.** A minor release may rename, merge or remove them, so log them but do not branch on them.
  *
  * @category Errors
  * @stable

@@ -2,10 +2,11 @@ import { ConcordatError } from '../../src/crypto/encoding/error.js';
 import { exitCodeOf } from '../../src/report/terminal/failure.js';
 import { AREAS, type Area } from './error-catalogue.js';
 import { type FoundCodes, findCodes, readSources } from './error-codes.js';
+import { isStableCode, stableCodeList } from './stable-codes.js';
 
 const INTRODUCTION = `# Error codes
 
-This page lists every error code with its cause and remedy. Search it for the code. Any release may add codes.
+This page lists every error code with its cause and remedy. Search it for the code. A minor release may add codes.
 
 - **In a program**, the library throws \`ConcordatError\`. Test \`error.code\`, never the message. The facts that a cause names, such as \`index\` or \`limit\`,
   are members of \`error.detail\`. If one error led to another, \`error.cause\` is the first.
@@ -19,6 +20,10 @@ This page lists every error code with its cause and remedy. Search it for the co
 
 If the event \`message refused\` or \`log message refused\` has a code and names another bank as \`peer\`, your node has dropped that bank's message and carries on.
 Whatever the remedy below says, act only if it repeats: check that both banks run the same version and manifest, and then suspect that bank.
+
+Only the following codes are [stable](../reference/library.md#api-stability), so that a program can branch on them. **All others are experimental.**
+
+${stableCodeList().join('\n')}
 `;
 
 const line = (cells: readonly (string | number)[]): string =>
@@ -47,16 +52,20 @@ function problemsOf(found: FoundCodes, areas: readonly Area[]): string[] {
   return problems;
 }
 
+/** Returns the exit code of a command that meets this error. `verify` reports a skipped epoch as a verdict, without throwing. */
+const exitCodeFor = (code: string): number =>
+  code === 'EPOCH_SKIPPED' ? 3 : exitCodeOf(new ConcordatError({ code }, code));
+
 function section({ title, note, isNeverThrown, codes }: Area, found: FoundCodes): string {
-  const head = ['Code', 'Cause', 'Remedy', ...(isNeverThrown ? [] : ['Exit code'])];
+  const head = ['Code', 'Stability', 'Cause', 'Remedy', ...(isNeverThrown ? [] : ['Exit code'])];
   const rows = Object.keys(codes)
     .sort()
     .map((code) => {
       const entry = codes[code]!;
       const { cause, remedy } =
         typeof entry === 'string' ? { cause: found.get(code)!, remedy: entry } : entry;
-      const exitCode = isNeverThrown ? [] : [exitCodeOf(new ConcordatError({ code }, cause))];
-      return [`\`${code}\``, cause, remedy, ...exitCode];
+      const exitCode = isNeverThrown ? [] : [exitCodeFor(code)];
+      return [`\`${code}\``, isStableCode(code) ? '**stable**' : 'experimental', cause, remedy, ...exitCode];
     });
   const table = [head, head.map(() => '---'), ...rows].map(line).join('');
   return `## ${title}\n\n${note ? `${note}\n\n` : ''}${table}`;

@@ -7,7 +7,7 @@ import type { ErrorCode } from '../../error-codes.js';
  * the message is for people. `cause` is the underlying error, if there is one. None of them contains a secret key,
  * but an error about a row may quote a value of a field that is not marked as sensitive.
  *
- * The page `docs/generated/errors.md` in this package lists every code with its cause and remedy.
+ * The page `docs/generated/errors.md` in this package lists every code with its cause and remedy, and says which are stable.
  *
  * @example
  * ```ts
@@ -40,7 +40,7 @@ export class ConcordatError<
     this.detail = detail;
   }
 
-  /** The failure's code, e.g. `ENCODING_TRUNCATED`. */
+  /** The failure's code, such as `SCHEMA_INVALID`. Only the codes that {@link ErrorCode} names as stable are promised. */
   get code(): D['code'] {
     return this.detail.code;
   }
