@@ -1,7 +1,8 @@
-import { type Command, Option } from 'commander';
+import { Option } from 'commander';
 import {
   expectSchema,
   followSuccessors,
+  type JobVerifier,
   type Verified,
   type VerifyFlags,
   type VerifyInput,
@@ -31,12 +32,12 @@ interface Input extends VerifyInput {
 }
 
 /** The part of `concordat verify` for decisions and audit logs. */
-export const REPLICATION_VERIFIER = {
+export const REPLICATION_VERIFIER: JobVerifier = {
   documents: [
     { flag: 'decision', format: 'concordat-decision', name: 'a decision' },
     { flag: 'audit', format: 'concordat-audit', name: 'an audit log' },
   ],
-  addOptions(command: Command) {
+  addOptions(command) {
     command
       .option('--decision', 'the file is a decision; a valid one may be a rejection')
       .option('--allow-weak-rule', 'accept a decision with fewer votes than the manifest’s quorum')
@@ -57,8 +58,7 @@ export const REPLICATION_VERIFIER = {
     const other = (['partitions', 'receipt', 'result'] as const).find((name) => flags[name] !== undefined);
     if (other && (flags.audit || flags.decision)) usageError(`--${other} excludes --audit and --decision`);
   },
-  /** Returns null unless the options select one of these documents. */
-  verify(input: Input, trusted: Manifest) {
+  verify(input: Input, trusted) {
     if (input.flags.decision) return verifyDecisionFile(input, trusted);
     return input.flags.audit ? verifyAuditLog(input, trusted) : null;
   },

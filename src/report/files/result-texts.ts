@@ -9,17 +9,27 @@ import { compareKeyText } from '../model/break-order.js';
 import type { NamedExplanation } from '../model/outcome-details.js';
 import { csvLine, neutralise } from '../text/formats.js';
 
+/** The treatment of cells that a spreadsheet would run as formulas. */
+export interface CellStyle {
+  /** True if such cells are escaped with `neutralise`. */
+  readonly isNeutral: boolean;
+}
+
+const lineOf = (cells: readonly string[], { isNeutral }: CellStyle): string =>
+  csvLine(isNeutral ? cells.map(neutralise) : cells);
+
 /**
  * Generates `rejects.csv`: one line for each faulty cell in the input rows that could not be read, in the
- * order of the input files. With `isNeutral`, cells that a spreadsheet would run as formulas are escaped.
+ * order of the input files.
  */
-export function* rejectsCsv(rows: readonly BadRow[], { isNeutral = true } = {}): Generator<string> {
+export function* rejectsCsv(
+  rows: readonly BadRow[],
+  style: CellStyle = { isNeutral: true },
+): Generator<string> {
   yield csvLine(['file', 'line', 'column', 'cell', 'reason']);
   for (const { file, line, more, ...first } of rows)
     for (const { column, cell, reason } of [first, ...more])
-      yield csvLine(
-        [file, String(line), column ?? '', cell ?? '', reason].map(isNeutral ? neutralise : String),
-      );
+      yield lineOf([file, String(line), column ?? '', cell ?? '', reason], style);
 }
 
 /**
