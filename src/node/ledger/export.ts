@@ -72,7 +72,8 @@ async function workbook(rows: readonly (readonly (string | number)[])[]): Promis
   const { zipSync } = await import('fflate');
   const main = `xmlns="${OOXML}/spreadsheetml/2006/main"`;
   const link = (type: string, target: string) =>
-    `<Relationships xmlns="${OOXML}/package/2006/relationships"><Relationship Id="rId1" Type="${OOXML}/officeDocument/2006/relationships/${type}" Target="${target}"/></Relationships>`;
+    `<Relationships xmlns="${OOXML}/package/2006/relationships">\
+<Relationship Id="rId1" Type="${OOXML}/officeDocument/2006/relationships/${type}" Target="${target}"/></Relationships>`;
   const typed = (part: string, type: string) =>
     `<Override PartName="/xl/${part}.xml" ContentType="application/vnd.openxmlformats-officedocument.spreadsheetml.${type}+xml"/>`;
   const data = rows.map(
@@ -80,11 +81,16 @@ async function workbook(rows: readonly (readonly (string | number)[])[]): Promis
       `<row r="${r + 1}">${row.map((cell, c) => cellXml(cell, `${String.fromCharCode(65 + c)}${r + 1}`)).join('')}</row>`,
   );
   const parts = {
-    '[Content_Types].xml': `<Types xmlns="${OOXML}/package/2006/content-types"><Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>${typed('workbook', 'sheet.main')}${typed('worksheets/sheet1', 'worksheet')}</Types>`,
+    '[Content_Types].xml': `<Types xmlns="${OOXML}/package/2006/content-types">\
+<Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>\
+${typed('workbook', 'sheet.main')}${typed('worksheets/sheet1', 'worksheet')}</Types>`,
     '_rels/.rels': link('officeDocument', 'xl/workbook.xml'),
     'xl/_rels/workbook.xml.rels': link('worksheet', 'worksheets/sheet1.xml'),
-    'xl/workbook.xml': `<workbook ${main} xmlns:r="${OOXML}/officeDocument/2006/relationships"><sheets><sheet name="Breaks" sheetId="1" r:id="rId1"/></sheets></workbook>`,
-    'xl/worksheets/sheet1.xml': `<worksheet ${main}><sheetViews><sheetView workbookViewId="0"><pane ySplit="1" topLeftCell="A2" state="frozen"/></sheetView></sheetViews><sheetData>${data.join('')}</sheetData></worksheet>`,
+    'xl/workbook.xml': `<workbook ${main} xmlns:r="${OOXML}/officeDocument/2006/relationships">\
+<sheets><sheet name="Breaks" sheetId="1" r:id="rId1"/></sheets></workbook>`,
+    'xl/worksheets/sheet1.xml': `<worksheet ${main}>\
+<sheetViews><sheetView workbookViewId="0"><pane ySplit="1" topLeftCell="A2" state="frozen"/></sheetView></sheetViews>\
+<sheetData>${data.join('')}</sheetData></worksheet>`,
   };
   return zipSync(
     Object.fromEntries(

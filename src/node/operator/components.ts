@@ -12,7 +12,8 @@ export interface PageRow {
 /** Renders a table whose rows become cards on a narrow screen. */
 export function table(caption: string, heads: readonly ColumnHead[], rows: readonly PageRow[]): Html {
   const cell = (head: ColumnHead, value: HtmlValue = ''): Html =>
-    html`<td data-title="${String(head)}" class="${typeof head === 'string' ? '' : 'number'}">${value === '' ? '' : html`<div>${value}</div>`}</td>`;
+    html`<td data-title="${String(head)}" class="${typeof head === 'string' ? '' : 'number'}">\
+${value === '' ? '' : html`<div>${value}</div>`}</td>`;
   const lines = rows.map(
     ({ id, cells }) =>
       html`<tr${id ? html` id="${id}"` : ''}>${heads.map((head, i) => cell(head, cells[i]))}</tr>`,
@@ -35,4 +36,5 @@ export const remark = (text: HtmlValue): Html => html`<p class="soft">${text}</p
 
 /** Renders a button that opens or downloads a file of an epoch. */
 export const fileButton = (epoch: number, file: string, word = file): Html =>
-  html`<button class="link" data-does="open" value="/epochs/${epoch}/${file}" aria-label="${word} of epoch ${epoch}${file.endsWith('.html') ? ', in a new tab' : ''}">${word}</button>`;
+  html`<button class="link" data-does="open" value="/epochs/${epoch}/${file}" \
+aria-label="${word} of epoch ${epoch}${file.endsWith('.html') ? ', in a new tab' : ''}">${word}</button>`;

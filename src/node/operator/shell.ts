@@ -65,7 +65,8 @@ export function operatorShell(): { readonly body: string; readonly policy: strin
 <p id="spoken" role="status" class="unseen"></p>
 <section id="entry" hidden><form>
 <h1>Your bank’s node</h1>
-<p class="soft" id="hint">The token is in the file that <code>http.tokenFile</code> of the node’s configuration names. It is kept for this tab alone.</p>
+<p class="soft" id="hint">The token is in the file that <code>http.tokenFile</code> of the node’s configuration names. \
+It is kept for this tab alone.</p>
 <label for="token">Token</label><input id="token" type="password" autocomplete="off" aria-describedby="hint" required>
 <button class="main">Sign in</button>
 </form></section>
@@ -75,7 +76,8 @@ export function operatorShell(): { readonly body: string; readonly policy: strin
 <p id="confirm-text">When enough banks ask, this bank’s export is read and reconciled, and records in dispute are opened to the others.</p>
 <div class="actions"><button id="cancel">Cancel</button><button id="asks" class="main">Ask</button></div>
 </dialog>
-<dialog id="working" aria-labelledby="work-title"><div id="work-body"></div><p id="work-said" role="alert"></p><button id="done">Close</button></dialog>
+<dialog id="working" aria-labelledby="work-title"><div id="work-body"></div>\
+<p id="work-said" role="alert"></p><button id="done">Close</button></dialog>
 </main>
 <script type="module">${trusted(script)}</script>
 </body>

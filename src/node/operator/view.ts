@@ -89,7 +89,9 @@ export async function operatorView(
   ];
   const { markup } =
     html`<div class="title"><h1>${bank}</h1><span class="verdict ${notReadyReasons.length > 0 ? 'bad' : 'good'}">${verdict}</span></div>
-<p class="soft">${manifest.body.name}${manifest.dryRun ? ' (a dry run)' : ''} · ${toleranceInWords(manifest.size, manifest.faults)} · ${content.kind} · manifest <code>${toHex(manifest.consortiumId).slice(0, 16)}</code> · times in UTC</p>
+<p class="soft">${manifest.body.name}${manifest.dryRun ? ' (a dry run)' : ''} · \
+${toleranceInWords(manifest.size, manifest.faults)} · ${content.kind} · \
+manifest <code>${toHex(manifest.consortiumId).slice(0, 16)}</code> · times in UTC</p>
 <div>${callouts.map((text) => html`<p class="callout">${text}.</p>`)}</div>
 <dl class="tiles">${tiles}</dl>
 <nav aria-label="Sections"><ul>${sections.map(({ id, title }) => html`<li><a href="#${id}">${title}</a></li>`)}</ul></nav>
@@ -131,7 +133,8 @@ export function peersSection(
   const refusals = [...monitor.linkRefusals]
     .map(([reason, count]) => `${reason} ${grouped(count)}`)
     .join(', ');
-  return html`${table('The other banks', ['Bank', 'Link', 'Last heard', 'Last result', ['Sent'], ['Received'], ['Messages refused']], rows)}${remark(`Counted since the node started. Connections refused or failed: ${refusals || 'none'}.`)}`;
+  return html`${table('The other banks', ['Bank', 'Link', 'Last heard', 'Last result', ['Sent'], ['Received'], ['Messages refused']], rows)}\
+${remark(`Counted since the node started. Connections refused or failed: ${refusals || 'none'}.`)}`;
 }
 
 /** Renders the settings and the history that all jobs share. */
@@ -169,7 +172,8 @@ function noticesSection({ notices }: Monitor): Html {
   const rows = notices.map(({ level, text, at, count }) => ({
     cells: [LEVELS[level], time(at), text, grouped(count)],
   }));
-  return html`${table('Notices, newest first', ['Level', 'Last at', 'What', ['Times']], rows)}${remark('The latest since the node started. Earlier ones are in its log.')}`;
+  return html`${table('Notices, newest first', ['Level', 'Last at', 'What', ['Times']], rows)}\
+${remark('The latest since the node started. Earlier ones are in its log.')}`;
 }
 
 /** The number of results that the page lists at a time. */
@@ -181,5 +185,7 @@ export function pager(all: readonly number[], first: number): Html | '' {
   const end = Math.min(first + EPOCHS_PER_PAGE, all.length);
   const pageButton = (word: string, to: number, can: boolean): Html =>
     html`<button data-does="choose" name="from" value="${to > 0 ? (all[to] ?? '') : ''}" aria-disabled="${String(!can)}">${word}</button>`;
-  return html`<div class="actions">${pageButton('Newer', first - EPOCHS_PER_PAGE, first > 0)}${pageButton('Older', first + EPOCHS_PER_PAGE, end < all.length)}<span class="soft">${first + 1} to ${end} of ${grouped(all.length)}</span></div>`;
+  return html`<div class="actions">${pageButton('Newer', first - EPOCHS_PER_PAGE, first > 0)}\
+${pageButton('Older', first + EPOCHS_PER_PAGE, end < all.length)}\
+<span class="soft">${first + 1} to ${end} of ${grouped(all.length)}</span></div>`;
 }

@@ -11,7 +11,7 @@ import { countsByState } from '../text/findings.js';
 import { counted, distance, grouped } from '../text/numbers.js';
 import { clipped as shortened } from '../text/printable.js';
 import { type Html, html } from './html.js';
-import { type ColumnHead, dataTable, numberCell, rowsWithin } from './table.js';
+import { type ColumnHead, dataTable, numberCell, rowsWithin, tableRow } from './table.js';
 
 /** A break as a page shows it. */
 export type ShownBreak = Omit<NamedBreak, 'key' | 'support'> & {
@@ -88,7 +88,8 @@ export interface BreaksContext {
  */
 export function breaksTable(breaks: readonly ShownBreak[], context: BreaksContext): Html {
   const { banks, rest, keys, reportOf } = context;
-  const whose = html`<p class="soft">A key has one break for each field that differs. Marked values differ from the agreed one or, in an open break, from the most common one. ${whoseReport(reportOf)}</p>`;
+  const whose = html`<p class="soft">A key has one break for each field that differs. \
+Marked values differ from the agreed one or, in an open break, from the most common one. ${whoseReport(reportOf)}</p>`;
   if (breaks.length === 0 && keys.total === 0) return html`<p>None: no bank has a record.</p>`;
   if (breaks.length === 0)
     return keys.unanimous === keys.total
@@ -124,7 +125,9 @@ export function breaksTable(breaks: readonly ShownBreak[], context: BreaksContex
 <label>State <select><option value="">all</option>${states.map((state) => html`<option>${state}</option>`)}</select></label>
 <output role="status" aria-live="polite"></output>
 </form>
-<div class="${hasColumns ? 'by-bank' : 'by-side'}">${dataTable(heads, [...openRows, ...decidedRows], 'Breaks', { id: 'breaks', isLong: true, stacks: true, sortedBy: 'State' })}</div>${omitted(cut.length, rest, countsByState(cut))}
+<div class="${hasColumns ? 'by-bank' : 'by-side'}">\
+${dataTable(heads, [...openRows, ...decidedRows], 'Breaks', { id: 'breaks', isLong: true, stacks: true, sortedBy: 'State' })}\
+</div>${omitted(cut.length, rest, countsByState(cut))}
 ${whose}`;
 }
 
@@ -201,7 +204,10 @@ function* breakRows(
     const holdings = hasColumns
       ? html`<td class="value">${agreedOf(each, true)}</td>${bankCells(each, banks)}`
       : html`<td>${sidesList(each, layout)}</td>`;
-    yield html`<tr data-state="${state}">${keyCell(each)}<td class="word">${field ?? 'whole record'}</td><td class="word" data-value="${URGENCY.indexOf(state)}">${state}</td>${holdings}${hasDistances ? distanceCell(difference) : []}<td class="value">${clipped(reason)}${hasColumns ? recordLines(each) : []}</td></tr>`;
+    yield html`<tr data-state="${state}">${keyCell(each)}<td class="word">${field ?? 'whole record'}</td>\
+<td class="word" data-value="${URGENCY.indexOf(state)}">${state}</td>\
+${holdings}${hasDistances ? distanceCell(difference) : []}\
+<td class="value">${clipped(reason)}${hasColumns ? recordLines(each) : []}</td></tr>`;
   }
 }
 
@@ -300,13 +306,23 @@ const listed = (names: readonly string[]): Html =>
 /** Renders the decisions on the contested fields of disputed keys. */
 export function decisionsTable(decided: readonly ContestedField[], banks: number, rest: string): Html {
   const rows = rowsWithin(MAX_MARKUP / 2, decisionRows(decided, banks));
-  return html`${dataTable(['Key', 'Field', 'Value', 'Rule', 'Supported by', 'Otherwise', ['Margin']], rows, 'Decisions on disputed fields', { id: 'decisions', isLong: true, stacks: true })}${omitted(decided.length - rows.length, rest)}`;
+  const heads = ['Key', 'Field', 'Value', 'Rule', 'Supported by', 'Otherwise', ['Margin']] as const;
+  return html`${dataTable(heads, rows, 'Decisions on disputed fields', { id: 'decisions', isLong: true, stacks: true })}\
+${omitted(decided.length - rows.length, rest)}`;
 }
 
 function* decisionRows(decided: readonly ContestedField[], banks: number): Generator<Html> {
   for (const { key, field, value, rule, supporters, dissenters, margin, isComposed } of decided) {
     const mark = isComposed ? html` <b>composed: possibly no honest bank holds this row</b>` : '';
-    yield html`<tr><td><code>${clipped(key)}</code>${mark}</td><td class="word">${field}</td><td>${clipped(value)}</td><td class="word">${rule}</td><td>${namesInShort(supporters, dissenters, banks, 'some')}</td><td>${namesInShort(dissenters, supporters, banks, 'some')}</td>${numberCell(margin)}</tr>`;
+    yield tableRow(
+      html`<td><code>${clipped(key)}</code>${mark}</td>`,
+      html`<td class="word">${field}</td>`,
+      html`<td>${clipped(value)}</td>`,
+      html`<td class="word">${rule}</td>`,
+      html`<td>${namesInShort(supporters, dissenters, banks, 'some')}</td>`,
+      html`<td>${namesInShort(dissenters, supporters, banks, 'some')}</td>`,
+      numberCell(margin),
+    );
   }
 }
 
@@ -318,7 +334,8 @@ export function patternsList(patterns: readonly BreakPattern[]): Html {
     MAX_MARKUP / 4,
     patterns.map((each) => html`<li>${patternInWords(each)}</li>`),
   );
-  return html`<p class="soft">Each row was tested against the agreed value. Records that are hidden here are not counted.</p><ul>${items}</ul>${omitted(patterns.length - items.length, '')}`;
+  return html`<p class="soft">Each row was tested against the agreed value. \
+Records that are hidden here are not counted.</p><ul>${items}</ul>${omitted(patterns.length - items.length, '')}`;
 }
 
 const omitted = (count: number, rest: string, what = ''): Html =>

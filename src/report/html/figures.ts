@@ -3,7 +3,7 @@ import { STATE_MARK } from '../text/bank-words.js';
 import { byteSize, comparedWith, counted, grouped, percent, ratio } from '../text/numbers.js';
 import { type Html, html } from './html.js';
 import { stepOf } from './phases.js';
-import { bytesCell, dataTable, numberCell } from './table.js';
+import { bytesCell, dataTable, numberCell, tableRow } from './table.js';
 
 /** A chart of a page, with a text alternative and the same data as a table. */
 export interface Figure {
@@ -55,6 +55,9 @@ export function keysFigure(keys: KeyCounts): Figure | null {
   const all = { name: 'not unanimous', count: differing, colour: 'line' };
   const bars = differing === 0 || differing === total ? ['all keys'] : ['all keys', 'not unanimous'];
   const shown = bars.length === 1 ? parts : [parts[0]!, all, ...parts.slice(1)];
+  const legendItems = parts.map(({ name, count, colour }) =>
+    legendItem('■', colour, html`${name} <b>${grouped(count)}</b>`),
+  );
   return {
     name: 'keys',
     finding: `Of ${counted(total, 'key')}: ${parts.map(({ name, count }) => `${name} ${grouped(count)}`).join('; ')}.`,
@@ -73,7 +76,7 @@ export function keysFigure(keys: KeyCounts): Figure | null {
         ),
       })),
     },
-    legend: html`<ul class="legend">${parts.map(({ name, count, colour }) => legendItem('■', colour, html`${name} <b>${grouped(count)}</b>`))}</ul>`,
+    legend: html`<ul class="legend">${legendItems}</ul>`,
     table: dataTable(
       ['Class', ['Keys'], ['Share']],
       parts.map(
@@ -116,7 +119,9 @@ export function stepsFigure(report: Report): Figure | null {
       })),
       lines: lines.map(({ bytes, colour }) => ({ bytes, colour })),
     },
-    legend: html`<ul class="legend">${legendItem('●', 'ink', html`all messages <b>${byteSize(bytes.total)}</b>`)}${lines.map(({ bytes, colour, name }) => legendItem('┆', colour, html`${name} <b>${byteSize(bytes)}</b>`))}${protocol === 'naive' ? html`` : html`<li class="soft">message types are coloured by phase</li>`}</ul>`,
+    legend: html`<ul class="legend">${legendItem('●', 'ink', html`all messages <b>${byteSize(bytes.total)}</b>`)}\
+${lines.map(({ bytes, colour, name }) => legendItem('┆', colour, html`${name} <b>${byteSize(bytes)}</b>`))}\
+${protocol === 'naive' ? html`` : html`<li class="soft">message types are coloured by phase</li>`}</ul>`,
     table: dataTable(
       ['Message type', 'What it carries', ['Messages'], ['Bytes']],
       steps.map(
@@ -179,9 +184,13 @@ export function banksFigure({ perBank, protocol, naive }: Report): Figure | null
         ['Received'],
         ...(naive ? ([['By naive broadcast'], ['Lower bound']] as const) : []),
       ],
-      perBank.map(
-        ({ id, bytesSent, bytesReceived, naiveBytes, lowerBoundBytes }) =>
-          html`<tr><td><b>${id}</b></td>${bytesCell(bytesSent)}${bytesCell(bytesReceived)}${naive ? [naiveBytes, lowerBoundBytes].map(optionalBytesCell) : []}</tr>`,
+      perBank.map(({ id, bytesSent, bytesReceived, naiveBytes, lowerBoundBytes }) =>
+        tableRow(
+          html`<td><b>${id}</b></td>`,
+          bytesCell(bytesSent),
+          bytesCell(bytesReceived),
+          naive ? [naiveBytes, lowerBoundBytes].map(optionalBytesCell) : [],
+        ),
       ),
       'Bytes of every bank',
     ),

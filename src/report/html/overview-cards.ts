@@ -10,7 +10,8 @@ function card(answer: Answer): Html {
   const { topic, headline, tone, root, bars, details } = answer;
   return html`<div class="answer${bars ? ' full' : ''}"><h2>${topic}</h2>
 <p class="headline ${tone === 'plain' ? 'ink' : tone}">${headline}</p>
-${root === undefined ? [] : html`<p><code>${root}</code></p>`}${barChart(answer)}${details.map((sentence) => html`<p class="detail">${sentence}</p>`)}</div>`;
+${root === undefined ? [] : html`<p><code>${root}</code></p>`}${barChart(answer)}\
+${details.map((sentence) => html`<p class="detail">${sentence}</p>`)}</div>`;
 }
 
 /** The shortest bar, in percent of the longest, so that a tiny size stays visible. */
@@ -22,7 +23,8 @@ function barChart({ bars }: Answer): Html {
   const most = Math.max(...bars.map(({ bytes }) => bytes));
   const rows = bars.map(({ name, bytes }, i) => {
     const percent = Math.max(MIN_BAR_PERCENT, (100 * bytes) / most).toFixed(1);
-    const picture = html`<svg class="${i === 0 ? 'blue' : 'baseline'}" aria-hidden="true"><rect width="${percent}%" height="100%" rx="3"></rect></svg>`;
+    const picture = html`<svg class="${i === 0 ? 'blue' : 'baseline'}" aria-hidden="true">\
+<rect width="${percent}%" height="100%" rx="3"></rect></svg>`;
     return html`<dt>${name}</dt><dd class="number">${byteSize(bytes)}</dd><dd class="bar">${picture}</dd>`;
   });
   return html`<dl class="bars">${rows}</dl>`;

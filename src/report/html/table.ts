@@ -4,6 +4,10 @@ import { type Html, html } from './html.js';
 /** The title of a column. A numeric column's title is wrapped in an array. */
 export type ColumnHead = string | readonly [string];
 
+/** Renders a row from cells and lists of cells. */
+export const tableRow = (...cells: readonly (Html | readonly Html[])[]): Html =>
+  html`<tr>${cells.flat()}</tr>`;
+
 /** Renders a cell with a count. It sorts by value. */
 export const numberCell = (value: number): Html =>
   html`<td class="number" data-value="${value}">${grouped(value)}</td>`;
@@ -49,7 +53,9 @@ export function dataTable(
     return html`<th scope="col"${isNumber ? html` class="number"` : html``}${order}>${title}</th>`;
   });
   const named = html`${id === '' ? html`` : html` id="${id}"`}${stacks ? html` class="stacks"` : html``}`;
-  return html`<div class="scroll${isLong ? ' long' : ''}" role="region" aria-label="${caption}" tabindex="0"><table data-sortable${named}><caption>${caption}</caption><thead><tr>${cells}</tr></thead><tbody>${rows}</tbody></table></div>`;
+  return html`<div class="scroll${isLong ? ' long' : ''}" role="region" aria-label="${caption}" tabindex="0">\
+<table data-sortable${named}><caption>${caption}</caption>\
+<thead><tr>${cells}</tr></thead><tbody>${rows}</tbody></table></div>`;
 }
 
 /**

@@ -4,7 +4,7 @@ import { counted, grouped } from '../text/numbers.js';
 import { bankAxis, type Figure } from './figures.js';
 import { type Html, html } from './html.js';
 import { PHASES, type Phase, stepOf } from './phases.js';
-import { bytesCell, dataTable, decimalCell, numberCell } from './table.js';
+import { bytesCell, dataTable, decimalCell, numberCell, tableRow } from './table.js';
 
 /** Returns the chart of messages over time, or null if no message arrived. */
 export function timelineFigure(timeline: Timeline, report: Report): Figure | null {
@@ -55,7 +55,13 @@ function senderTable({ flows, deltaMs }: Timeline, { perBank }: Report): Html {
     const own = flows.filter(({ from }) => from === bank);
     const times = own.map(({ sentMs }) => sentMs);
     const timeCell = (ms: number): Html => decimalCell(own.length === 0 ? null : inDelta(ms, deltaMs));
-    return html`<tr><td><b>${id}</b></td>${timeCell(Math.min(...times))}${timeCell(Math.max(...times))}${numberCell(sumOf(own, 'messages'))}${bytesCell(sumOf(own, 'bytes'))}</tr>`;
+    return tableRow(
+      html`<td><b>${id}</b></td>`,
+      timeCell(Math.min(...times)),
+      timeCell(Math.max(...times)),
+      numberCell(sumOf(own, 'messages')),
+      bytesCell(sumOf(own, 'bytes')),
+    );
   });
   return dataTable(
     ['Bank', ['First sent, Δ'], ['Last sent, Δ'], ['Messages'], ['Bytes']],
@@ -66,7 +72,8 @@ function senderTable({ flows, deltaMs }: Timeline, { perBank }: Report): Html {
 }
 
 const phaseButton = (phase: Phase): Html =>
-  html`<button type="button" data-phase="${phase}" aria-pressed="true"><span class="mark ${phase}" aria-hidden="true">●</span>${PHASES[phase]}</button>`;
+  html`<button type="button" data-phase="${phase}" aria-pressed="true">\
+<span class="mark ${phase}" aria-hidden="true">●</span>${PHASES[phase]}</button>`;
 
 type StepTimes = ReturnType<typeof stepsOf>[number];
 
@@ -90,7 +97,15 @@ const inDelta = (ms: number, deltaMs: number): string => (ms / Math.max(1, delta
 
 function stepRow(step: StepTimes, deltaMs: number): Html {
   const { name, meaning, sentMs, arrivedMs, senders, messages, bytes } = step;
-  return html`<tr><td><b>${name}</b></td><td>${meaning}</td><td class="number">${inDelta(sentMs, deltaMs)}</td><td class="number">${inDelta(arrivedMs, deltaMs)}</td>${numberCell(senders.size)}${numberCell(messages)}${bytesCell(bytes)}</tr>`;
+  return tableRow(
+    html`<td><b>${name}</b></td>`,
+    html`<td>${meaning}</td>`,
+    html`<td class="number">${inDelta(sentMs, deltaMs)}</td>`,
+    html`<td class="number">${inDelta(arrivedMs, deltaMs)}</td>`,
+    numberCell(senders.size),
+    numberCell(messages),
+    bytesCell(bytes),
+  );
 }
 
 /**

@@ -1,16 +1,21 @@
 import type { BankTotal, Differences, FieldTotal } from '../model/differences.js';
 import { distance, grouped } from '../text/numbers.js';
 import { type Html, html } from './html.js';
-import { dataTable, numberCell } from './table.js';
+import { dataTable, numberCell, tableRow } from './table.js';
 
 /** The number of shades in the grid. The style sheet has a class for each. */
 const SHADES = 4;
 
 /** Renders the totals of the breaks: a grid of banks against fields, and a table by field. */
 export function totalsTables({ byBank, byField, tolerated }: Differences): Html {
-  const fields = byField.map(
-    (each) =>
-      html`<tr><td class="word">${each.field ?? 'whole record'}</td>${numberCell(each.open)}${numberCell(each.decided)}${tolerated > 0 ? numberCell(each.tolerated) : html``}${largestCell(each)}</tr>`,
+  const fields = byField.map((each) =>
+    tableRow(
+      html`<td class="word">${each.field ?? 'whole record'}</td>`,
+      numberCell(each.open),
+      numberCell(each.decided),
+      tolerated > 0 ? numberCell(each.tolerated) : [],
+      largestCell(each),
+    ),
   );
   const heads = [
     'Field',
@@ -44,5 +49,6 @@ function bankGrid(byBank: readonly BankTotal[]): Html {
 function largestCell({ largest }: FieldTotal): Html {
   if (largest === null) return html`<td class="number"></td>`;
   const { text, key } = largest;
-  return html`<td class="number" data-value="${Number.parseFloat(text)}">${distance(text)}<br><span class="soft">at <code>${key}</code></span></td>`;
+  return html`<td class="number" data-value="${Number.parseFloat(text)}">${distance(text)}<br>\
+<span class="soft">at <code>${key}</code></span></td>`;
 }
