@@ -55,7 +55,9 @@ export class ViewSynchronizer {
     const { self, voters } = this.context;
     const before = this.record;
     this.#wishes[from] = wish;
+    // Join: one of f + 1 replicas that wish for a view is honest.
     this.#wishes[self] = Math.max(this.wish, this.#wishedBy(voters.faults + 1));
+    // Enter: a quorum includes f + 1 honest replicas, whose wish all others will join.
     this.#view = Math.max(this.#view, this.#wishedBy(voters.quorum));
     if (this.#view > before.view || this.wish > before.wish) this.context.write(this.record);
   }
