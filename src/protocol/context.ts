@@ -1,4 +1,4 @@
-import type { QuorumCertificate } from '../consortium/consensus/certificate.js';
+import type { VerifiedCertificate } from '../consortium/consensus/certificate.js';
 import type { Outbox } from '../consortium/machine/effects.js';
 import type { ChainState } from '../consortium/manifest/chain.js';
 import type { Manifest } from '../consortium/manifest/manifest.js';
@@ -61,7 +61,7 @@ export interface EpochContext extends BankContext {
    */
   readonly observe: (bank: number, statement: Statement, signature: Uint8Array, verified: boolean) => void;
   /** Records a verified certificate, so that a conflicting vote by one of its signers becomes evidence. */
-  readonly observeCertificate: (certificate: QuorumCertificate) => void;
+  readonly observeCertificate: (certificate: VerifiedCertificate) => void;
   /** Returns whether this bank's store has a base. */
   readonly holdsBase: (base: BaseSummary) => boolean;
   /** Returns how many more unverified bytes from a bank may be buffered. */

@@ -1,4 +1,4 @@
-import type { QuorumCertificate } from '../consortium/consensus/certificate.js';
+import type { VerifiedCertificate } from '../consortium/consensus/certificate.js';
 import type { Statement } from '../consortium/signing/statement.js';
 import type { BankContext } from './context.js';
 import {
@@ -82,7 +82,7 @@ export class EvidencePool {
   }
 
   /** Records a verified certificate, and accuses each signer from which a conflicting vote was received. */
-  observeCertificate(certificate: QuorumCertificate): void {
+  observeCertificate(certificate: VerifiedCertificate): void {
     const statement = certifiedStatement(this.context.manifest, certificate);
     const { signers, signature } = certificate;
     for (const evidence of this.#detector.observeAggregate(signers, { statement, signature, certificate }))

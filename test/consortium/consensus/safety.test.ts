@@ -5,6 +5,8 @@ import {
   ballotStatement,
   type QuorumCertificate,
   type TimeoutCertificate,
+  type VerifiedCertificate,
+  type VerifiedTimeouts,
 } from '../../../src/consortium/consensus/certificate.js';
 import { Safety } from '../../../src/consortium/consensus/safety.js';
 import { Outbox } from '../../../src/consortium/machine/effects.js';
@@ -68,28 +70,26 @@ const ballot = (slot: Slot, value = A, electorate: readonly number[] | null = [0
   value,
   electorate,
 });
-const prepared = (slot: Slot, value = A, change: Partial<QuorumCertificate> = {}): QuorumCertificate => ({
-  phase: 'prepare',
-  epoch: EPOCH,
-  slot,
-  value,
-  attested: true,
-  signers: [0, 1, 2],
-  signature: new Uint8Array(96),
-  ...change,
-});
-const ended = (
-  view: number,
-  certificate: QuorumCertificate | null = null,
-  epoch = EPOCH,
-): TimeoutCertificate => ({
-  epoch,
-  view,
-  signers: [0, 1, 2],
-  highSlots: [certificate?.slot ?? null, null, null],
-  certificate,
-  signature: new Uint8Array(96),
-});
+const prepared = (slot: Slot, value = A, change: Partial<QuorumCertificate> = {}) =>
+  ({
+    phase: 'prepare',
+    epoch: EPOCH,
+    slot,
+    value,
+    attested: true,
+    signers: [0, 1, 2],
+    signature: new Uint8Array(96),
+    ...change,
+  }) as VerifiedCertificate;
+const ended = (view: number, certificate: QuorumCertificate | null = null, epoch = EPOCH) =>
+  ({
+    epoch,
+    view,
+    signers: [0, 1, 2],
+    highSlots: [certificate?.slot ?? null, null, null],
+    certificate,
+    signature: new Uint8Array(96),
+  }) as TimeoutCertificate as VerifiedTimeouts;
 const signed = (result: Uint8Array | string): boolean => typeof result !== 'string';
 
 describe('a prepare vote', () => {
@@ -312,7 +312,7 @@ describe('any sequence of calls and restarts', () => {
     const quick: Suite = { ...fixture.suite, bls: { ...fixture.suite.bls, sign: () => new Uint8Array(96) } };
     fc.assert(
       fc.property(certified, fc.array(call, { maxLength: 24 }), (values, calls) => {
-        const certificate = (s: Slot): QuorumCertificate => prepared(s, values[3 * s.view + s.index]!);
+        const certificate = (s: Slot): VerifiedCertificate => prepared(s, values[3 * s.view + s.index]!);
         let subject = new Subject([], quick);
         for (const each of calls) {
           const { safety } = subject;

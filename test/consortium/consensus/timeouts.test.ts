@@ -3,6 +3,7 @@ import {
   ballotStatement,
   type QuorumCertificate,
   timeoutStatement,
+  type VerifiedCertificate,
   verifyTimeoutCertificate,
 } from '../../../src/consortium/consensus/certificate.js';
 import {
@@ -11,10 +12,12 @@ import {
   firstProposalTimeout,
   slotTimeout,
   TimeoutCollector,
+  type TimeoutWithVerifiedLock,
   viewLimit,
 } from '../../../src/consortium/consensus/pacemaker.js';
 import type { Slot } from '../../../src/consortium/signing/slot.js';
 import type { TimeoutMessage } from '../../../src/protocol/wire/messages.js';
+
 import { consortium, DELTA, type Fixture, Net, others } from '../../protocol/fixtures/network.js';
 
 const N = 7;
@@ -40,9 +43,20 @@ function prepared(slot: Slot): QuorumCertificate {
   };
 }
 
-function timeout(bank: number, view: number, certificate: QuorumCertificate | null = null): TimeoutMessage {
+function timeout(
+  bank: number,
+  view: number,
+  certificate: QuorumCertificate | null = null,
+): TimeoutMessage & TimeoutWithVerifiedLock {
   const signature = fixture.sign(bank, timeoutStatement(0, view, certificate?.slot ?? null));
-  return { epoch: 0, view, certificate, proposal: null, justification: null, signature };
+  return {
+    epoch: 0,
+    view,
+    certificate: certificate as VerifiedCertificate | null,
+    proposal: null,
+    justification: null,
+    signature,
+  };
 }
 
 const collector = (): TimeoutCollector => new TimeoutCollector(fixture.manifest, fixture.suite, 0);

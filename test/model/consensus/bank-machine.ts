@@ -2,6 +2,8 @@ import type {
   Ballot,
   QuorumCertificate,
   TimeoutCertificate,
+  VerifiedCertificate,
+  VerifiedTimeouts,
 } from '../../../src/consortium/consensus/certificate.js';
 import { Safety, type VoteRefusal } from '../../../src/consortium/consensus/safety.js';
 import { Outbox } from '../../../src/consortium/machine/effects.js';
@@ -172,14 +174,14 @@ function callSafety(safety: Safety, call: Call): Uint8Array | VoteRefusal {
       };
       return safety.prepare(
         ballot,
-        call.justification && timeoutCertificateOf(call.justification),
+        call.justification && (timeoutCertificateOf(call.justification) as VerifiedTimeouts),
         call.attested === 'by all inputs',
       );
     }
     case 'commit':
-      return safety.commit(certificateOf(call));
+      return safety.commit(certificateOf(call) as VerifiedCertificate);
     case 'hold':
-      safety.updateLock(certificateOf(call));
+      safety.updateLock(certificateOf(call) as VerifiedCertificate);
       return new Uint8Array(96);
     case 'timeout':
       return safety.abandon(call.view);

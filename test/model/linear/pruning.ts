@@ -1,3 +1,9 @@
+import type {
+  QuorumCertificate,
+  TimeoutCertificate,
+  VerifiedCertificate,
+  VerifiedTimeouts,
+} from '../../../src/consortium/consensus/certificate.js';
 import { Safety } from '../../../src/consortium/consensus/safety.js';
 import type { LinearContext } from '../../../src/replication/core/linear/context.js';
 import { HeightLog } from '../../../src/replication/core/linear/height-log.js';
@@ -57,7 +63,8 @@ function restored(log: Records): { heightLog: HeightLog; safety: Safety; written
 /** Returns the calls of one round: the timeout, then both votes for each of the two values. */
 function questionsOf(round: number): Question[] {
   const signed = { epoch: 1, signers: [], signature: new Uint8Array() };
-  const justification = round === 0 ? null : { ...signed, view: round - 1, highSlots: [], certificate: null };
+  const justification: TimeoutCertificate | null =
+    round === 0 ? null : { ...signed, view: round - 1, highSlots: [], certificate: null };
   const votes = [0, 1].flatMap((byte): Question[] => {
     const ballot = {
       phase: 'prepare',
@@ -66,9 +73,10 @@ function questionsOf(round: number): Question[] {
       value: new Uint8Array(32).fill(byte),
       electorate: null,
     } as const;
+    const prepared: QuorumCertificate = { ...ballot, ...signed, attested: false };
     return [
-      (safety) => safety.prepare(ballot, justification, true),
-      (safety) => safety.commit({ ...ballot, ...signed, attested: false }),
+      (safety) => safety.prepare(ballot, justification as VerifiedTimeouts | null, true),
+      (safety) => safety.commit(prepared as VerifiedCertificate),
     ];
   });
   return [(safety) => safety.abandon(round), ...votes];

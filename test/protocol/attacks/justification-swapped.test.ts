@@ -1,6 +1,13 @@
 import { expect, it } from 'vitest';
-import { type QuorumCertificate, timeoutStatement } from '../../../src/consortium/consensus/certificate.js';
-import { TimeoutCollector } from '../../../src/consortium/consensus/pacemaker.js';
+import {
+  type QuorumCertificate,
+  timeoutStatement,
+  type VerifiedCertificate,
+} from '../../../src/consortium/consensus/certificate.js';
+import {
+  TimeoutCollector,
+  type TimeoutWithVerifiedLock,
+} from '../../../src/consortium/consensus/pacemaker.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, Net, others } from '../fixtures/network.js';
 
@@ -36,7 +43,8 @@ it('only the leader of a view can choose that view’s justification', async () 
   net.run(60_000, () => open !== null);
   // Another quorum of the same timeouts, which knows of no certificate.
   const collector = new TimeoutCollector(manifest, suite, 0);
-  for (const { from, message } of net.packets('timeout')) if (from !== locked) collector.add(from, message);
+  for (const { from, message } of net.packets('timeout'))
+    if (from !== locked) collector.add(from, message as TimeoutWithVerifiedLock);
   const signature = fixture.sign(attacker, timeoutStatement(0, 0, null));
   const own = { epoch: 0, view: 0, certificate: null, proposal: null, justification: null, signature };
   collector.add(attacker, own);
@@ -89,8 +97,9 @@ async function overtaken(known: boolean) {
   const open = () => net.packets('new-view').find(({ message }) => message.view === 1)?.message;
   net.run(60_000, () => open() !== undefined);
   const timeouts = new TimeoutCollector(fixture.manifest, fixture.suite, 0);
-  for (const { from, message } of net.packets('timeout')) if (from !== leader) timeouts.add(from, message);
-  const certificate = known ? null : prepared!;
+  for (const { from, message } of net.packets('timeout'))
+    if (from !== leader) timeouts.add(from, message as TimeoutWithVerifiedLock);
+  const certificate = known ? null : (prepared as VerifiedCertificate);
   const signature = fixture.sign(attacker, timeoutStatement(0, 0, certificate?.slot ?? null));
   timeouts.add(attacker, { epoch: 0, view: 0, certificate, justification: null, signature });
   const justification = timeouts.certify(0)!;

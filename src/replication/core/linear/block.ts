@@ -1,4 +1,4 @@
-import type { QuorumCertificate } from '../../../consortium/consensus/certificate.js';
+import type { QuorumCertificate, VerifiedCertificate } from '../../../consortium/consensus/certificate.js';
 import { equalBytes, uint64, utf8 } from '../../../crypto/encoding/bytes.js';
 import { bytes, type Decoded, list, struct, varint } from '../../../crypto/encoding/encoding.js';
 import { hash } from '../../../crypto/hashes/hash.js';
@@ -25,6 +25,9 @@ export interface CertifiedBlock {
   readonly block: Block;
   readonly certificate: QuorumCertificate;
 }
+
+/** A block whose commit certificate this replica has verified. */
+export type DecidedBlock = CertifiedBlock & { readonly certificate: VerifiedCertificate };
 
 export const blockCodec = struct({
   /** The view in which the block was first proposed. Round 0 of the next height is held in this view. */
@@ -60,29 +63,29 @@ export const weightOf = ({ block }: CertifiedBlock): number => 256 + sizeOf(bloc
 
 /** The retained decided blocks, in order. A state transfer leaves a gap. */
 export class Chain {
-  readonly #blocks: CertifiedBlock[] = [];
+  readonly #blocks: DecidedBlock[] = [];
 
   /**
    * The highest block. It is never pruned, because it tells the replica which height is being decided, and so
    * keeps it from voting at an earlier one.
    */
-  get tip(): CertifiedBlock | undefined {
+  get tip(): DecidedBlock | undefined {
     return this.#blocks.at(-1);
   }
 
   /** Inserts a block that the chain does not have yet. */
-  add(decided: CertifiedBlock): void {
+  add(decided: DecidedBlock): void {
     this.#blocks.splice(this.#find(decided.block.first), 0, decided);
   }
 
   /** Returns the block that contains the payload with this index. */
-  at(index: number): CertifiedBlock | undefined {
+  at(index: number): DecidedBlock | undefined {
     const found = this.#blocks[this.#find(index)];
     return found && found.block.first <= index ? found : undefined;
   }
 
   /** Returns the blocks with payloads after `index`, and always at least the tip. */
-  after(index: number): CertifiedBlock[] {
+  after(index: number): DecidedBlock[] {
     return this.#blocks.slice(this.#cut(index));
   }
 

@@ -12,7 +12,7 @@ import { hash } from '../../../crypto/hashes/hash.js';
 import { type Checkpoint, stateDiverged } from '../engine/engine.js';
 import type { Chain } from './block.js';
 import type { LinearContext } from './context.js';
-import type { LinearMessage } from './messages.js';
+import type { LinearMessage, VerifiedCheckpoint } from './messages.js';
 
 /**
  * Once this many checkpoints are unstable, checkpoint votes go to all replicas, because the leader is
@@ -41,9 +41,9 @@ export const checkpointDigest = (
  */
 export class LinearCheckpoints {
   /** The latest certified checkpoint that this replica has reached. */
-  stable: Checkpoint | null = null;
+  stable: VerifiedCheckpoint | null = null;
   /** A certified checkpoint that this replica has not reached yet. */
-  #ahead: Checkpoint | null = null;
+  #ahead: VerifiedCheckpoint | null = null;
   /** The index of the latest local checkpoint. */
   #reached = 0;
   /** This replica's votes after the stable checkpoint. */
@@ -107,7 +107,7 @@ export class LinearCheckpoints {
     if (!aggregate) return;
     const checkpoint = { index, root, proof: encode(signersCodec(voters.size), aggregate) };
     if (leader === context.self) context.send(context.others, { type: 'stable', checkpoint, gone: false });
-    this.onCertified(checkpoint);
+    this.onCertified(checkpoint as VerifiedCheckpoint);
   }
 
   /** Returns whether {@link onCertified} would keep this checkpoint. Otherwise it is not worth verifying. */
@@ -116,7 +116,7 @@ export class LinearCheckpoints {
   }
 
   /** Returns whether a quorum signed the checkpoint. */
-  verify(checkpoint: Checkpoint): boolean {
+  verify(checkpoint: Checkpoint): checkpoint is VerifiedCheckpoint {
     const { voters, bls } = this.context;
     return isCertified(voters, bls, checkpoint);
   }
@@ -125,7 +125,7 @@ export class LinearCheckpoints {
    * Handles a verified checkpoint. Among those ahead of this replica it keeps the first, because a slow
    * replica would never reach the latest.
    */
-  onCertified(checkpoint: Checkpoint): void {
+  onCertified(checkpoint: VerifiedCheckpoint): void {
     if (checkpoint.index <= this.index) return;
     if (checkpoint.index <= this.#reached) this.stabilize(checkpoint);
     else this.#ahead ??= checkpoint;
@@ -136,7 +136,7 @@ export class LinearCheckpoints {
    * @throws `EngineError` `STATE_DIVERGED` if the local state differs, since the replica must not answer
    * clients from it
    */
-  stabilize(checkpoint: Checkpoint): void {
+  stabilize(checkpoint: VerifiedCheckpoint): void {
     const { index, root } = checkpoint;
     if (index <= this.index) return;
     if (this.#own.some((vote) => vote.index === index && !equalBytes(vote.root, root)))

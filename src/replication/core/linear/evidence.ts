@@ -2,6 +2,7 @@ import {
   certificateCodec,
   type QuorumCertificate,
   roundKey,
+  type VerifiedCertificate,
   verifyCertificate,
 } from '../../../consortium/consensus/certificate.js';
 import type { Voters } from '../../../consortium/consensus/committee.js';
@@ -71,7 +72,7 @@ export class LinearEvidencePool {
   }
 
   /** Records a verified certificate of the current round. */
-  onCertificate(certificate: QuorumCertificate): void {
+  onCertificate(certificate: VerifiedCertificate): void {
     for (const replica of certificate.signers)
       for (const proof of this.detector.observeAggregate([replica], certificate))
         this.#publish(replica, proof);

@@ -33,7 +33,15 @@ import {
   misused,
 } from '../engine/engine.js';
 import { PeerProgress } from '../engine/peer-progress.js';
-import { type CertifiedBlock, Chain, isCertificateFor, lastIndexOf, MAX_BLOCK, sizeOf } from './block.js';
+import {
+  type CertifiedBlock,
+  Chain,
+  type DecidedBlock,
+  isCertificateFor,
+  lastIndexOf,
+  MAX_BLOCK,
+  sizeOf,
+} from './block.js';
 import { BlockSync } from './block-sync.js';
 import { LinearCheckpoints } from './checkpoints.js';
 import { LinearContext, type LinearKeys, type LinearSettings, votersOf } from './context.js';
@@ -45,6 +53,7 @@ import {
   heightRoundOf,
   type LinearMessage,
   type LinearRecord,
+  type VerifiedCheckpoint,
 } from './messages.js';
 import { LEADER_TIMER, ViewSynchronizer } from './view-synchronizer.js';
 
@@ -247,7 +256,8 @@ class LinearEngine implements Engine {
         if (input.checkpoint.index <= this.#committed) misused(input, 'that state was not requested');
         this.#fetching = null;
         this.#committed = input.checkpoint.index;
-        this.#checkpoints.stabilize(input.checkpoint);
+        // The operations log hands back the checkpoint that `#onStable` verified.
+        this.#checkpoints.stabilize(input.checkpoint as VerifiedCheckpoint);
         this.#sendStatus(this.#syncPeers, true);
         return;
       case 'unavailable':
@@ -363,7 +373,7 @@ class LinearEngine implements Engine {
     return true;
   }
 
-  #decide(decided: CertifiedBlock): void {
+  #decide(decided: DecidedBlock): void {
     const { block, certificate } = decided;
     if (this.#height.hasForgotten(certificate))
       this.context.outbox.output({
@@ -380,7 +390,7 @@ class LinearEngine implements Engine {
     this.#deliver();
   }
 
-  #append(decided: CertifiedBlock): void {
+  #append(decided: DecidedBlock): void {
     if (!this.#chain.at(decided.block.first)) this.#chain.add(decided);
     if (decided.certificate.epoch >= this.#height.number)
       this.#height = new HeightConsensus(this.context, this.#evidence, this.#accept, decided);

@@ -1,13 +1,16 @@
 import {
   certificateCodec,
-  type TimeoutCertificate,
   timeoutCertificateCodec,
+  type VerifiedCertificate,
+  type VerifiedTimeouts,
   VOTE_PHASES,
 } from '../../../consortium/consensus/certificate.js';
 import { statementCodec } from '../../../consortium/signing/statement.js';
+import type { VerifiedMark } from '../../../consortium/signing/verified.js';
 import {
   bool,
   bytes,
+  type Codec,
   type Decoded,
   fixed,
   list,
@@ -32,12 +35,15 @@ export interface HeightRound {
   readonly round: number;
 }
 
-/** A leader's proposal of a block. */
+/** A leader's proposal of a block that this replica has accepted. */
 export interface BlockProposal extends HeightRound {
   readonly block: Block;
   /** The timeout certificate that ended the previous round, or null in round 0. */
-  readonly justification: TimeoutCertificate | null;
+  readonly justification: VerifiedTimeouts | null;
 }
+
+/** A checkpoint whose aggregate signature this replica has verified. */
+export type VerifiedCheckpoint = Checkpoint & VerifiedMark;
 
 /** A replica's progress, sent at heartbeats. It is unsigned, so it means nothing to third parties. */
 export type LinearStatus = LinearMessage<'status'>;
@@ -72,6 +78,8 @@ export function linearCodecs(replicas: number) {
     block: blockCodec,
     justification: nullable(timeoutCertificateCodec(replicas)),
   };
+  // Only verified certificates can be written to the log, so they are not verified again when it is read.
+  const verified = certificate as Codec<VerifiedCertificate>;
   return {
     message: union({
       /** A proposal. Its signature is also the leader's prepare vote. */
@@ -108,13 +116,13 @@ export function linearCodecs(replicas: number) {
     }),
     record: union({
       /** An accepted proposal, written before the first vote for it. */
-      proposal: struct(proposal),
+      proposal: struct(proposal) as Codec<BlockProposal>,
       signed: struct({ statement: statementCodec }),
-      locked: struct({ certificate }),
+      locked: struct({ certificate: verified }),
       /** A decided block. `block` is null if a `proposal` record of the same height already holds it. */
-      decided: struct({ certificate, block: nullable(blockCodec) }),
+      decided: struct({ certificate: verified, block: nullable(blockCodec) }),
       view: struct({ view: varint, wish: varint }),
-      stable: struct({ checkpoint }),
+      stable: struct({ checkpoint: checkpoint as Codec<VerifiedCheckpoint> }),
       proven: struct({ replica: varint, proof }),
       /** The replica lost its log, and abstains at all heights up to `through`; null while that is unknown. */
       abstains: struct({ through: nullable(varint) }),

@@ -9,6 +9,8 @@ import {
   type PbftCertificate,
   type PbftCommittee,
   type PbftVote,
+  type VerifiedPbftCertificate,
+  type VerifiedPbftVote,
 } from './statements.js';
 import type { WithPayload } from './wal.js';
 
@@ -24,7 +26,7 @@ const TICKS_BEFORE_TRANSFER = 3;
  */
 const STRIDE = 8;
 
-const checkpointOf = (certificate: PbftCertificate): Checkpoint => ({
+const checkpointOf = (certificate: VerifiedPbftCertificate): Checkpoint => ({
   index: certificate.index,
   root: certificate.digest,
   proof: encode(certificateCodec, certificate),
@@ -48,12 +50,12 @@ export function isSignedByQuorum(committee: PbftCommittee, { index, root, proof 
  */
 export class PbftCheckpoints {
   /** The latest known certified checkpoint, however far ahead. */
-  highest: PbftCertificate | null;
+  highest: VerifiedPbftCertificate | null;
   /** The votes between the watermarks, by index and replica. */
-  readonly #votes = new Map<number, Map<number, PbftVote>>();
-  readonly #certified = new Map<number, PbftCertificate>();
+  readonly #votes = new Map<number, Map<number, VerifiedPbftVote>>();
+  readonly #certified = new Map<number, VerifiedPbftCertificate>();
   /** The latest decisions before the stable checkpoint, oldest first, kept for lagging replicas. */
-  readonly #past = new Map<number, WithPayload<PbftCertificate>>();
+  readonly #past = new Map<number, WithPayload<VerifiedPbftCertificate>>();
   /**
    * Checkpoint roots by index that will be signed when ordering pauses, unless a later checkpoint is stable
    * by then.
@@ -82,7 +84,7 @@ export class PbftCheckpoints {
   }
 
   /** Returns the commit certificate and payload of an index, while they are kept. */
-  decided(index: number): WithPayload<PbftCertificate> | undefined {
+  decided(index: number): WithPayload<VerifiedPbftCertificate> | undefined {
     return this.context.wal.slots.get(index)?.decided ?? this.#past.get(index);
   }
 
@@ -120,13 +122,14 @@ export class PbftCheckpoints {
     const { index } = certificate;
     if (context.inWindow(index) ? this.#certified.has(index) : index <= (this.highest?.index ?? 0))
       return true;
-    const isValid = context.committee.verifyCertificate(certificate, 'checkpoint');
-    if (context.expect(isValid, from, 'false-checkpoint')) this.onCertified(certificate);
-    return isValid;
+    if (!context.committee.verifyCertificate(certificate, 'checkpoint'))
+      return context.expect(false, from, 'false-checkpoint');
+    this.onCertified(certificate);
+    return true;
   }
 
-  /** Handles a verified certificate. */
-  onCertified(certificate: PbftCertificate): void {
+  /** Records a certified checkpoint, which becomes stable once this replica has reached it. */
+  onCertified(certificate: VerifiedPbftCertificate): void {
     const { index } = certificate;
     if (index > this.context.wal.stable + this.context.settings.window)
       this.context.reportForgotten(certificate.signers, `the certificate of checkpoint ${index}`);
@@ -194,7 +197,7 @@ export class PbftCheckpoints {
     this.#moveWatermarks(certificate);
   }
 
-  #moveWatermarks(certificate: PbftCertificate): void {
+  #moveWatermarks(certificate: VerifiedPbftCertificate): void {
     const { wal, settings } = this.context;
     for (let index = wal.stable + 1; index <= certificate.index; index++) {
       const decided = wal.slots.get(index)?.decided;
@@ -214,7 +217,7 @@ export class PbftCheckpoints {
     this.ordering.resume();
   }
 
-  #votesFor(index: number): Map<number, PbftVote> {
+  #votesFor(index: number): Map<number, VerifiedPbftVote> {
     return getOrInsert(this.#votes, index, () => new Map());
   }
 }

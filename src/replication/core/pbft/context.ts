@@ -3,7 +3,14 @@ import { Allowances, MAX_FORGERIES } from '../engine/allowances.js';
 import { type EngineOptions, type EngineOutput, LoggingOutbox, MAX_PAYLOAD } from '../engine/engine.js';
 import { ResendBackoff } from '../engine/resend-backoff.js';
 import { messageCodec, type PbftMessage } from './messages.js';
-import { areConflicting, type PbftCommittee, type PbftVote, proofOf, verifyPbftProof } from './statements.js';
+import {
+  areConflicting,
+  type PbftCommittee,
+  type PbftVote,
+  proofOf,
+  type VerifiedPbftVote,
+  verifyPbftProof,
+} from './statements.js';
 import { PbftWal } from './wal.js';
 
 /**
@@ -144,13 +151,13 @@ export class PbftContext {
    * Verifies a vote and stores it among those of its kind and index, keeping each replica's vote of the
    * highest view. Detects equivocation. Returns whether the vote was stored.
    */
-  collectVote(votes: Map<number, PbftVote>, from: number, vote: PbftVote): boolean {
+  collectVote(votes: Map<number, VerifiedPbftVote>, from: number, vote: PbftVote): boolean {
     const known = votes.get(vote.replica);
     if (known && areConflicting(known, vote) && !this.convicted.has(vote.replica))
       this.convict(from, proofOf(known, vote));
     if (vote.replica === this.committee.self || (known && known.view >= vote.view)) return false;
     if (known && vote.view > this.wal.view && !this.spendAllowance(from, 'early-votes')) return false;
-    if (!this.expect(this.committee.isSigned(vote), from, 'not-signed')) return false;
+    if (!this.committee.isSigned(vote)) return this.expect(false, from, 'not-signed');
     votes.set(vote.replica, vote);
     return true;
   }

@@ -16,6 +16,7 @@ import {
   type PbftCertificate,
   type ReplicaSignature,
   signatureFields,
+  type VerifiedPbftCertificate,
   voteCodec,
 } from './statements.js';
 
@@ -55,6 +56,12 @@ export interface PbftNewView extends SummaryProofs {
 /** A new-view message with its primary's signature, so that any replica can relay it. */
 export interface SignedNewView extends PbftNewView {
   readonly signature: Uint8Array;
+}
+
+/** A new-view message whose certificates this replica has verified. */
+export interface VerifiedNewView extends SignedNewView {
+  readonly checkpoint: VerifiedPbftCertificate | null;
+  readonly prepared: readonly VerifiedPbftCertificate[];
 }
 
 /**

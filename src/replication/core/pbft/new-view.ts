@@ -8,6 +8,7 @@ import {
   type SignedSummary,
   type SummaryProofs,
   summaryCodec,
+  type VerifiedNewView,
   type ViewChangeSummary,
 } from './messages.js';
 import { digestOf, type PbftCertificate, type PbftCommittee, type PbftStatement } from './statements.js';
@@ -82,11 +83,11 @@ export function verifySummary(
 }
 
 /** Returns the certificate of the highest view for each index after `start`, by ascending index. */
-export function highestCertificates(
-  certificates: readonly PbftCertificate[],
+export function highestCertificates<C extends PbftCertificate>(
+  certificates: readonly C[],
   start: number,
-): PbftCertificate[] {
-  const highest = new Map<number, PbftCertificate>();
+): C[] {
+  const highest = new Map<number, C>();
   for (const each of certificates)
     if (each.index > start && each.view > (highest.get(each.index)?.view ?? -1))
       highest.set(each.index, each);
@@ -94,7 +95,7 @@ export function highestCertificates(
 }
 
 /**
- * Validates a new-view message, with the cheap checks first. Returns a refusal code, or null. It is valid if
+ * Validates a new-view message, with the cheap checks first. Returns it, or a refusal code. It is valid if
  * a quorum has moved to its view, and each of their entries is covered by its checkpoint or by a certificate
  * of at least the claimed view.
  */
@@ -102,7 +103,7 @@ export function checkNewView(
   newView: SignedNewView,
   committee: PbftCommittee,
   window: number,
-): string | null {
+): VerifiedNewView | string {
   const { view, viewChanges, checkpoint, prepared, signature } = newView;
   const start = checkpoint?.index ?? 0;
   if (!committee.isQuorum(viewChanges)) return 'no-quorum';
@@ -115,5 +116,6 @@ export function checkNewView(
     return 'not-signed';
   if (!viewChanges.every((summary) => verifySummary(summary, view, committee, window))) return 'false-report';
   if (checkpoint && !committee.verifyCertificate(checkpoint, 'checkpoint')) return 'false-checkpoint';
-  return prepared.every((each) => committee.verifyCertificate(each, 'prepare')) ? null : 'false-certificate';
+  if (!prepared.every((each) => committee.verifyCertificate(each, 'prepare'))) return 'false-certificate';
+  return { ...newView, checkpoint, prepared };
 }

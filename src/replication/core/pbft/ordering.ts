@@ -2,14 +2,21 @@ import { equalBytes } from '../../../crypto/encoding/bytes.js';
 import { getOrInsert } from '../../../data/maps.js';
 import type { PbftContext } from './context.js';
 import { type NewViewPlan, NULL_REQUEST, planOf } from './new-view.js';
-import { digestOf, isSame, type PbftCertificate, type PbftVote } from './statements.js';
+import {
+  digestOf,
+  isSame,
+  type PbftCertificate,
+  type PbftVote,
+  type VerifiedPbftCertificate,
+  type VerifiedPbftVote,
+} from './statements.js';
 
 /** The volatile state of one index. */
 interface IndexVotes {
-  readonly prepare: Map<number, PbftVote>;
-  readonly commit: Map<number, PbftVote>;
+  readonly prepare: Map<number, VerifiedPbftVote>;
+  readonly commit: Map<number, VerifiedPbftVote>;
   /** The commit certificate, which may arrive before the payload. */
-  decision: PbftCertificate | null;
+  decision: VerifiedPbftCertificate | null;
   /** Whether the payload was requested since the last tick. */
   asked: boolean;
   /** The last view whose primary proposed an inadmissible payload for this index, or −1. */
@@ -123,7 +130,8 @@ export class NormalCaseOrderer {
     const tally = this.#tally(certificate.index);
     if (tally.decision) return;
     const isValid = context.committee.verifyCertificate(certificate, 'commit');
-    if (!context.expect(isValid, from, 'false-certificate')) return;
+    context.expect(isValid, from, 'false-certificate');
+    if (!isValid) return;
     if ((context.wal.slots.get(certificate.index)?.prepared?.statement.view ?? -1) < certificate.view)
       context.reportForgotten(certificate.signers, `the certificate of entry ${certificate.index}`);
     tally.decision = certificate;

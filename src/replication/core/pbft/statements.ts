@@ -1,6 +1,7 @@
 /** PBFT's signed statements, the votes and certificates made of them, and proofs of equivocation. */
 
 import { maxFaults, quorum } from '../../../consortium/manifest/quorum.js';
+import type { VerifiedMark } from '../../../consortium/signing/verified.js';
 import { equalBytes, utf8 } from '../../../crypto/encoding/bytes.js';
 import {
   decode,
@@ -46,6 +47,12 @@ export interface PbftCertificate extends PbftStatement {
   /** Exactly a quorum of signatures, by ascending replica index. */
   readonly signers: readonly ReplicaSignature[];
 }
+
+/** A vote that this replica has verified or signed itself. */
+export type VerifiedPbftVote = PbftVote & VerifiedMark;
+
+/** A certificate that this replica has verified, or built from verified votes. No other can change its state. */
+export type VerifiedPbftCertificate = PbftCertificate & VerifiedMark;
 
 /** The largest supported number of replicas. */
 export const MAX_REPLICAS = 1024;
@@ -107,12 +114,13 @@ export class PbftCommittee {
     return view % this.replicas;
   }
 
-  sign({ kind, view, index, digest }: PbftStatement): PbftVote {
+  sign({ kind, view, index, digest }: PbftStatement): VerifiedPbftVote {
     const statement = { kind, view, index, digest };
-    return { ...statement, replica: this.self, signature: this.keys.sign(statementBytes(statement)) };
+    const signature = this.keys.sign(statementBytes(statement));
+    return { ...statement, replica: this.self, signature } as VerifiedPbftVote;
   }
 
-  isSigned(vote: PbftVote): boolean {
+  isSigned(vote: PbftVote): vote is VerifiedPbftVote {
     return (
       vote.replica < this.replicas && this.keys.verify(vote.replica, statementBytes(vote), vote.signature)
     );
@@ -125,7 +133,10 @@ export class PbftCommittee {
   }
 
   /** Returns whether the certificate is of this kind and a quorum signed it. */
-  verifyCertificate(certificate: PbftCertificate, kind: PbftStatement['kind']): boolean {
+  verifyCertificate(
+    certificate: PbftCertificate,
+    kind: PbftStatement['kind'],
+  ): certificate is VerifiedPbftCertificate {
     if (certificate.kind !== kind || !this.isQuorum(certificate.signers)) return false;
     const signed = statementBytes(certificate);
     return certificate.signers.every(({ replica, signature }) =>
@@ -134,12 +145,16 @@ export class PbftCommittee {
   }
 
   /** Builds a certificate for a statement from verified votes, or returns null if too few match. */
-  certify(statement: PbftStatement, votes: ReadonlyMap<number, PbftVote>): PbftCertificate | null {
+  certify(
+    statement: PbftStatement,
+    votes: ReadonlyMap<number, VerifiedPbftVote>,
+  ): VerifiedPbftCertificate | null {
     if (votes.size < this.quorum) return null;
     const matching = [...votes.values()].filter((vote) => isSame(vote, statement));
     if (matching.length < this.quorum) return null;
     const { kind, view, index, digest } = statement;
-    return { kind, view, index, digest, signers: this.firstQuorum(matching) };
+    const certificate: PbftCertificate = { kind, view, index, digest, signers: this.firstQuorum(matching) };
+    return certificate as VerifiedPbftCertificate;
   }
 
   /** Takes the first quorum of signatures and sorts it as {@link PbftCommittee.isQuorum} requires. */

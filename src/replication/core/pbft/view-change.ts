@@ -1,7 +1,13 @@
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import type { PbftCheckpoints } from './checkpoints.js';
 import type { PbftContext } from './context.js';
-import type { PbftMessage, SignedNewView, SignedSummary, SummaryProofs } from './messages.js';
+import type {
+  PbftMessage,
+  SignedNewView,
+  SignedSummary,
+  SummaryProofs,
+  VerifiedNewView,
+} from './messages.js';
 import {
   checkNewView,
   highestCertificates,
@@ -11,7 +17,7 @@ import {
   viewChangeStatement,
 } from './new-view.js';
 import type { DigestedPayload, NormalCaseOrderer } from './ordering.js';
-import { isSame, type PbftCertificate } from './statements.js';
+import { isSame, type PbftCertificate, type VerifiedPbftCertificate } from './statements.js';
 
 type ViewChangeMessage = Extract<PbftMessage, { readonly type: 'view-change' }>;
 
@@ -19,7 +25,7 @@ type ViewChangeMessage = Extract<PbftMessage, { readonly type: 'view-change' }>;
 interface VerifiedViewChange {
   readonly view: number;
   readonly summary: SignedSummary;
-  readonly prepared: ReadonlyMap<number, PbftCertificate>;
+  readonly prepared: ReadonlyMap<number, VerifiedPbftCertificate>;
 }
 
 /**
@@ -104,11 +110,14 @@ export class ViewChanger {
   }
 
   /** Validates a new-view message, which any replica may have relayed, and enters its view. */
-  onNewView(from: number, newView: SignedNewView): void {
+  onNewView(from: number, message: SignedNewView): void {
     const { context } = this;
-    if (!this.#isAhead(newView.view) || !context.spendAllowance(from, 'new-views')) return;
-    const refusal = checkNewView(newView, context.committee, context.settings.window);
-    if (!context.expect(refusal === null, from, `new-view-${refusal}`)) return;
+    if (!this.#isAhead(message.view) || !context.spendAllowance(from, 'new-views')) return;
+    const newView = checkNewView(message, context.committee, context.settings.window);
+    if (typeof newView === 'string') {
+      context.expect(false, from, `new-view-${newView}`);
+      return;
+    }
     if (newView.view > Math.max(context.wal.view, context.wal.firstView ?? 0))
       context.reportForgotten(newView.viewChanges, `the start of view ${newView.view}`);
     this.#enter(newView);
@@ -156,7 +165,7 @@ export class ViewChanger {
     if (!context.expect(verifySummary(summary, view, committee, settings.window), from, 'false-report'))
       return false;
     if (proofs.checkpoint && !this.checkpoints.onCertificate(from, proofs.checkpoint)) return false;
-    const prepared = new Map<number, PbftCertificate>();
+    const prepared = new Map<number, VerifiedPbftCertificate>();
     for (const shown of proofs.prepared) {
       const certificate = this.#verified(shown);
       if (!certificate) return context.expect(false, from, 'false-certificate');
@@ -170,7 +179,7 @@ export class ViewChanger {
    * Returns a valid certificate for the same statement, or null. Most replicas show the same statements, so
    * each is verified only once.
    */
-  #verified(shown: PbftCertificate): PbftCertificate | null {
+  #verified(shown: PbftCertificate): VerifiedPbftCertificate | null {
     const { wal, committee } = this.context;
     const others = [...this.#viewChanges.values()].map(({ prepared }) => prepared.get(shown.index));
     const known = [wal.slots.get(shown.index)?.prepared?.statement, ...others].find(
@@ -225,7 +234,7 @@ export class ViewChanger {
     return isComplete;
   }
 
-  #enter(newView: SignedNewView): void {
+  #enter(newView: VerifiedNewView): void {
     this.context.wal.write({ type: 'entered', newView });
     this.announce();
     this.ordering.enterView((digest) => this.#fetched.get(toHex(digest)));

@@ -11,13 +11,13 @@ import {
 } from '../../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { corruptLog } from '../engine/engine.js';
-import { payloadCodec, type SignedNewView, signedNewViewCodec } from './messages.js';
+import { payloadCodec, signedNewViewCodec, type VerifiedNewView } from './messages.js';
 import {
   certificateCodec,
   digestOf,
-  type PbftCertificate,
   type PbftStatement,
-  type PbftVote,
+  type VerifiedPbftCertificate,
+  type VerifiedPbftVote,
   voteCodec,
 } from './statements.js';
 
@@ -30,24 +30,26 @@ export interface WithPayload<S extends PbftStatement> {
 /** The durable state of one index. It holds at most three payloads, however many views pass. */
 interface PbftSlot {
   /** This replica's latest prepare. */
-  accepted?: WithPayload<PbftVote>;
+  accepted?: WithPayload<VerifiedPbftVote>;
   /** The prepare certificate on which this replica last sent a commit. */
-  prepared?: WithPayload<PbftCertificate>;
+  prepared?: WithPayload<VerifiedPbftCertificate>;
   /** The commit certificate. */
-  decided?: WithPayload<PbftCertificate>;
+  decided?: WithPayload<VerifiedPbftCertificate>;
 }
 
 /** Encodes a logged statement. `payload` is null if the slot already has it, so each payload is written once. */
 const storedCodec = <S>(statement: Codec<S>) => struct({ statement, payload: nullable(payloadCodec) });
+/** Only verified certificates can be written to the log, so they are not verified again when it is read. */
+const verifiedCodec = certificateCodec as Codec<VerifiedPbftCertificate>;
 export const recordCodec = union({
   /** The replica no longer votes in any view before this one. */
   left: struct({ view: varint }),
   /** The replica has entered the view that this new-view message starts. */
-  entered: struct({ newView: signedNewViewCodec }),
-  stable: struct({ certificate: certificateCodec }),
-  accepted: storedCodec(voteCodec),
-  prepared: storedCodec(certificateCodec),
-  decided: storedCodec(certificateCodec),
+  entered: struct({ newView: signedNewViewCodec as Codec<VerifiedNewView> }),
+  stable: struct({ certificate: verifiedCodec }),
+  accepted: storedCodec(voteCodec as Codec<VerifiedPbftVote>),
+  prepared: storedCodec(verifiedCodec),
+  decided: storedCodec(verifiedCodec),
   /** The replica lost its log, and votes in no view before `before`; null while that view is unknown. */
   abstains: struct({ before: nullable(varint) }),
 });
@@ -66,8 +68,8 @@ const RECOVERABLE: ReadonlySet<PbftRecord['type']> = new Set(['decided', 'stable
 export class PbftWal {
   view = 0;
   /** The message that started the current view; null in view 0 and during a view change. */
-  newView: SignedNewView | null = null;
-  checkpoint: PbftCertificate | null = null;
+  newView: VerifiedNewView | null = null;
+  checkpoint: VerifiedPbftCertificate | null = null;
   /** The first view in which this replica may vote: 0 unless it lost its log, and null while it abstains. */
   firstView: number | null = 0;
   /** The slots above the stable checkpoint, by index. */

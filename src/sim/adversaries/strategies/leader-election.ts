@@ -3,8 +3,13 @@
  */
 
 import { bytesToNumberLE, concatBytes, numberToBytesLE } from '@noble/curves/utils.js';
-import { type QuorumCertificate, timeoutStatement } from '../../../consortium/consensus/certificate.js';
-import { TimeoutCollector } from '../../../consortium/consensus/pacemaker.js';
+import {
+  type QuorumCertificate,
+  timeoutStatement,
+  type VerifiedCertificate,
+} from '../../../consortium/consensus/certificate.js';
+
+import { TimeoutCollector, type TimeoutWithVerifiedLock } from '../../../consortium/consensus/pacemaker.js';
 import { nextChain } from '../../../consortium/manifest/chain.js';
 import { ORDER } from '../../../crypto/groups/scalar-codec.js';
 import { buildConflictTable } from '../../../data/conflict/conflict.js';
@@ -209,7 +214,8 @@ function forwardWithHiddenLock(
   if (!prepared || open.view !== prepared.slot.view + 1) return [];
   const { epoch, slot } = prepared;
   const signature = sign(timeoutStatement(epoch, slot.view, slot));
-  timeouts.add(index, { epoch, view: slot.view, certificate: prepared, justification: null, signature });
+  const certificate = prepared as VerifiedCertificate;
+  timeouts.add(index, { epoch, view: slot.view, certificate, justification: null, signature });
   const justification = timeouts.certify(slot.view);
   if (!justification) return [];
   const header = { ...draft.draft.header, slot: { view: open.view, index: 0 } };
@@ -233,7 +239,8 @@ export const swapJustification = defineAdversary({
     const name = `secret/${bank.chain.epoch}`;
     let secret = memory.get(name) as HiddenView | undefined;
     if (secret?.prepared) {
-      if (received?.type === 'timeout' && input.type === 'message') secret.timeouts.add(input.from, received);
+      if (received?.type === 'timeout' && input.type === 'message')
+        secret.timeouts.add(input.from, received as TimeoutWithVerifiedLock);
       return received?.type === 'new-view' ? forwardWithHiddenLock(received, secret, context) : [];
     }
     return outgoing.filter(({ bytes }) => {

@@ -18,7 +18,6 @@ import {
 } from '../../../../src/replication/core/linear/block.js';
 import { type LinearKeys, votersOf } from '../../../../src/replication/core/linear/context.js';
 import {
-  type BlockProposal,
   type HeightRound,
   type LinearMessage,
   linearCodecs,
@@ -115,7 +114,7 @@ export class LinearForger {
   }
 
   /** Signs a proposal, whose votes {@link LinearForger.count} then collects. */
-  propose(proposal: BlockProposal): LinearMessage<'proposal'> {
+  propose(proposal: Omit<LinearMessage<'proposal'>, 'type' | 'signature'>): LinearMessage<'proposal'> {
     const value = digestOf(proposal.block);
     for (const phase of VOTE_PHASES) {
       const digest = this.#digest(phase, proposal, value);

@@ -2,7 +2,7 @@ import { deepEqual, equal, match, ok, throws } from 'node:assert/strict';
 import { concatBytes, equalBytes } from '../../../../src/crypto/encoding/bytes.js';
 import { encode, list } from '../../../../src/crypto/encoding/encoding.js';
 import { Reconfigurer, successorFault } from '../../../../src/replication/core/host/reconfiguration.js';
-import { type CertifiedBlock, Chain } from '../../../../src/replication/core/linear/block.js';
+import { Chain, type DecidedBlock } from '../../../../src/replication/core/linear/block.js';
 import { LinearCheckpoints } from '../../../../src/replication/core/linear/checkpoints.js';
 import { LinearContext, votersOf } from '../../../../src/replication/core/linear/context.js';
 import {
@@ -169,7 +169,7 @@ export const RECONFIGURATION_RULES: Readonly<Record<string, () => void>> = {
     const chain = new Chain();
     chain.add({
       block: { view: 0, first: 1, payloads: [REQUEST, REQUEST, REQUEST] },
-    } as unknown as CertifiedBlock);
+    } as unknown as DecidedBlock);
     const checkpoints = new LinearCheckpoints(
       new LinearContext(1, votersOf(manifest), bls, sign, settings),
       chain,
