@@ -111,7 +111,7 @@ export interface ExcessDifference {
  * The cost of proofs for one bank in one epoch.
  *
  * @category Reports
- * @stable
+ * @experimental
  */
 export interface ProofCost {
   /** The number of Groth16 proofs that the bank made, for all drafts. */

@@ -11,7 +11,7 @@ import type { OprfRecord } from '../../virtual/epoch-record.js';
  * The OPRF budgets of an epoch under the `private` profile, and their use. Its traffic is the step `oprf` of the totals.
  *
  * @category Reports
- * @stable
+ * @experimental
  */
 export interface OprfReport {
   /** The number of servers (banks with a share of the OPRF key) needed for one OPRF output: 2f + 1. */

@@ -10,7 +10,7 @@ import type { ProofCost } from '../../virtual/epoch-record.js';
  * The status and cost of one input's proof of its statistics.
  *
  * @category Reports
- * @stable
+ * @experimental
  */
 export interface ProofReport extends Readonly<ProofCost>, Omit<ProofStatus, 'bank'> {
   /** The bank's name. */
