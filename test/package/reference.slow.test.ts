@@ -132,6 +132,20 @@ export function open(options: OpenOptions): void {}
 export function close(): void {}
 `;
 
+const TRIAL = `
+/**
+ * Tries things.
+ * @module trial
+ */
+
+/**
+ * Tries a thing.
+ * @category Trials
+ * @experimental
+ */
+export function attempt(): void {}
+`;
+
 describe('the pages of a sample package', () => {
   const textOfPage = (name: string): string =>
     readFileSync(join(folder, 'shop/site', name), 'utf8')
@@ -141,7 +155,7 @@ describe('the pages of a sample package', () => {
   beforeAll(async () => {
     write('shop/package.json', '{ "name": "shop", "type": "module" }');
     const options = {
-      entryPoints: [write('shop/index.ts', SHOP)],
+      entryPoints: [write('shop/index.ts', SHOP), write('shop/trial.ts', TRIAL)],
       alwaysCreateEntryPointModule: true,
       readme: write(
         'shop/README.md',
@@ -165,9 +179,9 @@ describe('the pages of a sample package', () => {
     await app.generateDocs((await app.convert())!, join(folder, 'shop/site'));
   });
 
-  it('begin with the first paragraph and the example of the README, and then list the entry points', () => {
+  it('begin with the first paragraph of the README, the entry points with their stability, and the example', () => {
     expect(textOfPage('index.html')).toContain(
-      'It sells things . usage Copy API reference import from what it is for shop Opens shops. open About shop It has a history.',
+      'It sells things . Start here import from what it is for shop Opens shops. open trial experimental Tries things. usage Copy About shop It has a history.',
     );
   });
 

@@ -1,8 +1,14 @@
-// A TypeDoc plugin that puts usage first on the landing page. That page is the README, and a copy of its TypeScript
-// example and a table of the entry points are inserted after its opening paragraph.
+// A TypeDoc plugin that puts usage first on the landing page. That page is the README, and the main entry points, a
+// copy of its TypeScript example and the other entry points are inserted after its opening paragraph.
 import { Converter, ReflectionKind } from 'typedoc';
-import { hasExample, targetOf, UNEXPORTED } from './modules.mjs';
+import { commentsOf, hasExample, targetOf, UNEXPORTED } from './modules.mjs';
 import { firstSentence } from './reference-context.mjs';
+
+/** The number of entry points that most users need. They come first in `typedoc.json`. */
+const MAIN_ENTRY_POINTS = 5;
+
+const TYPES = ReflectionKind.Interface | ReflectionKind.TypeAlias;
+const BADGE = '<span class="stability experimental">experimental</span>';
 
 const text = (text) => ({ kind: 'text', text });
 const link = (label, target) => ({ kind: 'inline-tag', tag: '@linkcode', text: label, target });
@@ -13,11 +19,15 @@ export function load(app) {
     Converter.EVENT_RESOLVE_END,
     ({ project }) => {
       const [opening, rest] = splitAfterOpening(project.readme);
+      const modules = project
+        .getChildrenByKind(ReflectionKind.Module)
+        .filter(({ name }) => name !== UNEXPORTED);
       project.readme = [
         ...opening,
+        ...section('Start here', modules.slice(0, MAIN_ENTRY_POINTS)),
         exampleIn(rest),
         text('\n\n'),
-        ...referenceSection(project),
+        ...section('Other entry points', modules.slice(MAIN_ENTRY_POINTS)),
         text(`## About ${project.name}\n\n`),
         ...rest,
       ];
@@ -50,14 +60,22 @@ function exampleIn(parts) {
   return example;
 }
 
-function referenceSection(project) {
-  const modules = project.getChildrenByKind(ReflectionKind.Module).filter(({ name }) => name !== UNEXPORTED);
+/** Returns a table of entry points under a heading, or nothing if there are none. */
+function section(heading, modules) {
+  if (modules.length === 0) return [];
   return [
-    text('## API reference\n\n| import from | what it is for |\n|---|---|\n'),
+    text(`## ${heading}\n\n| import from | what it is for |\n|---|---|\n`),
     ...modules.flatMap(row),
     text('\n'),
   ];
 }
+
+const isExperimental = (member) =>
+  commentsOf(targetOf(member)).some((comment) => comment.hasModifier('@experimental'));
+
+/** Returns whether an entry point has no stable function, class or constant. It may still re-export stable types. */
+const isExperimentalModule = ({ children }) =>
+  children.filter((member) => !targetOf(member).kindOf(TYPES)).every(isExperimental);
 
 /** Returns the table row of an entry point. It links to the names that have an example. */
 function row(module) {
@@ -65,13 +83,19 @@ function row(module) {
     ...part,
     text: part.text.replaceAll('\n', ' '),
   }));
+  const isMarked = isExperimentalModule(module);
   const names = module.categories
     .flatMap(({ children }) => children)
     .filter(hasExample)
-    .flatMap((member, i) => [text(i > 0 ? ', ' : ''), link(member.name, targetOf(member))]);
+    .flatMap((member, i) => [
+      text(i > 0 ? ', ' : ''),
+      link(member.name, targetOf(member)),
+      text(!isMarked && isExperimental(member) ? BADGE : ''),
+    ]);
   return [
     text('| '),
     link(module.name, module),
+    text(isMarked ? BADGE : ''),
     text(' | '),
     ...summary,
     text('<br>'),
