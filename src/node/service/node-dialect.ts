@@ -25,12 +25,10 @@ import type { ConsortiumConfiguration } from './reconfiguration.js';
 
 /** The section `data` of `node.json`, with the paths of the dialects that came with changes of schema. */
 export type DataSettings = NonNullable<NodeConfig['data']> & {
-  /** The dialect that has replaced `data.dialect`. */
+  /** The dialect that has replaced `data.dialect`. A backup from before the change lacks the file. */
   readonly storedDialect?: string;
   /** The stored dialect before that one. */
   readonly earlierDialect?: string | undefined;
-  /** The file that the last change of schema should have left, and that an older backup lacks. */
-  readonly missingDialect?: string;
 };
 
 /** Returns the path of the dialect that comes with a successor manifest, if the schema changes. */
@@ -49,10 +47,9 @@ export function dataInForce(
   if (!config.data || !previous || previous.manifest.indexOf(config.bank) < 0) return config.data;
   const storedDialect = successorDialect(config.successors, manifest.consortiumId);
   const before = dataInForce(config, previous)!;
-  if (existsSync(storedDialect))
-    return { ...config.data, storedDialect, earlierDialect: before.storedDialect };
   const hasSameSchema = equalBytes(manifest.schema.digest, previous.manifest.schema.digest);
-  return hasSameSchema ? before : { ...before, missingDialect: storedDialect };
+  if (hasSameSchema && !existsSync(storedDialect)) return before;
+  return { ...config.data, storedDialect, earlierDialect: before.storedDialect };
 }
 
 /** The JSON of a dialect, which has not been validated. */
@@ -85,12 +82,21 @@ export function latestDialectFile(source: string, epoch = Number.MAX_SAFE_INTEGE
   return declaredIn(filesBeside(source, found ?? epoch)[0]);
 }
 
+/** Reads the file of a stored dialect. The previous dialect never stands in for it, because it could read cents as whole units. */
+function storedIn(file: string): DeclaredDialect {
+  if (existsSync(file)) return declaredIn(file);
+  return inputError(
+    file,
+    'it is missing, and the old dialect predates the schema: write the dialect for the new schema into this file ({} for plain CSV), remove "data.dialect" from node.json, and restart the node',
+  );
+}
+
 /** Returns the dialect that a node's settings declare, without comparing it with other declarations. */
 export function declaredDialect(
   { source, dialect, storedDialect }: DataSettings,
   epoch?: number,
 ): DeclaredDialect {
-  if (storedDialect) return declaredIn(storedDialect);
+  if (storedDialect) return storedIn(storedDialect);
   return dialect ? { file: 'node.json', json: dialect } : latestDialectFile(source, epoch);
 }
 
@@ -99,7 +105,7 @@ export function declaredDialect(
  * because its author expects it to apply.
  */
 function readStoredDialect(stored: string, others: readonly DeclaredDialect[], schema: Schema): Dialect {
-  const json = readJson(stored);
+  const { json } = storedIn(stored);
   const list = replacedDialectsFile(stored);
   // A dialect that the operator has stored by hand has no list.
   const known = [json, ...(existsSync(list) ? readJsonAs(v.array(v.unknown()), list) : [])];
@@ -114,13 +120,14 @@ function readStoredDialect(stored: string, others: readonly DeclaredDialect[], s
 
 /**
  * Returns the dialect of an epoch's export. Call it for every read, because a dialect file can arrive with any export.
- * @throws `INPUT_UNREADABLE` if the dialect does not fit the schema, or if the declarations leave it in doubt
+ * @throws `INPUT_UNREADABLE` if the dialect is missing or does not fit the schema, or if the declarations leave it in doubt
  */
 export function dialectInForce(data: DataSettings, schema: Schema, epoch: number) {
-  const { source, dialect: setting, storedDialect } = data;
+  const { source, dialect: setting, storedDialect, earlierDialect } = data;
   const files = filesBeside(source, epoch);
   if (storedDialect) {
-    const others = files.concat(data.earlierDialect ?? []).map(declaredIn);
+    const others = files.map(declaredIn);
+    if (earlierDialect && existsSync(earlierDialect)) others.push(declaredIn(earlierDialect));
     if (setting) others.push({ file: '"data.dialect"', json: setting });
     return { dialect: readStoredDialect(storedDialect, others, schema), declaredIn: storedDialect };
   }

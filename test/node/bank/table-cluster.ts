@@ -3,6 +3,7 @@
 import { onTestFinished } from 'vitest';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { BankConfig } from '../../../src/node/bank/bank-config.js';
+import { successorDialect } from '../../../src/node/service/node-dialect.js';
 import { epochFolder } from '../../../src/node/storage/result-folders.js';
 import { Cluster, type ClusterOptions, type SimulatedNode } from '../../../src/testing/cluster.js';
 import { findEntry } from '../../../src/testing/disk.js';
@@ -143,7 +144,12 @@ export class TableCluster extends Cluster {
   /** Makes a successor, to which these banks consent. */
   propose(banks: string, ...successor: Parameters<Cluster['prepareSuccessor']>): void {
     const next = this.prepareSuccessor(...successor);
-    for (const bank of banks) this.node(bank).consentTo(next);
+    const [, terms] = successor;
+    for (const bank of banks) {
+      if (terms?.schema)
+        this.node(bank).write(successorDialect('successors', next.manifest.consortiumId), {});
+      this.node(bank).consentTo(next);
+    }
   }
 
   /** Waits until these banks run under the manifest with this first epoch. */

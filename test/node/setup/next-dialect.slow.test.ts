@@ -168,7 +168,7 @@ it('a repeated command does not replace the dialect that the operator chose', as
   expect(await world.sealedTable('a', 1)).toBe(NEXT_TABLE);
 });
 
-it('a node from a backup that predates the schema names the file for its dialect', async () => {
+it('a node from a backup that predates the schema refuses its export until it has the new dialect', async () => {
   const world = await create();
   await world.command('node backup ./a.tgz --config ./a/node.json');
   const dialect = { impliedDecimals: { balance: 2, fee: 2, tax: 2 } };
@@ -178,7 +178,11 @@ it('a node from a backup that predates the schema names the file for its dialect
   rmSync(world.at('a'), { recursive: true });
   await world.command('node restore ./a.tgz --out ./a');
   world.write('a/successors/1.succession.json', succession);
-  const [, file] = /predates the schema: adapt it, move it to (\S+),/.exec(await world.command(CHECK))!;
+  const refusal = /(\S+): it is missing, and the old dialect predates/;
+  const [, file] = refusal.exec(await world.command(CHECK, 2))!;
+  // A further change must not carry the old dialect over either.
+  world.alter('next.json', { version: 3, dialects: {} });
+  expect(await world.command(`node ${CHANGE} ${AT_A}`, 2)).toMatch(refusal);
   world.write(file!.slice(world.path.length), dialect);
   setData(world, {});
   const said = await world.command(CHECK);
