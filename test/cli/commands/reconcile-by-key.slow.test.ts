@@ -154,11 +154,17 @@ describe('reconcile --ignore', () => {
     const options = ['--key=id', '--ignore=LOADED AT', ...advice];
     const { said, breaks, folder } = await compare(files, options);
     expect(breaks()).toEqual(['1 v']);
-    const notice = 'except "Loaded At", "Fee, net", "column_1" was compared';
+    const notice = 'a: ignored columns "Loaded At", "Fee, net"';
+    expect(said.match(/Fee, net/g)).toHaveLength(1);
     expect(said).toContain(notice);
     expect(folder.text('out/report.html').includes(notice.replaceAll('"', '&quot;'))).toBe(true);
     const { stdout } = await compare(files, [...options, '--json']);
     expect(JSON.parse(stdout).ignoredColumns).toEqual(['Loaded At', 'Fee, net', 'column_1']);
+  });
+
+  it('takes a name for the header in another case, and not for a similar one', async () => {
+    const fees = { 'a.csv': 'id,Fee %,Fee\n1,1,5\n', 'b.csv': 'id,Fee %,Fee\n1,2,5\n' };
+    expect((await compare(fees, ['--key=id', '--ignore=fee'])).breaks()).toEqual(['1 fee_2']);
   });
 
   it.each(['Tue', ''])('is the advice for a column that has %j in all rows of one file', async (other) => {
