@@ -93,10 +93,10 @@ export abstract class HostedProcess<Input, Step extends SimulatedStep> implement
   protected abstract report(step: Step): void;
 
   /** Called in place of {@link report} after a crash. The step has only the messages that were sent. */
-  protected abstract onCrash(step: Step, crash: NonNullable<Step['crash']>, isTorn: boolean): void;
+  protected onCrash?(step: Step, crash: NonNullable<Step['crash']>, isTorn: boolean): void;
 
-  /** Rebuilds the state machine after a crash, from the log entries that survived it. */
-  protected abstract onRestart(log: readonly Uint8Array[]): NodeEffects;
+  /** Rebuilds the state machine after a crash, from the log entries that survived it. Only a process that restarts needs it. */
+  protected onRestart?(log: readonly Uint8Array[]): NodeEffects;
 
   /** Makes a step durable. */
   protected write(step: Step): void {
@@ -122,7 +122,7 @@ export abstract class HostedProcess<Input, Step extends SimulatedStep> implement
   restart(): NodeEffects {
     this.environment = new DeterministicEnvironment();
     this.#createHost();
-    return this.onRestart(this.log.recover());
+    return this.onRestart!(this.log.recover());
   }
 
   /** Counts one step of the state machine, and returns the crash that is planned for it, if any. */
@@ -193,7 +193,7 @@ export abstract class HostedProcess<Input, Step extends SimulatedStep> implement
   }
 
   #crash(step: Step, crash: NonNullable<Step['crash']>, isTorn: boolean): void {
-    this.onCrash(step, crash, isTorn);
+    this.onCrash?.(step, crash, isTorn);
     this.goDown(crash.downMs);
   }
 }

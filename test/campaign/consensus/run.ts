@@ -290,7 +290,7 @@ class ConsensusHost extends HostedProcess<ConsensusInput, SimulatedStep> {
     private readonly create: (log: readonly Uint8Array[]) => ConsensusCore,
     crashPoints: readonly CrashPoint[],
     mayCrash: () => boolean,
-    protected readonly onCrash: () => void,
+    protected override readonly onCrash: () => void,
   ) {
     super({ peers, crashes: crashPoints, mayCrash });
     this.#core = create([]);
@@ -300,7 +300,7 @@ class ConsensusHost extends HostedProcess<ConsensusInput, SimulatedStep> {
     return this.enqueue({ type: 'start' });
   }
 
-  protected onRestart(log: readonly Uint8Array[]): NodeEffects {
+  protected override onRestart(log: readonly Uint8Array[]): NodeEffects {
     this.#core = this.create(log);
     return this.start();
   }

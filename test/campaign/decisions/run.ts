@@ -5,10 +5,10 @@ import {
   DECISION_ADVERSARIES,
   type DecisionAdversary,
 } from '../../../src/replication/sim/decisions/adversaries.js';
-import { DecisionSimulation } from '../../../src/replication/sim/decisions/simulation.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { Random } from '../../../src/virtual/random.js';
 import { violationOf } from '../campaign.js';
+import { CampaignSimulation } from './simulation.js';
 import { simulatedVoters, successorVoters } from './voters.js';
 
 /** The parameters of one simulated decision. */
@@ -149,13 +149,13 @@ function successorOf(
 }
 
 /** Returns whether stolen keys have left honest banks on different locks, the one case in which they need not decide. */
-function isSplitByThief({ options, decisions }: DecisionSimulation): boolean {
+function isSplitByThief({ options, decisions }: CampaignSimulation): boolean {
   const locks = new Set([...decisions.values()].map(({ result }) => result.lockedOn));
   return (options.stolen?.length ?? 0) > 1 && locks.size > 1;
 }
 
 /** Returns the choice of each honest bank's certificate or lock, by the bank's name. */
-function heldChoices({ decisions, options }: DecisionSimulation): Map<string, DecisionChoice> {
+function heldChoices({ decisions, options }: CampaignSimulation): Map<string, DecisionChoice> {
   const choices = new Map<string, DecisionChoice>();
   for (const [bank, { result }] of decisions) {
     const choice = result.certificate?.[0]?.choice ?? result.lockedOn;
@@ -168,8 +168,8 @@ function simulationOf(
   { rounds, attempts, drop, late, crash, split, attack }: DecisionScenario,
   { voters, places, adversaries, stolen }: Committee,
   random: Random,
-  previous?: DecisionSimulation,
-): DecisionSimulation {
+  previous?: CampaignSimulation,
+): CampaignSimulation {
   const banks = voters.length;
   const untilMs = attempts * ATTEMPT_MS;
   const holders = attack && previous ? heldChoices(previous) : null;
@@ -181,7 +181,7 @@ function simulationOf(
     for (const bank of places.slice(adversaries.length)) groups[sideOf(bank)]!.push(bank);
     return { fromMs: i * ATTEMPT_MS, untilMs: (i + 1) * ATTEMPT_MS, groups };
   }).filter(() => holders || random.chance(split));
-  return new DecisionSimulation({
+  return new CampaignSimulation({
     voters,
     previous,
     stolen,

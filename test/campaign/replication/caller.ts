@@ -1,15 +1,16 @@
 import type { SubmissionError } from '../../../src/replication/core/client/submission.js';
 import type { ReplicationChecker } from '../../../src/replication/sim/log/checker.js';
 import { payment, tally } from '../../../src/replication/sim/log/payments.js';
-import type { ReplicaNode, SubmissionResult } from '../../../src/replication/sim/log/replica-node.js';
+import type { SubmissionResult } from '../../../src/replication/sim/log/replica-node.js';
 import type { Random } from '../../../src/virtual/random.js';
 import type { World } from '../../../src/virtual/world.js';
+import type { CrashingReplica } from './crashing-replica.js';
 import { ACCOUNTS, type History, type Request } from './history.js';
 import type { ReplicationScenario } from './scenario.js';
 
 interface CallerOptions {
   readonly bank: number;
-  readonly node: ReplicaNode;
+  readonly node: CrashingReplica;
   readonly world: World;
   readonly scenario: ReplicationScenario;
   readonly checker: ReplicationChecker;

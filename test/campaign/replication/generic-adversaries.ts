@@ -1,7 +1,7 @@
 import { decodePeerFrame, frameLogMessage } from '../../../src/replication/core/log/messages.js';
-import type { OutboundMessage } from '../../../src/replication/sim/log/adversary.js';
 import { censor, impostor } from '../../../src/replication/sim/log/adversary.js';
 import { Random } from '../../../src/virtual/random.js';
+import type { OutboundMessage } from './campaign-attacker.js';
 import type { CampaignAdversary } from './scenario.js';
 import { deposer, slowLeader } from './service-adversaries.js';
 

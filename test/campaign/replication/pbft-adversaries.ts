@@ -30,8 +30,9 @@ import {
   statementBytes,
   verifyPbftProof,
 } from '../../../src/replication/core/pbft/statements.js';
-import { engineBytes, type ReplicaBehavior } from '../../../src/replication/sim/log/adversary.js';
+import { engineBytes } from '../../../src/replication/sim/log/adversary.js';
 import { Random } from '../../../src/virtual/random.js';
+import type { CampaignBehavior } from './campaign-attacker.js';
 import type { CampaignAdversary, CampaignContext, CampaignEngine, ReplicationScenario } from './scenario.js';
 import { amplifier } from './service-adversaries.js';
 
@@ -48,7 +49,7 @@ class PbftForger {
   }
 
   /** Returns a behavior that rewrites engine messages. `change` returns null to keep a message. */
-  rewrite(change: (message: PbftMessage, to: number) => readonly PbftMessage[] | null): ReplicaBehavior {
+  rewrite(change: (message: PbftMessage, to: number) => readonly PbftMessage[] | null): CampaignBehavior {
     return {
       send: (outbound) => {
         const sent = outbound.to < this.context.scenario.replicas ? engineBytes(outbound.bytes) : null;
@@ -93,7 +94,7 @@ const windowOf = ({ seed, interval }: ReplicationScenario): number =>
   [interval, 2 * interval, interval + 32][seed % 3]!;
 
 const pbftAdversary =
-  (behavior: (forger: PbftForger, context: CampaignContext) => ReplicaBehavior): CampaignAdversary =>
+  (behavior: (forger: PbftForger, context: CampaignContext) => CampaignBehavior): CampaignAdversary =>
   (context) =>
     behavior(new PbftForger(context), context);
 /** Returns the same statement for a null request, which every backup would accept. */

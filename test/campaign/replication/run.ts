@@ -1,14 +1,14 @@
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { EngineError, EngineFactory } from '../../../src/replication/core/engine/engine.js';
-import { type ReplicaBehavior, submittingBanks } from '../../../src/replication/sim/log/adversary.js';
-import { ByzantineReplica } from '../../../src/replication/sim/log/byzantine-replica.js';
+import { submittingBanks } from '../../../src/replication/sim/log/adversary.js';
 import { ReplicationChecker } from '../../../src/replication/sim/log/checker.js';
-import { ReplicaNode } from '../../../src/replication/sim/log/replica-node.js';
 import { Random } from '../../../src/virtual/random.js';
 import { World } from '../../../src/virtual/world.js';
 import { violationOf } from '../campaign.js';
 import { simulatedAuthenticators } from './authenticators.js';
 import { Caller } from './caller.js';
+import { CampaignAttacker, type CampaignBehavior } from './campaign-attacker.js';
+import { CrashingReplica } from './crashing-replica.js';
 import { GENERIC_ADVERSARIES } from './generic-adversaries.js';
 import { History } from './history.js';
 import { exceptHostFrames } from './reconfiguration/nodes.js';
@@ -62,7 +62,7 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
   const keys = new Map([...byzantine].map((index) => [index, authenticators[index]!]));
   const twins = new Set<number>();
   const acted = new Set<string>();
-  const honest = new Map<number, ReplicaNode>();
+  const honest = new Map<number, CrashingReplica>();
   const observed = { violations: checker.violations, honest, now: () => world.now };
   const engineChecker = new ServiceChecker(scenario, engine, authenticators[0]!, observed);
   const nodes = authenticators.map((authenticator, index) => {
@@ -82,7 +82,7 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
       const crashes = scenario.crashes.filter(({ bank }) => bank === index);
       honest.set(
         index,
-        new ReplicaNode({
+        new CrashingReplica({
           ...common,
           engine: engineChecker.observe(factory),
           checker,
@@ -96,8 +96,8 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
     const behaviors = behaviorsOf(engine, { scenario, index, keys, random: chance, now: () => world.now });
     if ([...behaviors.values()].some(({ twin }) => twin)) twins.add(index);
     const core = (misled: EngineFactory) =>
-      new ReplicaNode({ ...common, engine: misled, checker: null, crashes: [] });
-    return new ByzantineReplica({ index, behaviors, engine: factory, core, twins, acted });
+      new CrashingReplica({ ...common, engine: misled, checker: null, crashes: [] });
+    return new CampaignAttacker({ index, behaviors, engine: factory, core, twins, acted });
   });
   const network = { ...replicationNetworkOf(scenario) };
   const world: World = new World({
@@ -170,7 +170,7 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
   } catch (error) {
     checker.violations.push(violationOf(error));
   }
-  const sum = (count: (node: ReplicaNode) => number): number =>
+  const sum = (count: (node: CrashingReplica) => number): number =>
     [...honest.values()].reduce((all, node) => all + count(node), 0);
   return {
     violations: checker.violations,
@@ -188,7 +188,7 @@ export function runReplication(scenario: ReplicationScenario, engine: CampaignEn
 }
 
 /** Creates the adversaries of one Byzantine replica, by name. */
-export function behaviorsOf(engine: CampaignEngine, context: CampaignContext): Map<string, ReplicaBehavior> {
+export function behaviorsOf(engine: CampaignEngine, context: CampaignContext): Map<string, CampaignBehavior> {
   const known = { ...engine.adversaries, ...GENERIC_ADVERSARIES };
   const { adversaries } = context.scenario.byzantine.find(({ replica }) => replica === context.index)!;
   for (const option of adversaries)

@@ -1,16 +1,13 @@
 import type { Authenticator } from '../../../src/replication/core/engine/authenticator.js';
 import type { Checkpoint, EngineFactory } from '../../../src/replication/core/engine/engine.js';
-import type {
-  ReplicaAdversary,
-  ReplicaAdversaryContext,
-  ReplicaCluster,
-} from '../../../src/replication/sim/log/adversary.js';
-import type { CheckedEngine } from '../../../src/replication/sim/log/engine-checker.js';
+import type { ReplicaAdversaryContext, ReplicaCluster } from '../../../src/replication/sim/log/adversary.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import type { Instability, NetworkModel, Partition } from '../../../src/virtual/network.js';
 import type { CrashPoint } from '../../../src/virtual/process.js';
 import { Random } from '../../../src/virtual/random.js';
 import { drawInstability } from '../instability.js';
+import type { CampaignBehavior } from './campaign-attacker.js';
+import type { CheckedEngine } from './vote-checker.js';
 
 /** The loss of an honest replica's store, with its state and its write-ahead log. */
 export interface StoreLoss {
@@ -56,8 +53,12 @@ export interface ReplicationScenario extends ReplicaCluster {
 }
 
 /** The context of an adversary in a campaign, which knows the whole scenario. */
-export type CampaignContext = ReplicaAdversaryContext<ReplicationScenario>;
-export type CampaignAdversary = ReplicaAdversary<ReplicationScenario>;
+export interface CampaignContext extends ReplicaAdversaryContext {
+  readonly scenario: ReplicationScenario;
+  /** Returns the simulated time in milliseconds. */
+  now(): number;
+}
+export type CampaignAdversary = (context: CampaignContext) => CampaignBehavior;
 
 /** An engine as campaigns run it. To add one, list it in `ENGINES`. */
 export interface CampaignEngine extends CheckedEngine {

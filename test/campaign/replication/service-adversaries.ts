@@ -8,8 +8,8 @@ import {
   signBatch,
 } from '../../../src/replication/core/operations/operation.js';
 import { HEADER_POSITION } from '../../../src/replication/core/state/snapshot.js';
-import type { OutboundMessage, ReplicaBehavior } from '../../../src/replication/sim/log/adversary.js';
 import { tally } from '../../../src/replication/sim/log/payments.js';
+import type { CampaignBehavior, OutboundMessage } from './campaign-attacker.js';
 import type { CampaignAdversary, CampaignContext } from './scenario.js';
 import { timeoutOf } from './service-checker.js';
 
@@ -32,7 +32,7 @@ const honestOf = ({ scenario, keys }: CampaignContext): number[] =>
   [...Array(scenario.replicas).keys()].filter((replica) => !keys.has(replica));
 
 /** Returns a behavior that sends these messages, each after its delay, once the replica has heard from a peer. */
-function scheduled(messages: OutboundMessage[]): ReplicaBehavior {
+function scheduled(messages: OutboundMessage[]): CampaignBehavior {
   return { onMessage: () => messages.splice(0) };
 }
 

@@ -6,10 +6,11 @@ import { decodePeerFrame } from '../../../src/replication/core/log/messages.js';
 import type { ReplicaOutput } from '../../../src/replication/core/log/replica.js';
 import { decodeEntry } from '../../../src/replication/core/operations/entry.js';
 import { BATCH_WINDOW, type SignedBatch } from '../../../src/replication/core/operations/operation.js';
-import { type OutboundMessage, submittingBanks } from '../../../src/replication/sim/log/adversary.js';
-import { EngineChecker } from '../../../src/replication/sim/log/engine-checker.js';
-import type { ReplicaNode } from '../../../src/replication/sim/log/replica-node.js';
+import { submittingBanks } from '../../../src/replication/sim/log/adversary.js';
+import type { OutboundMessage } from './campaign-attacker.js';
+import type { CrashingReplica } from './crashing-replica.js';
 import type { CampaignEngine, ReplicationScenario } from './scenario.js';
+import { VoteChecker } from './vote-checker.js';
 
 /** Returns the milliseconds after which the engines of a scenario replace a leader. */
 export const timeoutOf = ({ pace }: ReplicationScenario): number => 5000 * pace;
@@ -45,7 +46,7 @@ function forwardedIn(frame: Uint8Array): readonly SignedBatch[] {
 /** The parts of a run that a {@link ServiceChecker} observes. */
 interface ObservedSimulation {
   readonly violations: string[];
-  readonly honest: ReadonlyMap<number, ReplicaNode>;
+  readonly honest: ReadonlyMap<number, CrashingReplica>;
   now(): number;
 }
 
@@ -59,7 +60,7 @@ interface ObservedSimulation {
  * - `deposed`: in a calm scenario, no honest leader is replaced.
  * - `slow`: in a calm scenario, each Byzantine leader delays the log only by a few timeouts.
  */
-export class ServiceChecker extends EngineChecker {
+export class ServiceChecker extends VoteChecker {
   #lastEntry = 0;
   /** The bytes of all committed entries, with an estimate for their certificates and for messages without entries. */
   #logBytes = 1000;

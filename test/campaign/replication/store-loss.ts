@@ -3,9 +3,9 @@
 import { quorum } from '../../../src/consortium/manifest/quorum.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { tally } from '../../../src/replication/sim/log/payments.js';
-import type { ReplicaNode, StoreBackup } from '../../../src/replication/sim/log/replica-node.js';
 import { Random } from '../../../src/virtual/random.js';
 import type { World } from '../../../src/virtual/world.js';
+import type { CrashingReplica, StoreBackup } from './crashing-replica.js';
 import type { ReconfiguringScenario } from './reconfiguration/scenario.js';
 import type { CampaignEngine, ReplicationScenario, StoreLoss } from './scenario.js';
 
@@ -61,7 +61,7 @@ export class StoreOperator {
 
   constructor(
     private readonly loss: StoreLoss,
-    private readonly node: ReplicaNode,
+    private readonly node: CrashingReplica,
     private readonly world: World,
     onLoss: () => void,
   ) {

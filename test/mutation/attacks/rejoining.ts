@@ -3,11 +3,11 @@ import { decode, u53 } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { ReplicationChecker } from '../../../src/replication/sim/log/checker.js';
 import { tally } from '../../../src/replication/sim/log/payments.js';
-import { ReplicaNode, type StoreBackup } from '../../../src/replication/sim/log/replica-node.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { Random } from '../../../src/virtual/random.js';
 import { World } from '../../../src/virtual/world.js';
 import { simulatedAuthenticators } from '../../campaign/replication/authenticators.js';
+import { CrashingReplica, type StoreBackup } from '../../campaign/replication/crashing-replica.js';
 import { ENGINES } from '../../campaign/replication/engines.js';
 import { drawReplicationScenario } from '../../campaign/replication/scenario.js';
 import type { Attacks } from './attack.js';
@@ -18,7 +18,7 @@ const VICTIM = 1;
 /** Four replicas that start without the option `log`. */
 class Consortium {
   readonly checker = new ReplicationChecker();
-  readonly nodes: ReplicaNode[];
+  readonly nodes: CrashingReplica[];
   readonly world: World;
   /** The error with which the victim last stopped. */
   failure: unknown = null;
@@ -30,7 +30,7 @@ class Consortium {
     const scenario = drawReplicationScenario(1, { replicas: 4, pace: 1, interval: 3, kept: 0, window: 256 });
     this.nodes = simulatedAuthenticators(4).map(
       (authenticator, index) =>
-        new ReplicaNode({
+        new CrashingReplica({
           index,
           replicas: 4,
           authenticator,
@@ -52,7 +52,7 @@ class Consortium {
     this.world = new World({ nodes: this.nodes, network, random, label: () => 'message' });
   }
 
-  get victim(): ReplicaNode {
+  get victim(): CrashingReplica {
     return this.nodes[VICTIM]!;
   }
 

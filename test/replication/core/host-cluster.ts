@@ -12,9 +12,9 @@ import { raft } from '../../../src/replication/core/raft/raft.js';
 import type { EngineName } from '../../../src/replication/core/setup.js';
 import { type DurableEntries, MemoryStore } from '../../../src/replication/core/state/store.js';
 import { PAYMENT_MACHINE } from '../../../src/replication/sim/log/payments.js';
-import { WriteCache } from '../../../src/replication/sim/log/write-cache.js';
 import { Random } from '../../../src/virtual/random.js';
 import { simulatedKeys, simulatedVote } from '../../campaign/replication/linear/keys.js';
+import { WriteCache } from '../../campaign/replication/write-cache.js';
 import { AUTHENTICATORS, CONSORTIUM } from './operations-fixture.js';
 
 /** A store that counts its syncs, and the bytes of all names, values and log entries that it is given. */

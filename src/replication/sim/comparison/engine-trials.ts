@@ -97,12 +97,7 @@ export class EngineTrials {
     const byzantine = adversary ? [{ replica: leader, adversaries: [fault] }] : [];
     const scenario = { replicas, clients: CLIENTS, byzantine };
     const { engine, authenticator } = this.#setups[leader]!;
-    const engineChecker = new EngineChecker(
-      scenario,
-      { maxByzantine: () => maxByzantine },
-      authenticator,
-      checker.violations,
-    );
+    const engineChecker = new EngineChecker(scenario, authenticator, checker.violations);
     const honest = new Map(
       (adversary ? followers : [leader, ...followers]).map((i) => [
         i,
@@ -114,17 +109,13 @@ export class EngineTrials {
       index: leader,
       keys: new Map([[leader, authenticator]]),
       random: new Random(1),
-      now: () => world.now,
     };
     const byzantineLeader =
       adversary &&
       new ByzantineReplica({
-        index: leader,
-        behaviors: new Map([[fault, adversary(context)]]),
+        behavior: adversary(context),
         engine,
         core: (misled) => this.#node(leader, { engine: misled }),
-        twins: new Set(),
-        acted: new Set(),
       });
     const clients = followers
       .slice(0, CLIENTS)
@@ -199,9 +190,6 @@ export class EngineTrials {
       random: () => chance.next(),
       checker: null,
       interval: Math.min(CHECKPOINT_ENTRIES, this.workload.operations),
-      taskMs: 0,
-      crashes: [],
-      mayCrash: () => false,
       ...changes,
     });
   }

@@ -1,7 +1,5 @@
-import { encode } from '../../../crypto/encoding/encoding.js';
 import type { Random } from '../../../virtual/random.js';
 import { NO_EFFECTS, type NodeEffects, SILENT_NODE, type SimNode } from '../../../virtual/world.js';
-import { messageCodec } from '../../core/decisions/handover-exchange.js';
 import type { DecisionVoter } from '../../core/decisions/terms.js';
 import type { DecisionContext, DecisionMessage, DecisionVote } from '../../core/decisions/votes.js';
 
@@ -32,7 +30,8 @@ export type DecisionAdversary = 'silent' | 'change-vote' | 'two-faced' | 'hoard'
  * sends.
  */
 export class ByzantineVoters {
-  readonly #observed = new Map<string, DecisionVote>();
+  /** The votes that honest banks have sent, by bank, attempt and round. */
+  readonly observed = new Map<string, DecisionVote>();
 
   /** @param voteInOtherDecision returns the same vote as its bank would sign it in another decision */
   constructor(
@@ -43,45 +42,13 @@ export class ByzantineVoters {
   ) {}
 
   observe(vote: DecisionVote): void {
-    this.#observed.set(`${vote.bank}/${vote.attempt}/${vote.round}`, vote);
+    this.observed.set(`${vote.bank}/${vote.attempt}/${vote.round}`, vote);
   }
 
-  /** Returns messages with the locks and certificates that these voters can complete or invent with stolen keys. */
-  forgeWith(stolen: readonly DecisionVoter[]): Uint8Array[] {
-    const { rounds, threshold } = this.context.terms;
-    const seen = new Map(
-      [...this.#observed.values()].map((vote) => [`${vote.attempt}/${vote.choice}`, vote]),
-    );
-    return [...seen.values()]
-      .flatMap((vote) => [rounds - 1, rounds].map((round) => ({ ...vote, round })))
-      .map((like) => {
-        const votes = [...this.#assemble(like), ...stolen.map((voter) => this.context.sign(voter, like, ''))];
-        return [...new Map(votes.map((vote) => [vote.bank, vote])).values()].sort((a, b) => a.bank - b.bank);
-      })
-      .filter((quorum) => quorum.length >= threshold)
-      .map((quorum) => this.context.encode({ quorum }));
-  }
-
-  /**
-   * Returns a Byzantine node that responds to each bank's latest vote. Unless it is silent, it denies all earlier quorums
-   * in a handover, and shows each bank some of the forged ones.
-   */
-  node(voter: DecisionVoter, adversary: DecisionAdversary, forged: readonly Uint8Array[]): SimNode {
-    const { consortiumId, predecessors = [] } = voter;
-    const denial = encode(messageCodec, {
-      type: 'inventory',
-      consortiumId,
-      completed: [...predecessors.keys()],
-      entries: [],
-    });
-    const shown = new Set<number>();
+  /** Returns a Byzantine node that responds to each bank's latest vote. */
+  node(voter: DecisionVoter, adversary: DecisionAdversary): SimNode {
     const message = (to: number, bytes: Uint8Array): NodeEffects => {
       if (adversary === 'silent') return NO_EFFECTS;
-      if (!this.context.isOwn(bytes)) {
-        const quorums = shown.has(to) ? [] : forged.filter(() => this.random.chance(0.5));
-        shown.add(to);
-        return { send: [denial, ...quorums].map((bytes) => ({ to, bytes })), timers: [] };
-      }
       const vote = this.context.decode(bytes).votes.findLast(({ bank }) => bank === to);
       return vote
         ? { send: this.#answer(voter, adversary, vote).map((bytes) => ({ to, bytes })), timers: [] }
@@ -107,15 +74,15 @@ export class ByzantineVoters {
         const { rounds, threshold } = context.terms;
         const helps =
           vote.round < rounds &&
-          this.#assemble({ ...vote, round: 1 }).length >= threshold &&
+          this.assemble({ ...vote, round: 1 }).length >= threshold &&
           random.chance(0.7);
-        const old = [...this.#observed.values()].find(
+        const old = [...this.observed.values()].find(
           ({ round, choice }) => round === rounds - 1 && choice !== vote.choice,
         );
         const shows = old && old.attempt < vote.attempt;
         return [
           ...(helps ? [signed({})] : []),
-          ...(shows ? [context.encode({ quorum: this.#assemble(old) })] : []),
+          ...(shows ? [context.encode({ quorum: this.assemble(old) })] : []),
         ];
       }
       case 'forge':
@@ -128,8 +95,8 @@ export class ByzantineVoters {
   /**
    * Returns all votes for the same attempt, round and choice that the Byzantine voters have seen or can sign.
    */
-  #assemble(like: DecisionVote): DecisionVote[] {
-    const observed = [...this.#observed.values()].filter(
+  assemble(like: DecisionVote): DecisionVote[] {
+    const observed = [...this.observed.values()].filter(
       ({ attempt, round, choice }) =>
         attempt === like.attempt && round === like.round && choice === like.choice,
     );
@@ -143,7 +110,7 @@ export class ByzantineVoters {
     const choice = vote.choice === 'approve' ? 'reject' : 'approve';
     const own = context.sign(voter, { ...vote, round: context.terms.rounds, choice }, '');
     const all = Array.from({ length: voter.size }, (_, bank) => ({ ...own, bank }));
-    const otherwise = [...this.#observed.values()].find(
+    const otherwise = [...this.observed.values()].find(
       (each) => each.bank === vote.bank && each.choice !== vote.choice,
     );
     const last = context.sign(voter, { ...vote, round: own.round }, '');
@@ -152,7 +119,7 @@ export class ByzantineVoters {
       () => ({ quorum: all.map(() => own) }),
       () => ({ quorum: all }),
       () => ({ quorum: all.map(this.voteInOtherDecision) }),
-      () => ({ quorum: [last, ...this.#assemble(vote).filter(({ bank }) => bank > voter.bank)] }),
+      () => ({ quorum: [last, ...this.assemble(vote).filter(({ bank }) => bank > voter.bank)] }),
       () => ({ votes: all }),
       () => ({ proofs: [{ first: vote, second: own }] }),
       () => ({ proofs: [{ first: vote, second: { ...vote, choice } }] }),

@@ -17,29 +17,19 @@ export class DecisionChecker {
   readonly #opinions = new Map<string, DecisionChoice>();
   readonly #choices = new Map<string, DecisionChoice>();
   /** For each choice, the last attempt (try at the decision) in which a certificate could be assembled. */
-  readonly #certifiable: Map<DecisionChoice, number>;
-  readonly #final = new Map<number, DecisionOutcome>();
-  #attempts: number;
+  protected readonly certifiable = new Map<DecisionChoice, number>();
+  protected readonly final = new Map<number, DecisionOutcome>();
+  protected attempts = 0;
 
   constructor(
     readonly terms: DecisionTerms,
     readonly size: number,
     readonly byzantine: ReadonlySet<number>,
-    /** The checker of the previous manifest, whose certificates still count. */
-    private readonly previous?: DecisionChecker,
-  ) {
-    this.#certifiable = new Map(previous ? previous.#certifiable : []);
-    this.#attempts = previous ? previous.#attempts : 0;
-  }
-
-  /** Whether Byzantine banks could assemble a certificate that no honest bank has. */
-  get isHidden(): boolean {
-    return this.#certifiable.size > 0 && this.#final.size === 0;
-  }
+  ) {}
 
   /** Records the opinion that a host gave its bank. */
   onOpinion(bank: number, attempt: number, choice: DecisionChoice): void {
-    this.#attempts = Math.max(this.#attempts, attempt);
+    this.attempts = Math.max(this.attempts, attempt);
     this.#opinions.set(`${bank}/${attempt}`, choice);
   }
 
@@ -56,34 +46,27 @@ export class DecisionChecker {
     this.#signers.set(place, (this.#signers.get(place) ?? new Set<number>()).add(bank));
     this.overruled ||= this.#opinions.get(voter) !== choice;
     if (round !== this.terms.rounds || !this.#canAssemble(attempt, round, choice)) return;
-    this.#certifiable.set(choice, attempt);
-    if (this.#certifiable.size > 1)
+    this.certifiable.set(choice, attempt);
+    if (this.certifiable.size > 1)
       this.violations.add(
-        `agreement: certificates can be assembled for ${[...this.#certifiable].map((each) => each.join(' in attempt ')).join(' and ')}`,
+        `agreement: certificates can be assembled for ${[...this.certifiable].map((each) => each.join(' in attempt ')).join(' and ')}`,
       );
-    if (!this.#wasWanted(choice)) this.violations.add(`validity: no quorum ever wanted to ${choice}`);
+    if (!this.wasWanted(choice)) this.violations.add(`validity: no quorum ever wanted to ${choice}`);
   }
 
   /** Checks an output of an honest bank. */
   onOutput(bank: number, output: DecisionOutput): void {
-    if (output.type === 'invited' && output.attempt > this.#attempts)
+    if (output.type === 'invited' && output.attempt > this.attempts)
       this.violations.add(`attempts: bank ${bank} is invited to an attempt that no honest bank has reached`);
     if (output.type === 'contested') this.violations.add(`contest: bank ${bank} doubts its certificate`);
     if (output.type === 'refused' && !this.byzantine.has(output.from))
       this.violations.add(`integrity: bank ${bank} refused honest bank ${output.from}: ${output.reason}`);
   }
 
-  /** Checks the outcome of an honest bank whose certificate is of an earlier manifest. */
-  onInherited(bank: number, outcome: DecisionOutcome): void {
-    const choices = this.previous ? [...this.previous.#certifiable.keys()] : [];
-    if (!choices.includes(outcome === 'approved' ? 'approve' : 'reject'))
-      this.violations.add(`certificate: bank ${bank} inherited ${outcome}, which no quorum signed`);
-  }
-
   /** Checks an honest bank's current result. */
   onResult(bank: number, { outcome, certificate, proofs, votes }: DecisionResult): void {
-    if ((this.#final.get(bank) ?? outcome) !== outcome)
-      this.violations.add(`finality: bank ${bank} went from ${this.#final.get(bank)} to ${outcome}`);
+    if ((this.final.get(bank) ?? outcome) !== outcome)
+      this.violations.add(`finality: bank ${bank} went from ${this.final.get(bank)} to ${outcome}`);
     for (const { first } of proofs) {
       if (!this.byzantine.has(first.bank))
         this.violations.add(`accusation: honest bank ${first.bank} is accused`);
@@ -91,14 +74,14 @@ export class DecisionChecker {
         this.violations.add(`counting: bank ${bank} counts bank ${first.bank}, which is proven faulty`);
     }
     if (outcome !== 'approved' && outcome !== 'rejected') return;
-    this.#final.set(bank, outcome);
+    this.final.set(bank, outcome);
     const place = `${certificate?.[0]?.attempt}/${this.terms.rounds}/${outcome === 'approved' ? 'approve' : 'reject'}`;
     const genuine = (certificate ?? [])
       .map((vote) => vote.bank)
       .filter((signer) => this.byzantine.has(signer) || this.#signers.get(place)?.has(signer));
     if (new Set(genuine).size < this.terms.threshold)
       this.violations.add(`certificate: bank ${bank} reports ${outcome}, which no quorum signed`);
-    if (new Set(this.#final.values()).size > 1)
+    if (new Set(this.final.values()).size > 1)
       this.violations.add('agreement: honest banks report both approved and rejected');
   }
 
@@ -109,13 +92,13 @@ export class DecisionChecker {
     );
   }
 
-  #wasWanted(choice: DecisionChoice): boolean {
-    for (let attempt = 1; attempt <= this.#attempts; attempt++) {
+  protected wasWanted(choice: DecisionChoice): boolean {
+    for (let attempt = 1; attempt <= this.attempts; attempt++) {
       let supporters = this.byzantine.size;
       for (let bank = 0; bank < this.size; bank++)
         if (this.#opinions.get(`${bank}/${attempt}`) === choice) supporters++;
       if (supporters >= this.terms.threshold) return true;
     }
-    return this.previous ? this.previous.#wasWanted(choice) : false;
+    return false;
   }
 }

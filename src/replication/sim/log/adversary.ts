@@ -27,25 +27,15 @@ export const submittingBanks = ({ replicas, clients, byzantine }: ReplicaCluster
     .filter((bank) => byzantine.every(({ replica }) => replica !== bank))
     .slice(0, clients);
 
-/** A message that a replica is about to send. */
-export interface OutboundMessage {
-  readonly to: number;
-  readonly bytes: Uint8Array;
-  /** The milliseconds for which the message is delayed. */
-  readonly afterMs?: number;
-}
-
 /** The knowledge and keys that a Byzantine replica has. */
-export interface ReplicaAdversaryContext<S = ReplicaCluster> {
-  readonly scenario: S;
+export interface ReplicaAdversaryContext {
+  readonly scenario: ReplicaCluster;
   /** The replica's own index. */
   readonly index: number;
   /** The keys of all Byzantine replicas, including this one, and of no honest replica. */
   readonly keys: ReadonlyMap<number, Authenticator>;
   /** The replica's own source of randomness. */
   readonly random: Random;
-  /** Returns the simulated time in milliseconds. */
-  now(): number;
 }
 
 /**
@@ -53,16 +43,8 @@ export interface ReplicaAdversaryContext<S = ReplicaCluster> {
  * after the network has healed.
  */
 export interface ReplicaBehavior {
-  /** Returns the messages to send instead of this one: none, others, or the same. */
-  send?(outbound: OutboundMessage): readonly OutboundMessage[];
-  /** Returns extra messages to send on receiving one. */
-  onMessage?(from: number, bytes: Uint8Array): readonly OutboundMessage[];
-  /** Returns whether to hide a received message from the core. */
-  ignores?(from: number, bytes: Uint8Array): boolean;
   /** Returns the payload to propose instead of this one, or null to propose nothing. */
   propose?(payload: Uint8Array): Uint8Array | null;
-  /** Returns a payload to propose of its own accord, or null. It is asked whenever the engine could take one. */
-  proposeLater?(): Uint8Array | null;
   /**
    * Makes the replica run two cores under one key, and returns which of them currently talks to this node.
    */
@@ -72,7 +54,7 @@ export interface ReplicaBehavior {
 }
 
 /** A Byzantine strategy for a replica. */
-export type ReplicaAdversary<S = ReplicaCluster> = (context: ReplicaAdversaryContext<S>) => ReplicaBehavior;
+export type ReplicaAdversary = (context: ReplicaAdversaryContext) => ReplicaBehavior;
 
 /** Returns the engine message in a frame between replicas, or null if the frame holds a log message. */
 export const engineBytes = (bytes: Uint8Array): Uint8Array | null => (bytes[0] === 0 ? bytes.slice(1) : null);

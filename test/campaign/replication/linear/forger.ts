@@ -25,7 +25,8 @@ import {
 import { frameEngineMessage } from '../../../../src/replication/core/log/messages.js';
 import { encodeEntry } from '../../../../src/replication/core/operations/entry.js';
 import { BATCH_WINDOW, signBatch } from '../../../../src/replication/core/operations/operation.js';
-import { engineBytes, type OutboundMessage } from '../../../../src/replication/sim/log/adversary.js';
+import { engineBytes } from '../../../../src/replication/sim/log/adversary.js';
+import type { OutboundMessage } from '../campaign-attacker.js';
 import type { CampaignAdversary, CampaignContext } from '../scenario.js';
 import { simulatedKeys, simulatedVote } from './keys.js';
 

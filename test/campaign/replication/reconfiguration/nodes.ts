@@ -8,12 +8,12 @@ import type { Successor } from '../../../../src/replication/core/host/reconfigur
 import type { LogConfiguration } from '../../../../src/replication/core/operations/configuration.js';
 import type { ReplicaSetup } from '../../../../src/replication/core/setup.js';
 import { type AuditAnchor, anchorCodec } from '../../../../src/replication/core/state/layout.js';
-import type { ReplicaBehavior } from '../../../../src/replication/sim/log/adversary.js';
-import type { EngineChecker } from '../../../../src/replication/sim/log/engine-checker.js';
-import { ReplicaNode, type ReplicaNodeOptions } from '../../../../src/replication/sim/log/replica-node.js';
 import type { CrashPoint } from '../../../../src/virtual/process.js';
 import type { Random } from '../../../../src/virtual/random.js';
 import { NO_EFFECTS, type NodeEffects, type SimNode } from '../../../../src/virtual/world.js';
+import type { CampaignBehavior } from '../campaign-attacker.js';
+import { CrashingReplica, type CrashingReplicaOptions } from '../crashing-replica.js';
+import type { VoteChecker } from '../vote-checker.js';
 import type { ManifestChecker } from './checker.js';
 
 /** One manifest of a run. */
@@ -22,7 +22,7 @@ export interface SimulatedManifest {
   readonly nodes: readonly number[];
   readonly configuration: LogConfiguration;
   readonly checker: ManifestChecker;
-  readonly engineChecker: EngineChecker;
+  readonly engineChecker: VoteChecker;
   setupOf(node: number): Omit<ReplicaSetup, 'engineWork'>;
 }
 
@@ -39,7 +39,7 @@ function addressed(manifest: SimulatedManifest, { to, bytes }: NodeEffects['send
 const TICKET = Number.MAX_SAFE_INTEGER;
 
 /** An honest bank's process, with an operator who consents to each manifest in turn. */
-export class MemberNode extends ReplicaNode {
+export class MemberNode extends CrashingReplica {
   /** The number of the manifest under which the operator opens the replica. */
   position: number;
   /** The number of times that the replica got the final checkpoint from a peer while its own log was open. */
@@ -52,7 +52,7 @@ export class MemberNode extends ReplicaNode {
   constructor(
     private readonly node: number,
     private readonly manifests: readonly SimulatedManifest[],
-    common: Pick<ReplicaNodeOptions, 'random' | 'interval' | 'taskMs' | 'crashes' | 'mayCrash'>,
+    common: Pick<CrashingReplicaOptions, 'random' | 'interval' | 'taskMs' | 'crashes' | 'mayCrash'>,
     private readonly crashesInChanges: CrashPoint[],
   ) {
     const position = manifests.findIndex(({ nodes }) => nodes.includes(node));
@@ -131,9 +131,9 @@ export class MemberNode extends ReplicaNode {
 }
 
 /** The honest core of a Byzantine replica under one manifest. It never moves on, and may consent to anything. */
-export class ByzantineCore extends ReplicaNode {
+export class ByzantineCore extends CrashingReplica {
   constructor(
-    options: ReplicaNodeOptions,
+    options: CrashingReplicaOptions,
     private readonly successor: Successor | null,
   ) {
     super(options);
@@ -188,7 +188,7 @@ export class ByzantineMember implements SimNode {
 const isHostFrame = (bytes: Uint8Array): boolean => bytes[0]! >= 2;
 
 /** Lets the host's own frames pass an adversary. */
-export const exceptHostFrames = ({ send, onMessage, ...behavior }: ReplicaBehavior): ReplicaBehavior => ({
+export const exceptHostFrames = ({ send, onMessage, ...behavior }: CampaignBehavior): CampaignBehavior => ({
   ...behavior,
   ...(send && { send: (outbound) => (isHostFrame(outbound.bytes) ? [outbound] : send(outbound)) }),
   ...(onMessage && { onMessage: (from, bytes) => (isHostFrame(bytes) ? [] : onMessage(from, bytes)) }),
@@ -203,7 +203,7 @@ export function falseFinals(
   { id, predecessors }: LogConfiguration,
   known: () => readonly (AuditAnchor | null)[],
   random: Random,
-): ReplicaBehavior {
+): CampaignBehavior {
   const forge = (anchor: AuditAnchor, i: number): AuditAnchor =>
     random.chance(0.5)
       ? anchor

@@ -2,18 +2,18 @@ import { quorum } from '../../../../src/consortium/manifest/quorum.js';
 import type { EngineFactory } from '../../../../src/replication/core/engine/engine.js';
 import type { LogConfiguration } from '../../../../src/replication/core/operations/configuration.js';
 import { type AuditAnchor, anchorOf } from '../../../../src/replication/core/state/layout.js';
-import { ByzantineReplica } from '../../../../src/replication/sim/log/byzantine-replica.js';
 import { ReplicationChecker } from '../../../../src/replication/sim/log/checker.js';
-import { EngineChecker } from '../../../../src/replication/sim/log/engine-checker.js';
 import { Random } from '../../../../src/virtual/random.js';
 import { type SimNode, World } from '../../../../src/virtual/world.js';
 import { violationOf } from '../../campaign.js';
 import { simulatedAuthenticators } from '../authenticators.js';
 import { Caller } from '../caller.js';
+import { CampaignAttacker } from '../campaign-attacker.js';
 import { History } from '../history.js';
 import { behaviorsOf, LIVENESS_TIMEOUT_MS, type ReplicationVerdict } from '../run.js';
 import { type CampaignEngine, type ReplicationScenario, replicationNetworkOf } from '../scenario.js';
 import { StoreOperator } from '../store-loss.js';
+import { VoteChecker } from '../vote-checker.js';
 import { ManifestChecker } from './checker.js';
 import { ByzantineCore, ByzantineMember, falseFinals, MemberNode, type SimulatedManifest } from './nodes.js';
 import type { ReconfiguringScenario } from './scenario.js';
@@ -68,7 +68,7 @@ function createManifests(
       configuration,
       scenario: own,
       checker: new ManifestChecker(log, configuration, manifests.at(-1)?.checker),
-      engineChecker: new EngineChecker(own, engine, keys[0]!, log.violations),
+      engineChecker: new VoteChecker(own, engine, keys[0]!, log.violations),
       setupOf(node) {
         const index = nodes.indexOf(node);
         const authenticator = keys[index]!;
@@ -144,7 +144,7 @@ export function runReconfiguration(
       };
       replicas.set(
         manifest,
-        new ByzantineReplica({ ...setup, behaviors, core, twins: twins[position]!, acted }),
+        new CampaignAttacker({ ...setup, behaviors, core, twins: twins[position]!, acted }),
       );
     }
     return new ByzantineMember(replicas);

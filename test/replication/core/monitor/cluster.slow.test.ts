@@ -4,12 +4,12 @@ import { healthOf } from '../../../../src/replication/core/monitor/metrics.js';
 import type { StateMachine } from '../../../../src/replication/core/operations/state-machine.js';
 import { ReplicationChecker } from '../../../../src/replication/sim/log/checker.js';
 import { tally } from '../../../../src/replication/sim/log/payments.js';
-import { ReplicaNode } from '../../../../src/replication/sim/log/replica-node.js';
 import type { Partition } from '../../../../src/virtual/network.js';
 import { Random } from '../../../../src/virtual/random.js';
 import { World } from '../../../../src/virtual/world.js';
 import { simulatedAuthenticators } from '../../../campaign/replication/authenticators.js';
 import { calmWith } from '../../../campaign/replication/calm.mjs';
+import { CrashingReplica } from '../../../campaign/replication/crashing-replica.js';
 import { ENGINES } from '../../../campaign/replication/engines.js';
 import { drawReplicationScenario, replicationNetworkOf } from '../../../campaign/replication/scenario.js';
 
@@ -24,7 +24,7 @@ interface ClusterOptions {
 /** Four honest replicas in the simulator, on the default timeouts and with one entry in flight at a time. */
 class Cluster {
   readonly failures: unknown[] = [null, null, null, null];
-  readonly nodes: readonly ReplicaNode[];
+  readonly nodes: readonly CrashingReplica[];
   readonly world: World;
 
   constructor(engine: string, { values = [0, 0, 0, 0], interval = 5, ...network }: ClusterOptions = {}) {
@@ -39,7 +39,7 @@ class Cluster {
         kinds: { tally: [1] },
         execute: (_, state) => void state.set('key', Uint8Array.of(values[index]!)),
       };
-      return new ReplicaNode({
+      return new CrashingReplica({
         engine: ENGINES[engine]!.create(scenario, index, authenticator),
         index,
         replicas: 4,
