@@ -23,7 +23,7 @@ export function primitiveFacts({ consortium, last, adversaries }: FinishedDryRun
       `roots fix the data of ${inputs}, and the result’s ${counted(countRows(sealed.outcome), 'row')}`,
     ],
     ['Pedersen', commitmentsInWords(consortium.manifest, report)],
-    ['Shamir', slicesInWords(sealed.seal, report)],
+    ['Shamir', slicesInWords(consortium.manifest, sealed.seal, report)],
     ['BLS', `one signature of ${commit.signature.length} bytes certifies the decision, with ${votes}`],
     ['VRF', leaderInWords(consortium.manifest, sealed.seal)],
   ];
@@ -35,10 +35,12 @@ function commitmentsInWords({ parameters }: Manifest, { statistics }: Report): s
   return `the totals match the summed commitments of ${counted(statistics.banks.length, 'bank')}`;
 }
 
-function slicesInWords({ agreed }: Seal, { banks, faults, rebuiltDealers }: Report): string {
+function slicesInWords({ size, faults, totalsRoute }: Manifest, { agreed }: Seal, report: Report): string {
   if (agreed.holdings.length === 0) return 'no slice was needed, because no disputed record was opened';
-  const dealt = `${counted(agreed.holdings.length, 'bank')} dealt slices with ${faults + 1}-of-${banks} shares`;
-  return `${dealt}; ${counted(rebuiltDealers.length, 'dealing')} rebuilt`;
+  // If statistics are secret-shared, every input deals its figures, and the seal does not say who also dealt slices.
+  const what = totalsRoute === 'sharing' ? 'their figures' : 'slices';
+  const dealt = `${counted(agreed.holdings.length, 'bank')} dealt ${what} with ${faults + 1}-of-${size} shares`;
+  return `${dealt}; ${counted(report.rebuiltDealers.length, 'dealing')} rebuilt`;
 }
 
 /** Names the leader that made the sealed draft. Its proof seeds the next epoch even if a later view decided that draft. */
