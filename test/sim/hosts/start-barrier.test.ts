@@ -4,7 +4,14 @@ import { networkPreset, simulate, sweep } from '../../../src/sim/index.js';
 const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
 
 it.each(['shared', 'private'] as const)('the totals of every %s epoch include its start', async (profile) => {
-  const { report } = await simulate({ banks: 4, adversaries: ['silent'], records: 10, epochs: 2, profile });
+  const { report } = await simulate({
+    banks: 4,
+    adversaries: ['silent'],
+    records: 10,
+    epochs: 2,
+    churn: 1,
+    profile,
+  });
   expect(report.violations).toEqual([]);
   for (const { messages, bytes, rounds, roundsToStart } of report.byEpoch) {
     // Each of the three honest banks tells the two others at least its wish, its readiness and its vote.
@@ -12,8 +19,8 @@ it.each(['shared', 'private'] as const)('the totals of every %s epoch include it
     expect(roundsToStart).toBeGreaterThanOrEqual(3);
     expect(rounds).toBeGreaterThanOrEqual(roundsToStart + 5);
     for (const { total, byStep } of [messages, bytes]) expect(sum(Object.values(byStep))).toBe(total);
+    expect('oprf' in bytes.byStep).toBe(profile === 'private');
   }
-  expect('oprf' in report.byEpoch[0]!.bytes.byStep).toBe(profile === 'private');
   expect(sum(report.perBank.map(({ bytesSent }) => bytesSent))).toBe(report.bytes.total);
   expect(report.perBank.find(({ adversary }) => adversary)).toMatchObject({ state: 'silent', bytesSent: 0 });
 });
