@@ -7,9 +7,8 @@ import { checkpointsAt } from '../protocol/sync/checkpoints.js';
 import { historyResponse } from '../protocol/sync/history-requests.js';
 import { encodeSealedEpoch, historyPageOf } from '../protocol/sync/history-sync.js';
 import type { Effects, HistoryRequest, Input } from '../protocol/wire/effects.js';
-import { compactLog, logEntryCodec, recoveryLog } from '../protocol/wire/write-ahead-log.js';
+import { compactLog, logEntryCodec } from '../protocol/wire/write-ahead-log.js';
 import type { DurableLog } from './durable-log.js';
-import type { CrashPoint } from './process.js';
 
 /**
  * The storage of a simulated bank: the write-ahead log and the chain state of the current epoch, the bases, and the sealed epochs for banks
@@ -32,10 +31,10 @@ export class SimulatedStore {
   constructor(
     private readonly log: DurableLog,
     private readonly manifest: Manifest,
-    private readonly initialChain: ChainState,
+    initialChain: ChainState,
     private readonly keepEpochs = Infinity,
     /** The store of bases. It survives a crash, and is lost with the disk. */
-    public bases = memoryBases(manifest),
+    readonly bases = memoryBases(manifest),
   ) {
     this.chain = initialChain;
   }
@@ -81,18 +80,6 @@ export class SimulatedStore {
     const known = [];
     for (let next = epoch; this.#sealed.has(next); next++) known.push(this.#sealed.get(next)!);
     return historyPageOf(known);
-  }
-
-  /** Erases everything. See {@link CrashPoint.disk} for the two kinds of loss. */
-  erase(disk: NonNullable<CrashPoint['disk']>): void {
-    this.log.replace(disk === 'lost' ? recoveryLog(this.manifest.size) : []);
-    this.#sealed.clear();
-    this.#runs.clear();
-    this.#baseRoots.clear();
-    this.bases = memoryBases(this.manifest);
-    this.#firstAvailable = 0;
-    this.#checkpoints = [];
-    this.chain = this.initialChain;
   }
 
   /** Moves to a later epoch, and compacts the log to the entries that outlive the earlier ones. */

@@ -12,8 +12,8 @@ import { hash } from '../../../src/crypto/hashes/hash.js';
 import { BankSecrets, publicKeys } from '../../../src/crypto/keys/keys.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
-import { withVoteRoute } from '../../../src/sim/hosts/routes.js';
 import { Random } from '../../../src/virtual/random.js';
+import { withVoteRoute } from '../epochs/routes.js';
 import type { simulatedSuite } from './signatures.js';
 
 /** A consortium for consensus on opaque values, with simulated signatures. */

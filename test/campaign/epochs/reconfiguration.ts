@@ -15,9 +15,9 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { ConfigurationHistory } from '../../../src/protocol/seal/configuration-history.js';
 import { sealedEpochCodec } from '../../../src/protocol/seal/sealed-epoch.js';
-import type { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { type BankKeys, type Consortium, createConsortium } from '../../../src/virtual/consortium.js';
 import { Random } from '../../../src/virtual/random.js';
+import type { CampaignConsortium } from './consortium.js';
 import { networkOf } from './draw-scenario.js';
 import { parametersOf } from './inputs.js';
 import { honestOf, profileIn, type Scenario } from './scenario.js';
@@ -49,7 +49,7 @@ export class ReconfigurationRun {
    * @param spare returns this many further keys, always the same ones
    */
   constructor(
-    private readonly simulation: SimulatedConsortium,
+    private readonly simulation: CampaignConsortium,
     private readonly scenario: Scenario,
     private readonly suite: Suite,
     private readonly genesisKeys: readonly BankKeys[],
@@ -120,7 +120,7 @@ export class ReconfigurationRun {
    * Checks that a joining bank, which replays the history from genesis, reaches the chain state of the
    * existing banks.
    */
-  follow(next: SimulatedConsortium): string[] {
+  follow(next: CampaignConsortium): string[] {
     const history = this.#historyOf(this.#honest[0]!);
     history.reconfigure(this.#reconfiguration!);
     const { scenario } = this.#next;
@@ -132,7 +132,7 @@ export class ReconfigurationRun {
   }
 
   /** Checks that no honest bank would serve a base of the old manifest, other than the inherited one. */
-  checkOlderBases(next: SimulatedConsortium, { base }: ChainState): string[] {
+  checkOlderBases(next: CampaignConsortium, { base }: ChainState): string[] {
     const codec = sealedEpochCodec(this.#old.size);
     const older = this.simulation
       .sealedEpochs(this.#honest[0]!)
@@ -250,7 +250,7 @@ export class ReconfigurationRun {
     return history;
   }
 
-  #sealAll(history: ConfigurationHistory, simulation: SimulatedConsortium, bank: number): void {
+  #sealAll(history: ConfigurationHistory, simulation: CampaignConsortium, bank: number): void {
     const codec = sealedEpochCodec(simulation.consortium.manifest.size);
     for (const epoch of simulation.sealedEpochs(bank)) history.addEpoch(decode(codec, epoch));
   }

@@ -5,8 +5,6 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { checkEvidence } from '../../../src/protocol/evidence/evidence.js';
 import type { Evidence } from '../../../src/protocol/evidence/format.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
-import type { SimulatedConsortiumOptions } from '../../../src/sim/hosts/consortium-options.js';
-import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { type BankKeys, createConsortium, drawKeys } from '../../../src/virtual/consortium.js';
 import type { EpochRecord, OprfRecord } from '../../../src/virtual/epoch-record.js';
 import { Random } from '../../../src/virtual/random.js';
@@ -14,6 +12,8 @@ import { violationOf } from '../campaign.js';
 import { ResolutionChecker, type ResolutionSituation } from '../resolution/checker.js';
 import { slowestNetwork } from '../worst-case-networks.js';
 import { BaseCoverage, type BaseSituation } from './base-coverage.js';
+import type { CampaignConsortiumOptions } from './consortium.js';
+import { CampaignConsortium } from './consortium.js';
 import { checkCost, costOf, draftSketchBytes } from './costs.js';
 import { networkOf, startsOf } from './draw-scenario.js';
 import { hideDecision } from './hide-decision.js';
@@ -138,7 +138,7 @@ export class EpochCampaign {
     const first: Configuration = { scenario, ids: idsOf(banks), keys: this.#genesisKeys(scenario) };
     const options = this.#optionsOf(first, acted);
     let sketchBytes = 0;
-    const simulation = new SimulatedConsortium({
+    const simulation = new CampaignConsortium({
       ...options,
       onTrace(event) {
         options.onTrace?.(event);
@@ -158,7 +158,7 @@ export class EpochCampaign {
     }
     const { term, faults } = change.agree();
     if (!term || faults.length > 0) return [...violations, ...faults];
-    const next = new SimulatedConsortium(this.#optionsOf(term, acted), simulation);
+    const next = new CampaignConsortium(this.#optionsOf(term, acted), simulation);
     violations.push(...this.#runEpochs(next, term.scenario, epochs, 1, records));
     this.#reconfigured = true;
     this.#keptTable = term.chain!.base !== null;
@@ -172,14 +172,14 @@ export class EpochCampaign {
    */
   #compare(
     scenario: Scenario,
-    options: SimulatedConsortiumOptions,
+    options: CampaignConsortiumOptions,
     records: readonly EpochRecord[],
     sketchBytes: number,
   ): string[] {
     const { banks, byzantine, crashes, outages } = scenario;
     if (byzantine.length === 0 || crashes.length > 0 || outages) return [];
     const [first, ...later] = records.map(({ datasets }) => datasets);
-    const twin = new SimulatedConsortium({
+    const twin = new CampaignConsortium({
       ...options,
       banks: options.banks.map(({ id }, i) => ({ id, dataset: first![i]! })),
       adversaries: new Map(),
@@ -200,7 +200,7 @@ export class EpochCampaign {
   #optionsOf(
     { scenario, ids, keys, consortium, chain }: Configuration,
     acted: Set<string>,
-  ): SimulatedConsortiumOptions {
+  ): CampaignConsortiumOptions {
     const { schema, datasets } = datasetsOf(scenario, chain?.epoch ?? 0);
     const coverage = new BaseCoverage(this.#situations);
     const checker =
@@ -253,7 +253,7 @@ export class EpochCampaign {
 
   /** Runs epochs until one does not complete, and returns all violations of this simulation so far. */
   #runEpochs(
-    simulation: SimulatedConsortium,
+    simulation: CampaignConsortium,
     scenario: Scenario,
     from: number,
     count: number,
@@ -278,7 +278,7 @@ export class EpochCampaign {
 
   /** Checks that the evidence held by honest banks verifies. */
   #checkEvidence(
-    simulation: SimulatedConsortium,
+    simulation: CampaignConsortium,
     { evidence }: EpochRecord,
     honest: readonly number[],
   ): string[] {

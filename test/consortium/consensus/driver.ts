@@ -16,7 +16,7 @@ import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import type { Slot } from '../../../src/consortium/signing/slot.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { type LogEntry, logEntryCodec, WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
-import { withVoteRoute } from '../../../src/sim/hosts/routes.js';
+import { withVoteRoute } from '../../campaign/epochs/routes.js';
 import { consortium } from '../../protocol/fixtures/network.js';
 
 const { manifest, suite, secrets, sign } = await consortium(4, 1);

@@ -13,10 +13,10 @@ import {
 } from '../../../src/sim/adversaries/adversary.js';
 import * as protocolParts from '../../../src/sim/adversaries/protocol-parts.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
-import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { Random } from '../../../src/virtual/random.js';
+import { CampaignConsortium } from '../../campaign/epochs/consortium.js';
 
 export const suite = defaultSuite(await loadBls());
 export const BANKS = 4;
@@ -34,7 +34,7 @@ export function simulation(
   byzantine: ReadonlyMap<number, Adversary> = new Map(),
   onSend: (from: number, to: number, bytes: Uint8Array) => void = () => {},
 ) {
-  return new SimulatedConsortium({
+  return new CampaignConsortium({
     sharesStatistics: true,
     schema: PAYMENTS,
     banks: DATASETS.datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),

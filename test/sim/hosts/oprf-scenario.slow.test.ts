@@ -9,7 +9,6 @@ import { adversaries, resolveAdversary } from '../../../src/sim/adversaries/adve
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import { guessingAttack } from '../../../src/sim/adversaries/strategies/guessing.js';
 import { tellServerLies } from '../../../src/sim/adversaries/strategies/oprf.js';
-import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { OprfChecker } from '../../../src/sim/invariants/oprf.js';
 import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
@@ -19,6 +18,7 @@ import { type Consortium, createConsortium, keysFrom } from '../../../src/virtua
 import type { EpochRecord } from '../../../src/virtual/epoch-record.js';
 import { Random } from '../../../src/virtual/random.js';
 import { calm } from '../../campaign/epochs/calm-scenario.js';
+import { CampaignConsortium } from '../../campaign/epochs/consortium.js';
 import {
   drawEpochScenario,
   drawScenario,
@@ -95,7 +95,7 @@ describe('OPRF outputs ahead of an epoch', () => {
 
   it.each([1, 4])('are awaited at the start barrier if %i banks must save tokens for days', (short) => {
     const datasets = datasetsOf(4, 12, (truth, i, bank) => (i === 0 || bank < short ? truth : null));
-    const simulation = new SimulatedConsortium({
+    const simulation = new CampaignConsortium({
       schema: POSITIONS,
       banks: datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
       faults: 1,
@@ -160,7 +160,7 @@ describe('OPRF outputs ahead of an epoch', () => {
       const ids = manifest.banks.map(({ id }) => id);
       const same = { schema: manifest.schema, faults: 1, suite, oprf: DEFAULT_LIMITS };
       const keys = secrets.map((own) => keysFrom(suite.bls, own));
-      const next = new SimulatedConsortium(
+      const next = new CampaignConsortium(
         {
           ...same,
           consortium: createConsortium({
@@ -195,7 +195,7 @@ describe('attacks on the OPRF', () => {
   function rounds(banks: number, byzantineBanks: number, adversary: Adversary, epochs = 1, epochsPerDay = 1) {
     const sent: OprfMessageBody[] = [];
     const datasets = alike(banks, 1);
-    const simulation = new SimulatedConsortium({
+    const simulation = new CampaignConsortium({
       schema: POSITIONS,
       banks: datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
       faults: (banks - 1) / 3,

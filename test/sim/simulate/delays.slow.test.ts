@@ -7,9 +7,9 @@ import type { Message } from '../../../src/protocol/wire/messages.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
-import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { Random } from '../../../src/virtual/random.js';
+import { CampaignConsortium } from '../../campaign/epochs/consortium.js';
 import { totalsBy } from './disputed-fixture.js';
 
 const suite = defaultSuite(await loadBls());
@@ -50,7 +50,7 @@ function epoch(
     honest,
     random,
   });
-  const simulation = new SimulatedConsortium({
+  const simulation = new CampaignConsortium({
     schema,
     banks: datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
     faults,

@@ -10,10 +10,10 @@ import type { Output } from '../../../src/protocol/wire/effects.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import type { SimulatedOprfOptions } from '../../../src/sim/hosts/consortium-options.js';
-import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import type { EpochRecord } from '../../../src/virtual/epoch-record.js';
 import type { NetworkModel } from '../../../src/virtual/network.js';
+import { CampaignConsortium } from '../../campaign/epochs/consortium.js';
 
 export const suite = defaultSuite(await loadBls(), await loadRistretto());
 
@@ -80,10 +80,7 @@ export interface Setup {
 }
 
 /** Creates a simulation of these datasets, by default with the largest f that the number of banks allows. */
-export function simulationOf(
-  datasets: readonly Dataset[],
-  setup: Setup = {},
-): InstanceType<typeof SimulatedConsortium> {
+export function simulationOf(datasets: readonly Dataset[], setup: Setup = {}): CampaignConsortium {
   const {
     faults = Math.floor((datasets.length - 1) / 3),
     byzantine = {},
@@ -92,7 +89,7 @@ export function simulationOf(
     network,
   } = setup;
   const { onSend, onOutput } = setup;
-  return new SimulatedConsortium({
+  return new CampaignConsortium({
     schema: datasets[0]!.schema,
     banks: datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
     faults,
@@ -117,7 +114,7 @@ export function simulationOf(
 
 /** The results of one simulated epoch. */
 export interface Ran {
-  readonly simulation: InstanceType<typeof SimulatedConsortium>;
+  readonly simulation: CampaignConsortium;
   readonly record: EpochRecord;
   readonly honest: readonly number[];
   /** The outputs of each bank, honest or Byzantine. */

@@ -1,7 +1,7 @@
-import type { Output } from '../../protocol/wire/effects.js';
-import type { Message } from '../../protocol/wire/messages.js';
-import { signaturesIn } from './equivocation.js';
-import { GuaranteeChecker } from './facts.js';
+import type { Output } from '../../../src/protocol/wire/effects.js';
+import type { Message } from '../../../src/protocol/wire/messages.js';
+import { signaturesIn } from '../../../src/sim/invariants/equivocation.js';
+import { InvariantChecker } from '../../../src/sim/invariants/invariant-checker.js';
 
 /** The state of a bank that lost its storage. */
 interface StorageLoss {
@@ -14,16 +14,16 @@ interface StorageLoss {
 }
 
 /**
- * Checks banks with amnesia. A bank that lost its storage does not know what it has signed, so it must sign
+ * Adds the checks of amnesia. A bank that lost its storage does not know what it has signed, so it must sign
  * nothing until enough banks have answered it, and then nothing through the epoch that it reports. Until then
  * it counts towards f.
  */
-export class RecoveryChecker extends GuaranteeChecker {
+export class StorageLossChecker extends InvariantChecker {
   readonly #losses = new Map<number, StorageLoss>();
 
   /** Records that an honest bank lost its storage in this epoch. */
-  onStorageLoss(bank: number, epoch: number): void {
-    this.#losses.set(bank, { epoch, restarted: false, through: null });
+  onStorageLoss(bank: number): void {
+    this.#losses.set(bank, { epoch: this.epoch, restarted: false, through: null });
   }
 
   /** Records that a bank has restarted. */
@@ -33,10 +33,10 @@ export class RecoveryChecker extends GuaranteeChecker {
   }
 
   /** Checks an honest bank's reports of amnesia and recovery. */
-  onOutput(bank: number, output: Output): void {
+  override onOutput(bank: number, output: Output): void {
     const loss = this.#losses.get(bank);
-    if (output.type === 'amnesia' && !loss)
-      this.alarm('integrity', `${this.nameOf(bank)} finds signatures that its log does not have`);
+    // Only a bank that has lost its storage may report amnesia.
+    if (output.type !== 'amnesia' || !loss) super.onOutput(bank, output);
     if (output.type !== 'recovered' || !loss) return;
     loss.through = output.through;
     // The bank may have signed in the epoch in which it lost its storage, but in no later one.
@@ -45,7 +45,8 @@ export class RecoveryChecker extends GuaranteeChecker {
   }
 
   /** Checks a message that an honest bank sends. */
-  onMessage(from: number, message: Message): void {
+  override onMessage(from: number, to: number, message: Message): void {
+    super.onMessage(from, to, message);
     const loss = this.#losses.get(from);
     if (!loss?.restarted) return;
     for (const { place, epoch } of signaturesIn(message))
@@ -53,12 +54,13 @@ export class RecoveryChecker extends GuaranteeChecker {
         this.alarm('integrity', `${this.nameOf(from)} lost its log and signs: ${place}`);
   }
 
-  /** Returns whether a bank is still recovering, and so need not finish this epoch. */
-  isExcused(bank: number, epoch: number): boolean {
+  /** Returns whether a bank is down or still recovering, and so need not finish this epoch. */
+  override isExcused(bank: number): boolean {
+    if (super.isExcused(bank)) return true;
     const loss = this.#losses.get(bank);
     if (!loss) return false;
     // One epoch is enough to query the other banks. After that, the simulation waits until the bank has
     // recovered.
-    return loss.through === null ? epoch <= loss.epoch : epoch <= loss.through;
+    return this.epoch <= (loss.through ?? loss.epoch);
   }
 }

@@ -1,5 +1,5 @@
-import type { VoteRoute } from '../../consortium/consensus/committee.js';
-import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { VoteRoute } from '../../../src/consortium/consensus/committee.js';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 
 /**
  * Returns the same manifest, but with votes sent to all banks or only to the leader, as `route` says. Real
