@@ -281,7 +281,9 @@ describe('naive broadcast', () => {
       certificateBytes: 0,
     });
     expect(Object.keys(naive)).toEqual(
-      Object.keys(beside).filter((key) => !['barrier', 'largestMessage', 'processorTime'].includes(key)),
+      Object.keys(beside).filter(
+        (key) => !['barrier', 'largestMessage', 'leaders', 'processorTime'].includes(key),
+      ),
     );
     expect(naive.naive).toEqual({
       messages: naive.messages.total,
