@@ -11,11 +11,11 @@ import type { Message } from '../../../src/protocol/wire/messages.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { AdversarialSend, Adversary, AttackContext } from '../../../src/sim/adversaries/adversary.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
-import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { createConsortium } from '../../../src/virtual/consortium.js';
 import type { EpochRecord } from '../../../src/virtual/epoch-record.js';
 import { Random } from '../../../src/virtual/random.js';
+import { CampaignConsortium } from '../../campaign/epochs/consortium.js';
 import { totalsBy } from '../simulate/disputed-fixture.js';
 
 /** A suite for verifying evidence, which shares no cache with the one that the simulated banks use. */
@@ -88,7 +88,7 @@ export function runCell(cell: Cell): ObservedSimulation {
     honest,
   });
   const attackers = places.map((bank, i) => observed(bank, resolveAdversary(mix[i % mix.length]!)));
-  const simulation = new SimulatedConsortium({
+  const simulation = new CampaignConsortium({
     schema,
     banks: datasets.map((dataset, i) => ({ id: idOf(i), dataset })),
     faults,
