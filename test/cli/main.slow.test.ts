@@ -30,7 +30,7 @@ describe('the process', () => {
   });
 
   it('ends with 2 for bad usage and for unreadable input, without a stack trace', () => {
-    refusal(spawned(cwd), 2);
+    refusal(spawned(cwd, 'recon'), 2);
     refusal(spawned(cwd, 'reconcile', '--schema', 'absent.json', ...files), 2);
   });
 
