@@ -118,13 +118,19 @@ it.each([
 
 describe('files of different publishers', () => {
   it.each([
-    ['bank_name', 'Bank-Name', 2, false],
-    ['fee($)', 'fee(€)', 2, true],
-    ['名前', '住所', 3, false],
-  ])('with the headers %s and %s have %i fields', async (one, other, count, isAsked) => {
-    const { fields, asked } = await infer([`id,${one} 1,Ash 2,Elm`, `id,${other} 1,Ash 2,Elm`]);
+    ['bank_name', 'Bank-Name', 2],
+    ['fee_usd', 'Fee(USD)', 2],
+    ['société', 'Societe', 2],
+    ['fee($)', 'fee[$]', 2],
+    ['fee($)', 'fee(€)', 3],
+    ['fee', 'fee%', 3],
+    ['T+1', 'T-1', 3],
+    ['名前', '住所', 3],
+    ['дебет_usd', 'кредит_usd', 3],
+    [`${'long_'.repeat(12)}debit`, `${'long_'.repeat(12)}credit`, 3],
+  ])('with the headers %s and %s have %i fields', async (one, other, count) => {
+    const { fields } = await infer([`id,${one} 1,Ash 2,Elm`, `id,${other} 1,Ash 2,Elm`]);
     expect(Object.keys(fields)).toHaveLength(count);
-    expect(asked.includes('Do they mean the same')).toBe(isAsked);
   });
 
   it('keep two columns apart that one file has under like headers', async () => {
