@@ -40,7 +40,7 @@ describe('a field without a column stops the read, and the error', () => {
     const text = 'id,currency,charge,\nA,EUR,9,x\n';
     const hint = await hintFor(text);
     expect(hint).toBe(
-      `if "fee" or "note" is among the unused columns ("charge", ""), rename that column or add it to the field's "columns"; ` +
+      `if "fee" or "note" is among the unused columns ("charge", "column_4"), rename that column or add it to the field's "columns"; ` +
         'if this source has no "fee" or "note", add "constants": { "fee": "", "note": "" } to its dialect (see `concordat check --help`)',
     );
     expect(await feesOf(text, JSON.parse(`{${/"constants".*\}/.exec(hint)}}`))).toEqual([null]);
