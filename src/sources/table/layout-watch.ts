@@ -33,7 +33,7 @@ export class LayoutWatch {
    */
   passesOver({ line, cells, spansLines, keepsEscapes }: SourceRow): boolean {
     if (keepsEscapes) this.#escaped.add(line);
-    if (spansLines && this.#looksLikeRecords(cells)) this.#joined.add(line);
+    if (spansLines && this.looksLikeRecords(cells)) this.#joined.add(line);
     // Only files with a layout have a footer. A row of a database is a record, whatever it holds.
     if (!this.info.footer || cells.length !== this.#columns.length) return false;
     if (!cells.every((cell) => this.#initials.has(initialOf(cell)) || cell[0] === '\ufeff')) return false;
@@ -75,7 +75,7 @@ export class LayoutWatch {
   }
 
   /** Returns whether several lines of a row would have enough cells for a record, without its quotes. */
-  #looksLikeRecords(cells: readonly string[]): boolean {
+  looksLikeRecords(cells: readonly string[]): boolean {
     const lines = cells.join(this.delimiter).split(/[\r\n]+/);
     return lines.filter((line) => line.split(this.delimiter).length >= this.#columns.length).length > 1;
   }

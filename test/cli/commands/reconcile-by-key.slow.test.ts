@@ -186,3 +186,37 @@ describe('reconcile --ignore', () => {
     });
   });
 });
+
+describe('two stray quotes', () => {
+  const table = (value: number) => `id,v,note\n1,5,"x\n2,${value},y"\n3,7,z\n`;
+  const ignoring = ['--key=id', '--ignore=note'];
+
+  it.each([2, 3, 6])('in an ignored column of %i files cost the tick and fail the gate', async (banks) => {
+    const files = Array.from({ length: banks }, (_, i) => [`bank-${i}.csv`, table(i)]);
+    const { code, said } = await compare(Object.fromEntries(files), ignoring);
+    expect(said).toMatch(/! agreed, quotes may hide rows.*Check the quotes in line 2 of bank-0/);
+    expect(code).toBe(1);
+  });
+
+  it('fail the gate in a row that a condition excludes', async () => {
+    const { code, said } = await compare({ 'a.csv': table(6), 'b.csv': table(9) }, [
+      '--key=id',
+      '--where=id != 1',
+    ]);
+    expect(said).toContain('not compared: quotes may hide rows');
+    expect(code).toBe(1);
+  });
+
+  it('hide no break once the dialect has no quote', async () => {
+    const dialects = { 'a.dialect.json': { quote: null }, 'b.dialect.json': { quote: null } };
+    const { breaks } = await compare({ 'a.csv': table(6), 'b.csv': table(9), ...dialects }, ignoring);
+    expect(breaks()).toEqual(['2 v']);
+  });
+
+  it.each([
+    ['in a compared cell', table(6), ['--key=id']],
+    ['around an ignored address', 'id,v,note\n1,5,"Oak Lane 1\nElmton, Kent"\n', ignoring],
+  ])('pass the gate %s', async (_, text, options) => {
+    expect((await compare({ 'a.csv': text, 'b.csv': text }, options)).code).toBe(0);
+  });
+});
