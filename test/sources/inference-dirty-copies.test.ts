@@ -123,6 +123,8 @@ describe('files of different publishers', () => {
     ['société', 'Societe', 2],
     ['fee($)', 'fee[$]', 2],
     ['fee($)', 'fee(€)', 3],
+    ['Cert', 'CERT#', 2],
+    ["owner's", 'owner’s', 2],
     ['fee', 'fee%', 3],
     ['T+1', 'T-1', 3],
     ['名前', '住所', 3],
