@@ -207,6 +207,13 @@ describe('two stray quotes', () => {
     expect(code).toBe(1);
   });
 
+  it('fail the gate in the header of an ignored column', async () => {
+    const files = { 'a.csv': 'id,v,"note\n1,5,x"\n3,7,z\n', 'b.csv': 'id,v,"note\n1,9,x"\n3,7,z\n' };
+    const { code, said } = await compare(files, ['--key=id', '--ignore=note_1_5_x,note_1_9_x']);
+    expect(said).toContain('Check the quotes in line 1 of a');
+    expect(code).toBe(1);
+  });
+
   it('hide no break once the dialect has no quote', async () => {
     const dialects = { 'a.dialect.json': { quote: null }, 'b.dialect.json': { quote: null } };
     const { breaks } = await compare({ 'a.csv': table(6), 'b.csv': table(9), ...dialects }, ignoring);
