@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { concordat } from '../built.js';
 import { compare } from './own-files.js';
 
 describe('reconcile --key', () => {
@@ -209,8 +210,10 @@ describe('two stray quotes', () => {
 
   it('fail the gate in the header of an ignored column', async () => {
     const files = { 'a.csv': 'id,v,"note\n1,5,x"\n3,7,z\n', 'b.csv': 'id,v,"note\n1,9,x"\n3,7,z\n' };
-    const { code, said } = await compare(files, ['--key=id', '--ignore=note_1_5_x,note_1_9_x']);
-    expect(said).toContain('Check the quotes in line 1 of a');
+    const options = ['--key=id', '--ignore=note_1_5_x,note_1_9_x', '--state=kept'];
+    const { code, stdout, folder } = await compare(files, options);
+    const again = await concordat(folder.path, 'reconcile', ...options, 'a.csv', 'b.csv');
+    for (const text of [stdout, again.stdout]) expect(text).toContain('Check the quotes in line 1 of a');
     expect(code).toBe(1);
   });
 
