@@ -65,6 +65,17 @@ it.each<[string, Partial<Scenario>, Day[]]>([
     [ONE_WRONG, without(1, 'down', ONE_WRONG), FOUR],
   ],
   [
+    'a wrong bank is in the majority for a day, and then late',
+    { seed: 14000030, rows: 33, rule: 'with', absence: 'abstain' },
+    [
+      dayOf('rounding', 'none', 'none'),
+      dayOf('rounding', 'none', 'none'),
+      dayOf('rounding', 'rounding', 'none'),
+      without(0, 'late', dayOf('rounding', 'rounding', 'none')),
+      THREE,
+    ],
+  ],
+  [
     'the authority is down',
     { rule: 'authority' },
     [dayOf('wrong column', 'none', 'none'), without(0, 'down', dayOf('wrong column', 'none', 'none'))],
