@@ -31,9 +31,8 @@ export class LayoutWatch {
    * Looks at a row, and returns whether it repeats the header.
    * @throws `CSV_MALFORMED` if it has the header's names in another order
    */
-  passesOver({ line, cells, spansLines, keepsEscapes }: SourceRow): boolean {
+  passesOver({ line, cells, keepsEscapes }: SourceRow): boolean {
     if (keepsEscapes) this.#escaped.add(line);
-    if (spansLines && this.looksLikeRecords(cells)) this.#joined.add(line);
     // Only files with a layout have a footer. A row of a database is a record, whatever it holds.
     if (!this.info.footer || cells.length !== this.#columns.length) return false;
     if (!cells.every((cell) => this.#initials.has(initialOf(cell)) || cell[0] === '\ufeff')) return false;
@@ -74,9 +73,11 @@ export class LayoutWatch {
       .map((notice) => `${notice}; ${remedy}`);
   }
 
-  /** Returns whether several lines of a row would have enough cells for a record, without its quotes. */
-  looksLikeRecords(cells: readonly string[]): boolean {
+  /** Counts a row for the notice, and returns true, if several of its lines would be records without its quotes. */
+  countIfJoined({ line, cells }: SourceRow): boolean {
     const lines = cells.join(this.delimiter).split(/[\r\n]+/);
-    return lines.filter((line) => line.split(this.delimiter).length >= this.#columns.length).length > 1;
+    const records = lines.filter((text) => text.split(this.delimiter).length >= this.#columns.length);
+    if (records.length > 1) this.#joined.add(line);
+    return records.length > 1;
   }
 }
