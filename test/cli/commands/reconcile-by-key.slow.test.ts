@@ -199,6 +199,17 @@ describe('two stray quotes', () => {
     expect(code).toBe(1);
   });
 
+  it.each([2, 3, 6])('in one of %i files give no bank a tick in its own report', async (banks) => {
+    const others = Array.from({ length: banks - 1 }, (_, i) => [`b${i}.csv`, 'id,v,note\n1,5,x\n3,7,z\n']);
+    const files = { 'a.csv': table(9), ...Object.fromEntries(others) };
+    const own = await compare(files, [...ignoring, '--for=a']);
+    expect(own.said).toContain('Check the quotes in line 2 of a');
+    expect(own.code).toBe(1);
+    const other = await compare(files, [...ignoring, '--for=b0']);
+    expect(other.said).toMatch(/the file of a has .*quotes that may hide rows/);
+    expect(other.code).toBe(2);
+  });
+
   it('fail the gate in a row that a condition excludes', async () => {
     const { code, said } = await compare({ 'a.csv': table(6), 'b.csv': table(9) }, [
       '--key=id',
@@ -211,9 +222,10 @@ describe('two stray quotes', () => {
   it('fail the gate in the header of an ignored column', async () => {
     const files = { 'a.csv': 'id,v,"note\n1,5,x"\n3,7,z\n', 'b.csv': 'id,v,"note\n1,9,x"\n3,7,z\n' };
     const options = ['--key=id', '--ignore=note_1_5_x,note_1_9_x', '--state=kept'];
-    const { code, stdout, folder } = await compare(files, options);
+    const { code, stdout, said, folder } = await compare(files, options);
     const again = await concordat(folder.path, 'reconcile', ...options, 'a.csv', 'b.csv');
     for (const text of [stdout, again.stdout]) expect(text).toContain('Check the quotes in line 1 of a');
+    expect(said).toContain('a quoted cell whose lines look like records');
     expect(code).toBe(1);
   });
 
