@@ -6,6 +6,9 @@ const SPACES = /[\u0020\u00a0\u2009\u202f]/gu;
 /** Digits in groups of three, or in Indian grouping such as 1,23,456. */
 const GROUPED = /^(?:[0-9]{1,3}(?:,[0-9]{3})+|[0-9]{1,2}(?:,[0-9]{2})+,[0-9]{3})$/;
 
+/** A number such as 0,125, whose mark is a decimal one whatever the dialect declares. */
+const THOUSANDTHS = /^0[.,][0-9]{3}$/;
+
 const DIRECTION_SUFFIX = /(?<![a-z])(CR|DR)\.?$/i;
 
 /** Returns the `CR` or `DR` that follows an amount, in any case and perhaps with a point, or null. */
@@ -49,7 +52,7 @@ export function plainNumber(dialect: Dialect, text: string): string | null {
   if (fraction !== null && !/^[0-9]+$/.test(fraction)) return null;
   let plain = whole;
   if (mark !== null && whole.includes(mark)) {
-    if (!GROUPED.test(whole.replaceAll(mark, ','))) return null;
+    if (!GROUPED.test(whole.replaceAll(mark, ',')) || THOUSANDTHS.test(digits)) return null;
     plain = whole.replaceAll(mark, '');
   }
   if (!/^[0-9]*$/.test(plain) || (plain === '' && fraction === null)) return null;

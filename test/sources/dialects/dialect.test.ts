@@ -90,6 +90,22 @@ describe('numbers', () => {
     ),
   );
 
+  it.each([
+    ['0,125', null],
+    ['-0,125', null],
+    ['(0,125)', null],
+    ['0,125-', null],
+    ['0.125', '0.125'],
+    ['10,125', '10125'],
+    ['0,125.50', '0125.50'],
+    ['0,000,125', '0000125'],
+  ])('may be padded, but have no thousandths as thousands: %s gives %s', (text, plain) => {
+    const negative = ['parentheses', 'trailing'] as const;
+    const swapped = text.replace(/[.,]/g, (mark) => (mark === '.' ? ',' : '.'));
+    expect(plainNumber(defineDialect({ thousands: ',', negative }), text)).toBe(plain);
+    expect(plainNumber(defineDialect({ decimal: ',', thousands: '.', negative }), swapped)).toBe(plain);
+  });
+
   it('are what was written, whatever the marks', () => {
     const marks = fc.record({
       decimal: fc.constantFrom('.', ','),
