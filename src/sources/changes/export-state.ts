@@ -31,7 +31,7 @@ import { changedTable, rulesOf, versionOf } from './export-changes.js';
 import { ExportCopy, nullIfRefused } from './export-copy.js';
 
 /** The version of state files. Raise it whenever their layout or the meaning of a cell changes. */
-const FORMAT = 2;
+const FORMAT = 3;
 /** The length of the end of a state file: the index's length and the checksum. */
 const TRAILER_BYTES = 4 + DIGEST;
 const BLOCK_BYTES = 2 ** 20;

@@ -98,6 +98,7 @@ describe('numbers', () => {
     ['0.125', '0.125'],
     ['10,125', '10125'],
     ['0,125.50', '0125.50'],
+    ['000,125', '000125'],
     ['0,000,125', '0000125'],
   ])('may be padded, but have no thousandths as thousands: %s gives %s', (text, plain) => {
     const negative = ['parentheses', 'trailing'] as const;
