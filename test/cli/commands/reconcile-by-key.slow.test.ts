@@ -229,6 +229,20 @@ describe('two stray quotes', () => {
     expect(code).toBe(1);
   });
 
+  it('fail the gate in the header of a compared column', async () => {
+    const files = { 'a.csv': 'id,"v\n1,abc"\n3,7\n', 'b.csv': 'id,"v\n1,ABC"\n3,7\n' };
+    const { code, said } = await compare(files, ['--key=id']);
+    expect(said).toContain('not compared: quotes may hide rows');
+    expect(code).toBe(1);
+  });
+
+  it('fail the gate if they join records to the footer', async () => {
+    const files = { 'a.csv': 'id,v\n1,5\n2,"6\ntotal,11"\n', 'b.csv': 'id,v\n1,5\n' };
+    const { code, said } = await compare({ ...files, 'a.dialect.json': { footerRows: 1 } }, ['--key=id']);
+    expect(said).toContain('not compared: quotes may hide rows');
+    expect(code).toBe(1);
+  });
+
   it('hide no break once the dialect has no quote', async () => {
     const dialects = { 'a.dialect.json': { quote: null }, 'b.dialect.json': { quote: null } };
     const { breaks } = await compare({ 'a.csv': table(6), 'b.csv': table(9), ...dialects }, ignoring);
@@ -237,6 +251,7 @@ describe('two stray quotes', () => {
 
   it.each([
     ['in a compared cell', table(6), ['--key=id']],
+    ['around a header of two lines', 'id,"Amount\n(EUR)"\n1,5\n', ['--key=id']],
     ['around an ignored address', 'id,v,note\n1,5,"Oak Lane 1\nElmton, Kent"\n', ignoring],
   ])('pass the gate %s', async (_, text, options) => {
     expect((await compare({ 'a.csv': text, 'b.csv': text }, options)).code).toBe(0);
