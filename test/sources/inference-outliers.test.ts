@@ -39,6 +39,14 @@ describe('schema inference beyond the sampled rows', () => {
     expect(dialects.a).toEqual({ dateFormats: ['M/d/yyyy'] });
   });
 
+  it.each([
+    [199, 199],
+    [201, 200],
+  ])('adds, of %i cells with two readings, %i to the sample', async (cells, added) => {
+    const { rows } = await sampleOf(table('771', Array(cells).fill('1.250')));
+    expect(rows).toHaveLength(LIMIT + added);
+  });
+
   it('keeps one row for each kind of outlier, and none of the footer', async () => {
     const { rows } = await sampleOf(table('771', ['01', '02', '03', 'total']), { footerRows: 1 });
     expect(rows.slice(LIMIT).map(({ cells }) => cells[1])).toEqual(['01']);
