@@ -33,12 +33,16 @@ export interface DeadEnd {
   }[];
 }
 
-/** Gives three scenarios in ten a dead end. A quorum of the banks is always honest, and one of those keeps its log. */
+/**
+ * Gives three scenarios in ten a dead end. Of the others, every tenth seed gets one that aims to void a successor, because
+ * chance alone yields too few of those. A quorum of the banks is always honest, and one of those keeps its log.
+ */
 export function withDeadEnd(scenario: NodeScenario): NodeScenario {
   const { seed, banks, changes, byzantine } = scenario;
   const profile = scenario.nextProfile ?? scenario.profile;
   const random = new Random(seed).fork('dead end');
-  if (!random.chance(0.3)) return scenario;
+  const isDrawn = random.chance(0.3);
+  if (!isDrawn && seed % 10 !== 0) return scenario;
   const removed = changes.flatMap(({ remove = [] }) => remove);
   const members = [...banks, ...changes.flatMap(({ add = [] }) => add)].filter(
     (bank) => !removed.includes(bank),
@@ -46,7 +50,7 @@ export function withDeadEnd(scenario: NodeScenario): NodeScenario {
   const faults = maxFaults(members.length);
   const faulty = members.find((bank) => bank === byzantine?.bank) ?? random.pick(members);
   const honest = random.shuffle(members.filter((bank) => bank !== faulty));
-  const isGone = random.chance(0.25);
+  const isGone = isDrawn && random.chance(0.25);
   const losses = ['lost-disk', 'restored-backup'] as const;
   const privateLoss = profile === 'private' ? 'lost-share' : 'restored-backup';
   const damage = random.pick(
@@ -75,7 +79,7 @@ export function withDeadEnd(scenario: NodeScenario): NodeScenario {
       )
       .filter(() => random.chance(0.25)),
   };
-  return { ...scenario, deadEnd };
+  return { ...scenario, deadEnd: isDrawn ? deadEnd : { ...deadEnd, consenting: members, afterLinkMs: 0 } };
 }
 
 /** Makes the banks with these indices each compute a root of its own from an epoch on. Returns a function that repairs them. */
