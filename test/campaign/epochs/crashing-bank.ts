@@ -1,4 +1,5 @@
-import { recoveryLog } from '../../../src/protocol/wire/write-ahead-log.js';
+import { decode } from '../../../src/crypto/encoding/encoding.js';
+import { lastLostEpoch, logEntryCodec, recoveryLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { BankProcess, type BankProcessOptions, type ProcessStep } from '../../../src/virtual/bank-process.js';
 import type { CrashPoint } from '../../../src/virtual/process.js';
 import { SimulatedStore } from '../../../src/virtual/simulated-store.js';
@@ -21,10 +22,16 @@ export class CrashingBank extends BankProcess {
     for (const output of effects.output)
       if (
         (output.type === 'agreed' && effects.send.length > 0) ||
-        (output.type === 'recovered' && crash.during === 'send')
+        (output.type === 'recovered' && output.through === this.#lastLostEpoch())
       )
         this.options.onOutput(this.bank.index, output);
     this.onCrashed(crash, isTorn);
+  }
+
+  /** Reads from the log until when the restarted bank abstains. Even a torn write may have completed that entry. */
+  #lastLostEpoch(): number {
+    const codec = logEntryCodec(this.options.manifest.size);
+    return lastLostEpoch(this.log.recover().map((entry) => decode(codec, entry)));
   }
 
   /** Erases everything. See {@link CrashPoint.disk} for the two kinds of loss. */

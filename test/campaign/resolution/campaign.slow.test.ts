@@ -34,6 +34,10 @@ describe('epochs with a reconcile function', () => {
     expect(campaign.run(campaign.draw(2000270)).violations).toEqual([]);
   });
 
+  it('let a bank sign again if a torn write has kept the end of its recovery', () => {
+    expect(campaign.run(campaign.draw(16000039)).violations).toEqual([]);
+  });
+
   it('allow further replies to a bank that crashes on each day of a long wait for the OPRF', {
     tags: 'long',
   }, () => {
