@@ -6,7 +6,6 @@
 
 import { writeFileSync } from 'node:fs';
 import { BARRIER_WORLDS, searchBarrier } from './barrier/search.js';
-import { searchStopAgreement } from './barrier/stop-agreement.js';
 import { AVAILABILITY_WEAKENINGS, searchAvailability } from './base/availability.js';
 import type { Search } from './base/breadth-first.js';
 import { HISTORY_WEAKENINGS, searchHistories } from './base/histories.js';
@@ -170,14 +169,6 @@ const parts: Record<string, () => void | Promise<void>> = {
         const { states, bankStates, violation } = searchBarrier(bounds);
         return { counts: `${states} states, ${bankStates} of a bank`, failure: violation };
       });
-    report('whether to stop: n = 4, 2 rounds', () => {
-      const { states, violation } = searchStopAgreement({
-        rounds: 2,
-        byzantine: 1,
-        proposals: ['run', 'stop'],
-      });
-      return { counts: `${states} states`, failure: violation };
-    });
   },
 
   'oprf-key'() {

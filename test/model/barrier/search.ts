@@ -8,10 +8,10 @@
 
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import type { BarrierOptions, BarrierOutput } from '../../../src/protocol/barrier/effects.js';
-import type { BarrierStatus, Decision } from '../../../src/protocol/barrier/status.js';
+import type { BarrierStatus } from '../../../src/protocol/barrier/status.js';
 import { requestedRun } from '../../../src/protocol/barrier/time.js';
 import { DAY, EPOCH, NOON, signatureOf, statusOf, successorId } from '../../protocol/barrier/driver.js';
-import { BankMachine, type BankState, type Event, type Transition } from './bank-machine.js';
+import { BankMachine, type BankState, type Event, type Outcome, type Transition } from './bank-machine.js';
 
 export interface BarrierBounds {
   /** The day on which each bank's clock starts. The schedule is daily, and its first time is on day 0. */
@@ -27,8 +27,8 @@ export interface BarrierBounds {
   readonly inventsRun: boolean;
   /** The time by which the schedule precedes noon. Only a time within a minute is changed by rounding. */
   readonly earlyMs: number;
-  /** The value at which the agreement on whether to stop arrives, once a bank has proposed it. */
-  readonly outcome: Decision;
+  /** The value that consensus decides. A stop is decided as soon as a bank wants it. */
+  readonly outcome: Outcome;
 }
 
 const CALM: BarrierBounds = {
@@ -39,7 +39,7 @@ const CALM: BarrierBounds = {
   crashes: 0,
   inventsRun: false,
   earlyMs: 0,
-  outcome: 'run',
+  outcome: 'draft',
 };
 export const ONE_RUN: BarrierBounds = { ...CALM, crashes: 1, inventsRun: true };
 export const HANDSHAKE: BarrierBounds = {
@@ -110,14 +110,14 @@ const verify: BarrierOptions['verify'] = (_, epoch, successor, signature) =>
 
 const textOf = (status: BarrierStatus | null): string => {
   if (!status) return '';
-  const { epoch, wish, stage, run, pending, decision, consent } = status;
+  const { epoch, wish, stage, run, pending, hasStopped, consent } = status;
   return [
     epoch,
     wish,
     stage,
     run,
     pending?.[0],
-    decision,
+    hasStopped,
     consent?.successor[0],
     consent?.signature?.[1],
     consent?.done,
@@ -220,7 +220,7 @@ class Search {
     const isFresh = ({ offered, stored }: BankState, first: BankState) =>
       runs.includes(offered) && offered === first.offered && stored?.day === LAST_DAY;
     const { outcome } = this.bounds;
-    if (outcome === 'run' && !this.#settles(states, 0, isFresh))
+    if (outcome === 'draft' && !this.#settles(states, 0, isFresh))
       return 'termination: the banks begin no common run';
     const isOpen = outcome === 'stop' && !has('signed/2');
     if (isOpen && !this.#settles(states, 1, ({ status }) => status.consent?.done === true))
@@ -296,7 +296,7 @@ class Search {
         const promises = new Map(bank.promises);
         const facts = new Set(bank.facts);
         if (status.stage === 'go')
-          promises.set(`go/${status.run}`, statusOf({ stage: 'go', run: status.run, decision: null }));
+          promises.set(`go/${status.run}`, statusOf({ stage: 'go', run: status.run }));
         if (status.consent) promises.set(`consent/${status.consent.successor[0]}`, status);
         if (status.stage === 'ready' || status.stage === 'go') facts.add(`ready/${status.run}`);
         for (const promise of promises.keys()) facts.add(promise);
@@ -340,7 +340,7 @@ function violationOf(
   output: BarrierOutput,
   before: Bank,
   banks: readonly Bank[],
-  outcome: Decision,
+  outcome: Outcome,
 ): string | null {
   const { state, facts } = banks[0]!;
   const count = (fact: string): number => banks.filter((bank) => bank.facts.has(fact)).length;
@@ -355,7 +355,7 @@ function violationOf(
     case 'store':
       return count(`ready/${output.run}`) >= 2 ? null : 'haste: a bank says go before a quorum is ready';
     case 'begin':
-      if (outcome === 'stop') return 'exclusion: a bank begins an epoch before which the banks stop';
+      if (before.state.status.hasStopped) return 'exclusion: a bank begins a run after it has stopped';
       if (state.stored?.run !== output.run) return 'freshness: a run begins with the records of another';
       if (state.stored.day !== state.day) return "freshness: a run begins with an earlier day's records";
       if ((before.begun?.run ?? 0) > output.run) return 'commitment: a bank returns to an earlier run';
@@ -365,7 +365,7 @@ function violationOf(
     case 'sign':
       if (state.placed !== output.successor[0]) return "consent: a bank signs without its operator's consent";
       if (own('signed/') > 1) return 'succession: a bank signs two successors';
-      if (outcome === 'run') return 'exclusion: a bank signs although the banks run the epoch';
+      if (outcome === 'draft') return 'exclusion: a bank signs although the banks run the epoch';
       return count(`consent/${output.successor[0]}`) >= 2
         ? null
         : 'consent: a bank signs before a quorum consents';

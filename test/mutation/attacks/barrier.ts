@@ -14,7 +14,6 @@ import {
   successorId,
 } from '../../protocol/barrier/driver.js';
 import type { Attacks } from './attack.js';
-import { EARLY_DECISION } from './stop-agreement.js';
 
 const HOUR = 3_600_000;
 const SUCCESSOR = successorId(1);
@@ -34,7 +33,7 @@ const consents = (
 ) => statusOf({ consent: { successor, signature, done: false }, ...changes });
 const signs = (bank: number) => consents({}, SUCCESSOR, signatureOf(bank, EPOCH, SUCCESSOR));
 
-/** Stops a bank before the epoch, unless it has decided to run it, and sets its operator's consent. */
+/** Stops a bank before the epoch, and sets its operator's consent. */
 const consent = (bank: Driver, successor: Uint8Array | null = SUCCESSOR): Driver =>
   bank.stop().consentTo(successor);
 
@@ -106,17 +105,17 @@ const HANDSHAKE: Attacks = {
     return violation(!bank.status.consent?.signature, 'termination: the bank withholds its signature');
   },
 
-  'a quorum says go before the banks have decided to run the epoch'() {
-    const undecided = statusOf({ run: NOON, stage: 'go', decision: null });
-    const bank = new Driver().at(NOON).hear([undecided, undecided, undecided]).stop();
+  'a quorum says go after the banks have stopped'() {
+    const bank = new Driver({ gatherMs: 0 }).at(NOON).hear([ready(), ready(), null]).stop();
     return violation(
-      bank.emitted('begin').length > 0,
-      'exclusion: the bank begins an epoch before which it stops',
+      bank.hear([go(), go(), go()]).emitted('begin').length > 0,
+      'exclusion: the bank begins a run after it has stopped',
     );
   },
 
-  'an operator consents after its bank has begun the epoch'() {
-    const bank = consent(begun().restart()).hear([consents(), consents(), idle]);
+  'a quorum offers to sign, but only one bank says that it has stopped'() {
+    const offer = consents({ hasStopped: false });
+    const bank = begun().consentTo(SUCCESSOR).hear([offer, offer, consents()]);
     return violation(bank.emitted('sign').length > 0, 'exclusion: the bank signs in an epoch that it runs');
   },
 
@@ -494,4 +493,4 @@ const BARRIER: Attacks = {
   },
 };
 
-export const barrierAttacks = (): Attacks => ({ ...HANDSHAKE, ...BARRIER, ...EARLY_DECISION });
+export const barrierAttacks = (): Attacks => ({ ...HANDSHAKE, ...BARRIER });

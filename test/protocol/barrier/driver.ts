@@ -31,7 +31,7 @@ export function signatureOf(bank: number, epoch: number, successor: Uint8Array):
 const verifySignature = (bank: number, epoch: number, successor: Uint8Array, signature: Uint8Array) =>
   equalBytes(signature, signatureOf(bank, epoch, successor));
 
-/** Returns a status of {@link EPOCH}. Unless they are given, the wish is the run, and the decision fits the rest. */
+/** Returns a status of {@link EPOCH}. Unless they are given, the wish is the run, and a bank that offers to sign has stopped. */
 export const statusOf = (changes: Partial<BarrierStatus> = {}): BarrierStatus => ({
   epoch: EPOCH,
   wish: changes.run ?? 0,
@@ -39,8 +39,7 @@ export const statusOf = (changes: Partial<BarrierStatus> = {}): BarrierStatus =>
   run: 0,
   served: 0,
   pending: null,
-  rounds: [],
-  decision: changes.consent ? 'stop' : changes.stage === 'go' ? 'run' : null,
+  hasStopped: Boolean(changes.consent),
   consent: null,
   ...changes,
 });
@@ -126,10 +125,9 @@ export class Driver {
     return this.tick();
   }
 
-  /** Lets the bank learn that the others have decided to stop before the epoch. */
+  /** Tells the bank that consensus has decided to stop before the epoch, and ticks. */
   stop(): this {
-    const stopped = statusOf({ decision: 'stop' });
-    return this.hear([stopped, stopped, null]);
+    return this.step({ type: 'stop-decided', epoch: EPOCH }).tick();
   }
 
   /** Delivers the statuses of banks 1 to 3, where null means that the link is down, and ticks. */

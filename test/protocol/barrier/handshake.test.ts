@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { FORWARD_INTERVAL_MS, MAX_RECONFIGURATION_BYTES } from '../../../src/protocol/barrier/handshake.js';
-import { ESTIMATE } from '../../../src/protocol/barrier/stop-agreement.js';
 import { DELTA, Driver, EPOCH, NOON, signatureOf, statusOf, successorId } from './driver.js';
 
 const successor = successorId(1);
@@ -24,13 +23,13 @@ function countsAround(bank: Driver, ms: number, type: Driver['deferred'][number]
 
 describe('a consent', () => {
   const pending = statusOf({ pending: successor });
-  const votesOf = (bank: Driver, third = pending) =>
-    bank.consentTo(successor).hear([pending, third, null]).status.rounds;
+  const wantsStop = (bank: Driver, third = pending) =>
+    bank.consentTo(successor).hear([pending, third, null]).barrier.wantsStop;
 
-  it('makes the bank propose to stop once a quorum has given it, unless the manifest has sealed nothing', () => {
-    expect(votesOf(new Driver())).toEqual([ESTIMATE.stop]);
-    expect(votesOf(new Driver(), statusOf({ pending: successorId(2) }))).toEqual([]);
-    expect(votesOf(new Driver({ firstEpoch: EPOCH }))).toEqual([]);
+  it('makes the bank want to stop once a quorum has given it, unless the manifest has sealed nothing', () => {
+    expect(wantsStop(new Driver())).toBe(true);
+    expect(wantsStop(new Driver(), statusOf({ pending: successorId(2) }))).toBe(false);
+    expect(wantsStop(new Driver({ firstEpoch: EPOCH }))).toBe(false);
   });
 
   it('can be replaced until the bank begins to sign', () => {
@@ -52,10 +51,7 @@ describe('a consent', () => {
     const bank = new Driver().consentTo(successor).hear([go, go, go]);
     expect(bank.emitted('begin')).toHaveLength(1);
     bank.step({ type: 'sealed', next: EPOCH + 1, run: NOON });
-    expect(bank.hear([pending, pending, null]).status).toMatchObject({
-      epoch: EPOCH + 1,
-      rounds: [ESTIMATE.stop],
-    });
+    expect(bank.hear([pending, pending, null]).barrier).toMatchObject({ epoch: EPOCH + 1, wantsStop: true });
   });
 });
 

@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import { scheduledTimeOf } from '../../../src/consortium/signing/run.js';
 import { DelayAccount, describeStall } from '../../../src/node/reconciliation/diagnosis.js';
 import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
-import { ESTIMATE, VOTE } from '../../../src/protocol/barrier/stop-agreement.js';
 import { requestedRun, Schedule } from '../../../src/protocol/barrier/time.js';
 import { barrierAttacks } from '../../mutation/attacks/barrier.js';
 import { DAY, Driver, EPOCH, NOON, statusOf } from './driver.js';
@@ -98,7 +97,7 @@ describe('a stall', () => {
 it.each([
   [null, 'a has sent no status'],
   [statusOf({ wish: 0 }), 'a has not asked for the epoch'],
-  [statusOf({ decision: 'stop' }), 'a has stopped for a new manifest'],
+  [statusOf({ hasStopped: true }), 'a has stopped for a new manifest'],
   [statusOf({ run: NOON, stage: 'withdrawn' }), 'a has withdrawn its records and needs a later start'],
   [statusOf({ run: NOON, stage: 'out-of-budget' }), 'a has used up its OPRF budget'],
   [statusOf({ run: NOON, stage: 'evaluating' }), 'a still waits for OPRF evaluations'],
@@ -126,16 +125,6 @@ it('a bank that announces its wish as its run is said to read only once that run
     describeStall(bank.hear([statusOf({ run }), null, null]).barrier.stalls.waiting(bank.now)!, String);
   expect(textFor(NOON - DAY)).not.toContain('still reads');
   expect(textFor(NOON)).toContain('1 still reads');
-});
-
-it('a bank announces the decision that it has kept to itself once another supports stopping', () => {
-  const voted = statusOf({ run: NOON, stage: 'go', rounds: [ESTIMATE.run | VOTE.run], decision: null });
-  const bank = new Driver().at(NOON).hear([voted, { ...voted, rounds: [ESTIMATE.run] }, statusOf()]);
-  const { sent } = bank;
-  expect(bank.status.decision).toBe(null);
-  expect(bank.hear([voted, voted, statusOf()]).status.decision).toBe('run');
-  expect(bank.sent).toBe(sent);
-  expect(bank.hear([voted, voted, statusOf({ rounds: [ESTIMATE.stop] })]).sent).toBe(sent + 3);
 });
 
 it('a node that was suspended does not blame the banks for which it was waiting', () => {

@@ -66,6 +66,8 @@ function subject(held: Uint8Array[] = []) {
     backoffLevel: () => 0,
     isOvertaken: () => false,
     isWithdrawn: () => false,
+    onlyVotes: () => false,
+    wantsStop: () => false,
     isProvenFaulty: () => false,
     sendEvidence: () => {},
   };
