@@ -17,6 +17,7 @@
 // `decoder.ts`, which runs in the process that `sandbox/main.ts` defines.
 export { type DebitMarks, type Dialect, defineDialect } from './dialects/dialect.js';
 export type { Encoding } from './encodings/encodings.js';
+export type { Notice } from './notice.js';
 export { openSource } from './open.js';
 export { bankStatementSchema } from './readers/bank-statements/schemas.js';
 export { type ReadCsvOptions, readCsv } from './readers/csv/read-csv.js';

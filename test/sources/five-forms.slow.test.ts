@@ -10,6 +10,7 @@ import { formatValue } from '../../src/data/schema/value.js';
 import { readRecords } from '../../src/node/service/data-source.js';
 import { readDataset } from '../../src/sources/datasets/read-dataset.js';
 import { defineDialect, openSource, readSource } from '../../src/sources/index.js';
+import { noticeText } from '../../src/sources/notice.js';
 import { build, concordat, refusal } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
 import { CASES, code, IN_UTC, NO_VALUES, plainVerdict, storedType, verdicts } from './fidelity.js';
@@ -322,7 +323,7 @@ describe.skipIf(!POSTGRES_BIN)('PostgreSQL', () => {
     const noticesOf = async () => {
       const source = await openSource(standby.url, { query: 'TABLE t', password });
       await source.close();
-      return source.notices;
+      return source.notices.map(noticeText);
     };
     await standby.client.query('CREATE TABLE t (n int)');
     expect(await noticesOf()).toEqual([]);

@@ -8,6 +8,7 @@ import { MAX_RECORD_BYTES } from '../dialects/fixed-width.js';
 import { plainNumber } from '../dialects/plain-number.js';
 import { EBCDIC } from '../encodings/ebcdic.js';
 import { decodeStrictly, type Encoding, isSingleByte, isUtf16 } from '../encodings/encodings.js';
+import { type Notice, remark } from '../notice.js';
 import { inBatches, type Source } from '../source.js';
 import { sourceError } from '../source-error.js';
 import { type SourceBytes, textStart } from '../source-file.js';
@@ -33,7 +34,7 @@ interface FixedRecord {
 /** Streams a file whose columns are at fixed byte positions. */
 export function fixedWidthSource(file: SourceBytes, dialect: Dialect, layout: Layout): Source {
   const reader = new RecordReader(file, dialect, layout);
-  const notices: string[] = [];
+  const notices: Notice[] = [];
   const footer: SourceRow[] = [];
   function* rows(): Generator<SourceRow> {
     const last: FixedRecord[] = [];
@@ -117,16 +118,17 @@ class RecordReader {
   }
 
   /** Checks that the file is complete, and returns the notices. */
-  end(): string[] {
+  end(): Notice[] {
     const { types, trailer } = this.layout;
     if (trailer && this.#isOpen)
       sourceError('SOURCE_UNREADABLE', this.file.name, 'it ends without its trailer: fetch the file again');
-    const notices = this.#skipped > 0 ? [`records left out because of their type: ${this.#skipped}`] : [];
-    if (types && !trailer) notices.push('no count or total is checked: if there is a "trailer", declare it');
-    for (const [name, line] of this.#negatives)
-      notices.push(
-        `the binary "${name}" reads as negative, first in record ${line}: if it is unsigned (PIC 9 without S), that is wrong, so export it packed; otherwise list it under "signed" too`,
-      );
+    const notices: Notice[] = this.#skipped > 0 ? [{ kind: 'other-record-types', count: this.#skipped }] : [];
+    if (types && !trailer)
+      notices.push(remark('no count or total is checked: if there is a "trailer", declare it'));
+    for (const [name, line] of this.#negatives) {
+      const text = `the binary "${name}" reads as negative: if it is unsigned (PIC 9 without S), that is wrong, so export it packed; otherwise list it under "signed" too`;
+      notices.push({ kind: 'remark', text, line });
+    }
     return notices;
   }
 

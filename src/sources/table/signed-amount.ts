@@ -4,6 +4,7 @@ import { abs } from '../../data/schema/integer.js';
 import { checkValue, quoteText, type Value, valueError } from '../../data/schema/value.js';
 import type { Debits, Dialect } from '../dialects/dialect.js';
 import { directionSuffix } from '../dialects/plain-number.js';
+import type { Notice } from '../notice.js';
 import type { SourceRow } from '../source-row.js';
 import { tableError } from '../table-error.js';
 import { readCellAt } from './cell.js';
@@ -85,13 +86,9 @@ export class SignedAmount {
   }
 
   /** A notice if all debits have a minus, because a table whose only debits are refunds looks the same. */
-  get notices(): string[] {
-    const { minusDebit } = this.#firstLines;
-    if (minusDebit === undefined) return [];
-    return [
-      `all debits of "${this.field.name}" are written as negative numbers, the first in line ${minusDebit}, and none is read as a refund; ` +
-        'in a dialect, "minus": "debit" confirms this, and "minus": "reversal" makes them refunds',
-    ];
+  get notices(): Notice[] {
+    const line = this.#firstLines.minusDebit;
+    return line === undefined ? [] : [{ kind: 'negative-debits', field: this.field.name, line }];
   }
 
   #amount(row: SourceRow, at: Cursor): bigint | null {

@@ -128,7 +128,7 @@ it('an optional field without a column is refused, with the unused columns', asy
 it('surplus zeros are noted with an example, and are thousands where that is declared', async () => {
   const { run, rows } = await reconciled('surplus-zeros');
   expect(run.stdout.replace(/\s+/g, ' ')).toContain(
-    'bank-d: column "amount": 2 values have more than 2 digits after the mark, the surplus all zeros, such as "1.000" in line 2, read as 1.00',
+    'bank-d: column "amount": "1.000" in line 2 was read as 1.00, and 1 more value alike',
   );
   expect(rows[0]).toEqual(['A1', '1000.00']);
 });

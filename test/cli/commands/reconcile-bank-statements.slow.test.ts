@@ -5,6 +5,7 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { defineDialect } from '../../../src/sources/dialects/dialect.js';
 import { bankStatementSchema, openSource, readSource } from '../../../src/sources/index.js';
+import { noticeText } from '../../../src/sources/notice.js';
 import { concordat, ROOT, refusal } from '../built.js';
 import { Folder } from '../folder.js';
 
@@ -27,7 +28,7 @@ async function read(text: string) {
   for await (const batch of source.batches())
     for (const { cells } of batch)
       rows.push(Object.fromEntries(source.header.cells.map((name, c) => [name, cells[c]])));
-  return { rows, notices: source.notices.join('\n') };
+  return { rows, notices: source.notices.map(noticeText).join('\n') };
 }
 async function records(name: string, text: string) {
   const { dataset } = await readSource(parseSchema(bankStatementSchema(name)), await open(text));

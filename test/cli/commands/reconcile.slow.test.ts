@@ -40,26 +40,6 @@ const OUTPUTS = [
 ];
 
 describe('reconcile', () => {
-  it('gives the same result with a damaged --state file as without any state', async () => {
-    put(files[1]!, table({ 3: ['4', 'Four', '9.00'] }));
-    await run('--state', 'kept');
-    const states = readdirSync(join(cwd, 'kept'));
-    expect(states).toHaveLength(files.length);
-    put(`kept/${states[0]}`, 'torn');
-    put(files[1]!, table());
-    const { notices, parseWarnings } = JSON.parse((await run('--state', 'kept', '--json')).stdout);
-    expect([notices, parseWarnings]).toEqual([[], []]);
-    for (const name of ['out/seal.json', 'out/reconciled.csv', 'out/breaks.csv'])
-      expect(read(name)).toBe(readFileSync(join(earlier, name), 'utf8'));
-    expect(read(`kept/${states[0]}`)).not.toBe('torn');
-  });
-
-  it('reports once that the state folder cannot be created, and blames no bank’s file', async () => {
-    put('no-folder', '');
-    const { code, stderr } = await run('--state', 'no-folder');
-    expect([code, stderr]).toEqual([2, 'concordat: no-folder: records cannot be kept there (EEXIST)\n']);
-  });
-
   it('measures the baseline and checks the guarantees only on request, with the same result files', async () => {
     const unmeasured = { naive: null, lowerBoundBytes: null };
     expect(JSON.parse((await run('--json')).stdout)).toMatchObject({

@@ -401,9 +401,9 @@ describe('a table in a dialect', () => {
         nullWords: null,
       },
     ]);
-    expect(notices.find((notice) => notice.includes('surplus'))).toMatch(
-      /^b\.csv: column "amount": 2 values have more than 2 digits after the mark, the surplus all zeros, such as "1\.000" in line 2, read as 1\.00;/,
+    expect(notices.find((notice) => notice.includes('was read as'))).toMatch(
+      /^b\.csv: column "amount": "1\.000" in line 2 was read as 1\.00, and 1 more value alike\. If it means 1000,/,
     );
-    expect(read('id,amount\n1,1.00\n').notices.join()).not.toContain('surplus');
+    expect(read('id,amount\n1,1.00\n').notices.join()).not.toContain('was read as');
   });
 });

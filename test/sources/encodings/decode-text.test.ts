@@ -42,9 +42,7 @@ describe('the text of a file without a declared encoding', () => {
     const bytes = concatBytes(utf8('id\n'), Uint8Array.of(0x80, 0xe9), utf8('\n'));
     expect(decodeTable('b.csv', bytes, null)).toEqual({
       text: 'id\n€é\n',
-      notices: [
-        'not UTF-8, read as windows-1252 (first at line 2: "€é"); if letters are wrong, declare the "encoding"',
-      ],
+      notices: [{ kind: 'encoding', line: 2, cell: '€é' }],
     });
   });
 

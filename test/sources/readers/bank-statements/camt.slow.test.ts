@@ -6,6 +6,7 @@ import { zipSync } from 'fflate';
 import { afterAll, describe, expect, it } from 'vitest';
 import { parseSchema } from '../../../../src/data/definition/schema-json.js';
 import { bankStatementSchema, defineDialect, openSource, readSource } from '../../../../src/sources/index.js';
+import { noticeText } from '../../../../src/sources/notice.js';
 import { camt, changeOf, dateOf, type Entry, type Layout, NAMESPACES, totalOf } from './camt-writer.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'camt-'));
@@ -31,7 +32,7 @@ async function readPath(path: string, dialect: object = {}) {
   for await (const batch of source.batches())
     for (const { cells } of batch)
       rows.push(Object.fromEntries(source.header.cells.map((name, c) => [name, cells[c]])));
-  return { rows, notices: source.notices.join('\n') };
+  return { rows, notices: source.notices.map(noticeText).join('\n') };
 }
 const read = (content: string | Buffer, dialect?: object) => readPath(write(content), dialect);
 

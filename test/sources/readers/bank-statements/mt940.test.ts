@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { noticeText } from '../../../../src/sources/notice.js';
 import {
   bankStatementTable,
   Diagnostics,
@@ -11,7 +12,7 @@ function read(text: string) {
   const { header, rows } = bankStatementTable(parseMt940(text, diagnostics), MT940_TEXTS, diagnostics);
   return {
     rows: rows.map(({ cells }) => Object.fromEntries(header.cells.map((name, c) => [name, cells[c]]))),
-    notices: diagnostics.notices.join('\n'),
+    notices: diagnostics.notices.map(noticeText).join('\n'),
   };
 }
 
