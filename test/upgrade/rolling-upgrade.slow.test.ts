@@ -244,7 +244,7 @@ describe('a rolling upgrade from the shared profile to the guarded one', { timeo
   }
 
   it('is between two releases that name their versions', async () => {
-    expect(await outputOf(start(OLD, versionLine!))).toBe(`${OLD.version} (protocol 11)\n`);
+    expect(await outputOf(start(OLD, versionLine!))).toBe(`${OLD.version} (protocol 12)\n`);
     expect(await outputOf(start(NEW, versionLine!))).toBe(`${versionOutput}\n`);
   });
 

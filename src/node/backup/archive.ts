@@ -41,7 +41,7 @@ const nodeShape = v.object({
   lastEpoch: v.nullable(integerIn(0)),
 });
 const summaryShape = v.object({
-  version: v.literal(2),
+  version: v.literal(3),
   bank: v.string(),
   /** The number of other entries. */
   files: integerIn(1),

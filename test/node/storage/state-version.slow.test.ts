@@ -37,8 +37,8 @@ describe('a state folder', () => {
   it.each([
     [
       'a newer release',
-      { version: 3, unknown: true },
-      'state folder version 3, and this release reads version 2',
+      { version: 4, unknown: true },
+      'state folder version 4, and this release reads version 3',
     ],
     ['an unreleased build', null, 'from a build that was never released'],
   ])('of %s is refused untouched', async (_, label, reason) => {
