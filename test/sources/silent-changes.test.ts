@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
-import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { parseSchema } from '../../src/data/definition/schema-json.js';
 import type { Schema } from '../../src/data/schema/schema.js';
 import { bankStatementSchema, defineDialect, openSource, readSource } from '../../src/sources/index.js';
@@ -56,7 +55,9 @@ describe('numbered rows', () => {
           entries.map(([amount, reference]) => `${amount},NTRF${reference}`),
           `${total},`,
         );
-        return (await read(schema, 'a.sta', text)).dataset.entries.map(({ bytes }) => toHex(bytes));
+        // Another entry carries the balance once the lowest is removed.
+        const { rows } = await read(schema, 'a.sta', text);
+        return rows.map(({ day_opening_balance: _, ...entry }) => Object.values(entry).join());
       };
       const anyEntry = fc.tuple(fc.integer({ min: 1, max: 4 }), fc.constantFrom('NONREF', 'BATCH7'));
       const property = fc.asyncProperty(
@@ -112,6 +113,7 @@ describe('a dialect', () => {
     ['a.sta', { splitBatches: true }],
     ['a.bai', { footerRows: 1 }],
     ['a.csv', { splitBatches: true }],
+    ['a.csv', { ignoreUnits: true }],
     ['a.json', { quote: null }],
     ['a.parquet', { encoding: 'ibm850' }],
     ['a.xlsx', { escape: '\\' }],

@@ -7,7 +7,7 @@ import { LimitExceeded } from '../../sandbox/decoder.js';
 import { sourceError } from '../../source-error.js';
 import type { SourceBytes } from '../../source-file.js';
 import type { ZipMember } from '../zip.js';
-import type { BankStatement, Diagnostics } from './bank-statement.js';
+import type { Diagnostics } from './bank-statement.js';
 
 /** A format of bank statements. */
 export type BankStatementFormat = 'camt053' | 'mt940' | 'bai2';
@@ -96,16 +96,3 @@ function failed(file: string, error: unknown): never {
 }
 
 const printable = (text: string): string => text.replace(/\p{C}/gu, '?');
-
-/**
- * Sorts the statements of an archive by date, number and page, because names such as `31.01.xml` and
- * `01.02.xml` do not give their order. A criterion counts only if every statement has it.
- */
-export function inSequence(bankStatements: readonly BankStatement[]): BankStatement[] {
-  const criteria = (['day', 'number'] as const).filter((name) => bankStatements.every((each) => each[name]));
-  return bankStatements.toSorted((a, b) => {
-    const name = criteria.find((each) => a[each] !== b[each]);
-    if (name) return Number(a[name]) - Number(b[name]);
-    return criteria.includes('number') ? (a.page || 0) - (b.page || 0) : 0;
-  });
-}
