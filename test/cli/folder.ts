@@ -40,7 +40,8 @@ export class Folder {
   }
 
   write(name: string, content: string | object): string {
-    writeFileSync(this.at(name), typeof content === 'string' ? content : JSON.stringify(content));
+    const isRaw = typeof content === 'string' || content instanceof Uint8Array;
+    writeFileSync(this.at(name), isRaw ? content : JSON.stringify(content));
     return this.at(name);
   }
 

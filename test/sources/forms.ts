@@ -61,8 +61,21 @@ const letters = (i: number): string =>
 export const sheetOf = (rows: string[][]): string =>
   `<worksheet><sheetData>${rows.map((cells, row) => `<row r="${row + 1}">${cells.map((cell, i) => cell.replace('<c', `<c r="${letters(i)}${row + 1}"`)).join('')}</row>`).join('')}</sheetData></worksheet>`;
 
-/** A workbook around the XML of one sheet and of its shared strings. */
-export function writeWorkbook(path: string, sheet: string, level: 0 | 1 = 0, strings = ''): string {
+/** The style of the first number format that is passed to {@link writeWorkbook}. */
+export const FIRST_CUSTOM_STYLE = 4;
+
+/** A workbook around the XML of one sheet and of its shared strings, with the codes of further number formats. */
+export function writeWorkbook(
+  path: string,
+  sheet: string,
+  level: 0 | 1 = 0,
+  strings = '',
+  formats: readonly string[] = [],
+): string {
+  const codes = formats.map(
+    (code, i) => `<numFmt numFmtId="${164 + i}" formatCode="${code.replaceAll('"', '&quot;')}"/>`,
+  );
+  const styles = [0, 14, 22, 21, ...formats.map((_, i) => 164 + i)].map((id) => `<xf numFmtId="${id}"/>`);
   const base = 'http://schemas.openxmlformats.org/officeDocument/2006/relationships';
   const relations = (targets: object) =>
     `<Relationships>${Object.entries(targets)
@@ -76,8 +89,7 @@ export function writeWorkbook(path: string, sheet: string, level: 0 | 1 = 0, str
       sharedStrings: 'strings.xml',
     }),
     'xl/workbook.xml': `<workbook xmlns:r="${base}"><sheets><sheet name="Book" sheetId="1" r:id="worksheet"/></sheets></workbook>`,
-    'xl/styles.xml':
-      '<styleSheet><cellXfs><xf numFmtId="0"/><xf numFmtId="14"/><xf numFmtId="22"/><xf numFmtId="21"/></cellXfs></styleSheet>',
+    'xl/styles.xml': `<styleSheet><numFmts>${codes.join('')}</numFmts><cellXfs>${styles.join('')}</cellXfs></styleSheet>`,
     'xl/strings.xml': `<sst>${strings}</sst>`,
     'xl/worksheets/sheet1.xml': sheet,
   };

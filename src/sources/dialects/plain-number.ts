@@ -68,3 +68,6 @@ export function withoutExponent(text: string): string | null {
   const digits = (whole + fraction).padStart(decimals + 1, '0');
   return `${sign}${digits.slice(0, -decimals)}.${digits.slice(-decimals)}`;
 }
+
+/** Common marks of debits and credits. Removing one from an amount would lose its sign. */
+export const DIRECTION_WORD = /^([CDHS]|CR|D[BR]|Af|Bij|credit|debit|Haben|Soll)$/i;

@@ -87,6 +87,17 @@ describe('reconcile --key', () => {
     expect((await compare({ 'a.csv': table, 'b.csv': table })).said).toMatch(/"1e\+05" in line 6 .*scipen/);
   });
 
+  it.each([
+    ['1.23456789012346E+017', true],
+    ['1,23457E+17', true],
+    ['TYPE+017', false],
+    ['1E+0170', false],
+  ])('points out that a spreadsheet has shortened %s: %s', async (cell, isShortened) => {
+    const table = `id,reference\n1,a\n2,b\n3,c\n4,d\n5,"${cell}"\n`;
+    const { said } = await compare({ 'a.csv': table, 'b.csv': table });
+    expect(said.includes('may have lost digits')).toBe(isShortened);
+  });
+
   it('compares long texts in a wide table', async () => {
     const table = (last: string) =>
       `id,${Array.from({ length: 255 }, (_, c) => `c${c}`)}\n1${','.repeat(255)}${last.padStart(16_384, 'x')}\n`;
@@ -123,7 +134,7 @@ describe('reconcile --key', () => {
       '{"rows":[{"id":1,"v":"a"}]}',
       'name their "array" in a dialect, the file b.json.dialect.json',
     ],
-    ['b.sta', ':20:1\n:25:A\n:28C:1\n:60F:C260302EUR1,\n:62F:C260302EUR1,\n-\n', 'would ignore its balances'],
+    ['b.sta', ':20:1\n:25:A\n:28C:1\n:60F:C260302EUR1,\n:62F:C260302EUR1,\n-\n', 'schema ready statement'],
     ['b.csv', 'id,v\n1,a,b\n', 'the row has 3 cells'],
     [
       'b.csv',

@@ -1,10 +1,10 @@
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { decode } from '../../../../src/sources/readers/xlsx/decoder.js';
 import type { DecoderTask } from '../../../../src/sources/sandbox/open.js';
 import { SourceFile } from '../../../../src/sources/source-file.js';
 import type { SourceRow } from '../../../../src/sources/source-row.js';
 import { Folder } from '../../../cli/folder.js';
-import { sheetOf, writeWorkbook } from '../../forms.js';
+import { cellOf, FIRST_CUSTOM_STYLE, sheetOf, writeWorkbook } from '../../forms.js';
 
 const folder = new Folder();
 afterAll(() => folder.remove());
@@ -75,4 +75,85 @@ it('"floats": "round" accepts excess digits, but not a malformed number', async 
   expect([...row.cellErrors!.keys()]).toEqual([1]);
   expect(row.floats!.get(0)).toBe('spreadsheet');
   expect(row.floats!.has(2)).toBe(false);
+});
+
+/** Decodes a sheet with one column of cells, and returns the text or the fault of each. */
+async function readColumn(cells: string[], formats: string[], settings: Partial<DecoderTask> = {}) {
+  const sheet = sheetOf([cellOf('text', 'balance'), ...cells].map((cell) => [cell]));
+  const path = writeWorkbook(folder.at('column.xlsx'), sheet, 0, '', formats);
+  const file = new SourceFile(path);
+  try {
+    const task = { path, skipLines: 0, footerRows: 0, nullWords: [], ...settings };
+    const batches = (await decode(file, task as DecoderTask)).batches(new Set([0]));
+    const rows: SourceRow[] = [];
+    let step = await batches.next();
+    for (; !step.done; step = await batches.next()) rows.push(...(step.value as SourceRow[]));
+    return { cells: rows.map((row) => row.cellErrors?.get(0) ?? row.cells[0]), notices: step.value };
+  } finally {
+    file.close();
+  }
+}
+
+describe('the formats of one column', () => {
+  const numbers = (formats: string[], value = 500) =>
+    formats.map((_, i) => `<c s="${FIRST_CUSTOM_STYLE + i}"><v>${value}</v></c>`);
+  const readFormats = (formats: string[], settings = {}) => readColumn(numbers(formats), formats, settings);
+
+  it.each([
+    ['0.00" Dr"', '0.00" Cr"'],
+    ['""0.00\\ \\D\\r', '""0.00\\ \\C\\r'],
+    ['General" S"', 'General" H"'],
+    ['"$"0.00" Dr"', '"$"0.00" Cr"'],
+    ['General', '0.00" Cr"'],
+    ['"$"0.00" Dr"', '0.00'],
+    ['0.00" Dr";0.00" Cr"', '0.00" Cr";0.00" Dr"'],
+    ['0.00', '\\-0.00'],
+    ['0.00', '0.00\\-'],
+    ['0.00', '\\(#,##0.00\\)'],
+    ['[$€-2]0.00', '[$£-809]0.00'],
+    ['0.00\\ [$CHF]', '0.00" SEK"'],
+  ])('may not be both %s and %s, unless units are ignored', async (...formats) => {
+    expect((await readFormats(formats)).cells).toEqual([
+      '500',
+      expect.stringContaining('"ignoreUnits": true'),
+    ]);
+    expect(await readFormats(formats, { ignoreUnits: true })).toEqual({ cells: ['500', '500'], notices: [] });
+  });
+
+  it('keep their currency across a number without one', async () => {
+    const { cells } = await readFormats(['0', '"€"0', '0', '"£"0']);
+    expect(cells).toEqual(['500', '500', '500', expect.stringContaining('another sign or currency')]);
+  });
+
+  it.each([
+    [['_("$"* #,##0.00_);_("$"* \\(#,##0.00\\);_("$"* "-"??_);_(@_)', '"$"#,##0.00', '[$$-409]0.00'], '$'],
+    [['_-* #,##0.00\\ "€"_-;\\-* #,##0.00\\ "€"_-', '_-* #,##0.00\\ _€_-', '#,##0.00\\ [$€-407]'], '€'],
+    [['"$"#,##0', '"$"#,##0,"K"', '"$"0.0,,"M"'], '$'],
+    [['#,##0.00" Dr";#,##0.00" Cr"'], 'Dr'],
+    [['"C$"0.00'], 'C$'],
+    [['"S/"0.00'], 'S'],
+    [['0.0" h"'], 'h'],
+    [['#,##0.00;[Red]\\-#,##0.00', '#,##0.00_);[Red]\\(#,##0.00\\)', '[$-409]0.00'], null],
+    [['0.00%', '0.00E+00', '# ?/?', '@', '0.0,,,"Cr"'], null],
+  ])('may be General and %j, with a notice of the unit %s', async (codes, unit) => {
+    const formats = ['General', ...codes, 'General'];
+    const { cells, notices } = await readFormats(formats);
+    expect(cells).toEqual(formats.map(() => '500'));
+    expect(notices).toEqual(unit ? [expect.stringContaining(`without the "${unit}"`)] : []);
+  });
+
+  it('may show a zero with any sign', async () => {
+    const formats = ['0.00" Dr"', '0', '0.00" Cr"'];
+    const cells = [numbers(formats)[0]!, ...numbers(formats, 0)];
+    expect((await readColumn(cells, formats)).cells).toEqual(['500', '0', '0', '0']);
+  });
+});
+
+it('reads #N/A as a text, and another error only if it is a word for null', async () => {
+  const cells = ['#N/A', '#DIV/0!', '#REF!'].map((name) => `<c t="e"><f>A1</f><v>${name}</v></c>`);
+  expect((await readColumn(cells, [], { nullWords: ['#REF!'] })).cells).toEqual([
+    '#N/A',
+    expect.stringContaining('"nulls": ["#DIV/0!"]'),
+    '#REF!',
+  ]);
 });
