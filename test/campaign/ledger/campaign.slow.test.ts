@@ -40,6 +40,10 @@ it.each<[string, Scenario]>([
       keys: ['zxy -xx -xx -xx -xx -xx -xx -xy -xx'],
     },
   ],
+  [
+    'a bank that loses the epoch of its mistake',
+    { ...DAILY, outages: '.... ...r ...a ...a ...a ....', keys: ['---- xxxy ---- ---- ---- ----'] },
+  ],
   ['exports drawn from a seed', drawScenario(1)],
 ])('no break vanishes, and no bank gets a false alarm, with %s', async (_, scenario) => {
   expect((await runScenario(scenario)).violations).toEqual([]);

@@ -1,4 +1,4 @@
-// Says what one bank's ledger must show for one key. It knows the raw cells and the sealed values, but no break.
+// Says what one bank's ledger must show for each key and each missed epoch. It knows the raw cells and the sealed values, but no break.
 import type { LedgerBreak } from '../../../src/node/index.js';
 import { MISSING, type Scenario } from './scenario.js';
 
@@ -7,6 +7,29 @@ export const UNRESOLVED = '?';
 
 /** The epochs after a difference within which a correction surely clears its break. */
 const EPOCHS_TO_CORRECT = 6;
+
+/**
+ * Yields what is wrong with the epochs that a bank's ledger lists as missed.
+ * @param outages the bank's character in {@link Scenario.outages} for each epoch so far
+ */
+export function* judgeMissedEpochs(
+  outages: readonly string[],
+  isMasterTable: boolean,
+  entries: readonly LedgerBreak[],
+): Generator<string> {
+  const isSeen = (outage: string) => outage === '.' || outage === 'e';
+  for (const [epoch, outage] of outages.entries()) {
+    const isComparedLater = isMasterTable && outages.slice(epoch).some(isSeen);
+    const mustBeListed = !isSeen(outage) && !isComparedLater;
+    const isListed = entries.some(
+      ({ key, first, last, isCurrent }) =>
+        key.startsWith('epoch') && first <= epoch && epoch <= last && isCurrent,
+    );
+    if (mustBeListed && !isListed)
+      yield `vanished: the bank lacks the breaks of epoch ${epoch}, and does not list it`;
+    if (isListed && !mustBeListed) yield `false alarm: it lists epoch ${epoch} as missed`;
+  }
+}
 
 export class KeyOracle {
   /** The banks that this bank saw differ, and that have corrected nothing since. */

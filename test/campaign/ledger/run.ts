@@ -1,13 +1,13 @@
 // Runs a scenario's CSV exports through whole nodes in virtual time, and judges each bank's ledger after each epoch.
 import { loadSqlite } from '../../../src/host/storage/sqlite.js';
 import { defineSchema } from '../../../src/index.js';
-import { type LedgerBreak, openLedger } from '../../../src/node/index.js';
+import { type BankStatus, type LedgerBreak, openLedger } from '../../../src/node/index.js';
 import { epochFolder } from '../../../src/node/storage/result-folders.js';
 import { Cluster, type SimulatedNode } from '../../../src/testing/cluster.js';
 import { Random } from '../../../src/virtual/random.js';
 import { type Campaign, type Verdict, violationOf } from '../campaign.js';
 import { type Cryptography, loadCryptography } from '../nodes/cryptography.js';
-import { KeyOracle, UNRESOLVED } from './oracle.js';
+import { judgeMissedEpochs, KeyOracle, UNRESOLVED } from './oracle.js';
 import { drawScenario, MISSING, type Scenario, smallerScenarios } from './scenario.js';
 
 const PATIENCE_MS = 600_000;
@@ -16,7 +16,7 @@ const COMMON_ROW = '-1,x';
 
 class Run {
   readonly violations: string[] = [];
-  /** The statuses that any ledger has shown. */
+  /** The statuses that any ledger has shown for a key. */
   readonly statuses = new Set<string>();
   readonly cluster: Cluster;
   readonly #banks: string[];
@@ -62,13 +62,18 @@ class Run {
       else if (!node.isRunning) await node.start();
     }
     const running = nodes.filter(({ isRunning }) => isRunning);
+    const restored = running.filter(({ name }) => this.#cell(outages, epoch, name) === 'r');
+    const backups = new Map(restored.map((node) => [node, node.backUp()]));
     const statuses = () => running.map(({ handle }) => handle!.status());
-    await this.#until(() => statuses().every((each) => each.epoch === epoch && each.problems.length === 0));
+    const isReady = ({ bank, problems }: BankStatus) =>
+      problems.length === 0 || this.#cell(outages, epoch, bank) === 'a';
+    await this.#until(() => statuses().every((each) => each.epoch === epoch && isReady(each)));
     for (const { handle } of running) await handle!.requestEpoch();
     await this.#until(() =>
       running.every((node) => node.read(`${epochFolder('results', epoch)}/epoch.json`)),
     );
-    for (const node of running) {
+    for (const [node, backup] of backups) node.replaceDisk(backup);
+    for (const node of running.filter((each) => !backups.has(each))) {
       await this.#informOracles(node, epoch);
       await this.#judgeLedger(node, epoch);
     }
@@ -90,7 +95,7 @@ class Run {
     const reader = this.#readers.get(node.name)!;
     for await (const result of node.handle!.results({ after: reader.epoch })) {
       const { epoch } = result;
-      const inputs = this.#banks.filter((bank) => '.e'.includes(this.#cell(outages, epoch, bank)));
+      const inputs = this.#banks.filter((bank) => '.er'.includes(this.#cell(outages, epoch, bank)));
       const empty = inputs.filter((bank) => this.#cell(outages, epoch, bank) === 'e');
       if (`${[...result.seal.inputs].sort()}` !== `${inputs}`)
         this.violations.push(`inputs: epoch ${epoch} has ${result.seal.inputs}, and not ${inputs}`);
@@ -112,7 +117,7 @@ class Run {
   }
 
   async #judgeLedger(node: SimulatedNode, epoch: number): Promise<void> {
-    const { masterTable, keys } = this.scenario;
+    const { masterTable, keys, outages } = this.scenario;
     const options = {
       bank: node.name,
       results: node.path('results'),
@@ -126,7 +131,10 @@ class Run {
       breaks = (await openLedger(options)).breaks();
     });
     await this.#until(() => breaks);
-    for (const { status } of breaks!) this.statuses.add(status);
+    for (const { status, advice } of breaks!) if (!advice) this.statuses.add(status);
+    const own = Array.from({ length: epoch + 1 }, (_, each) => this.#cell(outages, each, node.name));
+    for (const violation of judgeMissedEpochs(own, masterTable, breaks!))
+      this.violations.push(`${violation} (at ${node.name} after epoch ${epoch})`);
     for (const [key, oracle] of this.#readers.get(node.name)!.oracles.entries())
       for (const violation of oracle.judge(breaks!.filter((each) => each.key === `${key}`)))
         this.violations.push(`${violation} (${keys[key]}, at ${node.name} after epoch ${epoch})`);
@@ -150,6 +158,7 @@ export async function runScenario(scenario: Scenario): Promise<Verdict> {
     'a lapsed break': run.statuses.has('lapsed'),
     'a cleared break': run.statuses.has('cleared'),
     'an outage': /[du]/.test(scenario.outages),
+    'a restore': scenario.outages.includes('r'),
   };
   return { violations: run.violations, coverage };
 }
@@ -159,5 +168,5 @@ export const ledgerCampaign = (): Campaign<Scenario> => ({
   run: runScenario,
   smaller: smallerScenarios,
   maxShrinkRuns: 10,
-  minCoverage: { 'a lapsed break': 0.3, 'a cleared break': 0.7, 'an outage': 0.5 },
+  minCoverage: { 'a lapsed break': 0.3, 'a cleared break': 0.7, 'an outage': 0.5, 'a restore': 0.1 },
 });

@@ -8,7 +8,11 @@ export interface Scenario {
   readonly absence: 'vote' | 'abstain';
   readonly profile: 'shared' | 'guarded' | 'private';
   readonly masterTable: boolean;
-  /** One word for each epoch, with one character for each bank: `.` if it works, `d` if it is down, `u` if a row is unreadable, `e` if its export is empty. */
+  /**
+   * One word for each epoch, with one character for each bank: `.` if it works, `d` if it is down, `u` if a row is unreadable,
+   * `e` if its export is empty, `r` if it works but is then restored from a backup that lacks this epoch, and `a` if it
+   * abstains after that restore.
+   */
   readonly outages: string;
   /** The history of each key, in the same form. A character is the bank's value, or {@link MISSING}. */
   readonly keys: readonly string[];
@@ -47,6 +51,16 @@ function drawCells(
   });
 }
 
+/** Lets one bank lose an epoch by a restore. It then abstains for three epochs, in which no other bank is away. */
+function addRestore(random: Random, outages: string[]): void {
+  const banks = outages[0]!.length;
+  const bank = random.pick([...Array(banks).keys()]);
+  const cells = ['.', 'r', 'a', 'a', 'a'];
+  const first = random.pick([...Array(outages.length - cells.length + 1).keys()]);
+  for (const [i, cell] of cells.entries())
+    outages[first + i] = `${'.'.repeat(bank)}${cell}`.padEnd(banks, '.');
+}
+
 export function drawScenario(seed: number): Scenario {
   const random = new Random(`ledger ${seed}`);
   const banks = [...Array(random.pick([2, 3, 4, 4, 6])).keys()];
@@ -73,6 +87,8 @@ export function drawScenario(seed: number): Scenario {
       .filter(() => random.chance(0.35));
     return banks.map((bank) => (away.includes(bank) ? random.pick(['d', 'u', 'e']) : '.')).join('');
   });
+  const restores = new Random(`ledger restore ${seed}`);
+  if (banks.length > 3 && restores.chance(0.5)) addRestore(restores, outages);
   return {
     absence: random.pick(['vote', 'abstain'] as const),
     profile: banks.length > 3 && random.chance(0.3) ? 'guarded' : 'shared',
