@@ -18,6 +18,7 @@ import {
 } from '../node/setup/recovery.js';
 import { consortiumLines } from '../report/text/consortium-lines.js';
 import { type Fact, labelledLines } from '../report/text/facts.js';
+import { partitionFact } from '../report/text/partition.js';
 import { usageError } from '../system/errors.js';
 import { deferSignals } from '../system/signals.js';
 import {
@@ -108,11 +109,13 @@ async function printPosition(node: RecoveringNode, flags: RecoverFlags): Promise
   const { seal, isLogLost, least, proposed } = await startingPosition(node);
   const consortiumId = toHex(consortium.manifest.consortiumId);
   const highestSeal = seal?.epoch ?? null;
+  const { partition } = consortium.manifest.schema;
   const warning = `this bank’s log is lost or missing, so it cannot know the last epoch; it proposes a gap of ${MAX_RECOVERY_GAP} epochs, which is the limit; ask all banks and auditors for their highest seal, because a seal from the first epoch on stops being valid`;
   printFacts(
     flags,
-    { bank: config.bank, consortiumId, highestSeal, from: proposed, leastFrom: least, isLogLost },
+    { bank: config.bank, consortiumId, highestSeal, from: proposed, leastFrom: least, isLogLost, partition },
     [
+      partitionFact(partition),
       ['Manifest', `${consortiumId}, in force from epoch ${consortium.chain.epoch}`],
       ['Last seal', highestSeal === null ? 'none under this manifest' : `epoch ${highestSeal}`],
       ['First epoch', `${least} or later; this bank proposes ${proposed}`],
@@ -139,7 +142,9 @@ async function prepare(
   const { successor, epoch, recovery } = link;
   const highestSeal = recovery!.lastSeal?.epoch ?? null;
   const voided = [...new Set(recovery!.voided.map((each) => shortId(each.successor)))];
+  const { partition } = successor.schema;
   const facts: Fact[] = [
+    partitionFact(partition),
     [
       'First epoch',
       `${epoch}, after ${highestSeal === null ? 'no seal under the old manifest' : `the seal of epoch ${highestSeal}`}`,
@@ -169,6 +174,7 @@ async function prepare(
     voided,
     indispensable,
     code,
+    partition,
   };
   printPage(flags, json, (paint) => [
     '',
@@ -188,5 +194,6 @@ async function confirm(node: RecoveringNode, code: string, flags: RecoverFlags):
     inForce.manifest.indexOf(bank) < 0
       ? 'this bank is no longer a member'
       : `back up the folder of successors; ${start}`;
-  printConsortium(flags, inForce, { bank, config: flags.config }, advice);
+  const { partition } = inForce.manifest.schema;
+  printConsortium(flags, inForce, { bank, config: flags.config, partition }, advice);
 }

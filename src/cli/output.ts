@@ -1,9 +1,11 @@
 // Printing for all commands. With `--json`, standard output carries exactly one JSON document and nothing else.
 
 import { isConcordatError } from '../crypto/encoding/error.js';
+import type { Schema } from '../data/schema/schema.js';
 import { exitCodeOf } from '../report/terminal/failure.js';
 import { type Fact, labelledLines } from '../report/text/facts.js';
 import { type Paint, paintFor } from '../report/text/paint.js';
+import { partitionLines } from '../report/text/partition.js';
 import { printable } from '../report/text/printable.js';
 import { jsonText } from '../system/json-file.js';
 
@@ -32,6 +34,16 @@ export function printPage(
 export function printLines(flags: JsonFlag, document: object, lines: readonly string[]): void {
   if (flags.json) printJson(document);
   else process.stdout.write(`${lines.map((line) => printable(line)).join('\n')}\n`);
+}
+
+/** Like {@link printLines}, for a command on one node. If that node runs a partition, both forms say which. */
+export function printForNode(
+  flags: JsonFlag,
+  { partition }: Schema,
+  document: object,
+  lines: readonly string[],
+): void {
+  printLines(flags, { ...document, partition }, [...lines, ...partitionLines(partition)]);
 }
 
 /** Prints one escaped line to standard error, after the program's name. */

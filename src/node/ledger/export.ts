@@ -1,5 +1,6 @@
 /** Exports the break ledger as CSV, XLSX or JSON. */
 
+import type { SchemaPartition } from '../../data/schema/key-range.js';
 import { csvLine, joinedNames, neutralise } from '../../report/text/formats.js';
 import { printable } from '../../report/text/printable.js';
 import { usageError } from '../../system/errors.js';
@@ -34,16 +35,23 @@ export const sideTexts = ({ sides }: BreakRow): string[] =>
 
 /**
  * Encodes breaks as a file. No cell can run as a spreadsheet formula.
+ * @param partition the partition whose ledger this is. The file then names it, so that it cannot pass for the whole table's.
  * @throws `USAGE_INVALID` if there are more breaks than an XLSX sheet has rows
  */
 export async function exportBreaks(
   breaks: readonly BreakRow[],
   format: (typeof EXPORT_FORMATS)[number],
+  partition?: SchemaPartition,
 ): Promise<Uint8Array> {
-  if (format === 'json') return Buffer.from(jsonText({ version: 1, breaks }));
+  if (format === 'json') return Buffer.from(jsonText({ version: 1, partition, breaks }));
   const rows = [
-    [...SCALAR_COLUMNS, 'sides'],
-    ...breaks.map((row) => [...SCALAR_COLUMNS.map((name) => row[name] ?? ''), sideTexts(row).join(' | ')]),
+    [...SCALAR_COLUMNS, 'sides', 'advice', ...(partition ? ['partition'] : [])],
+    ...breaks.map((row) => [
+      ...SCALAR_COLUMNS.map((name) => row[name] ?? ''),
+      sideTexts(row).join(' | '),
+      row.advice ?? '',
+      ...(partition ? [partition.index] : []),
+    ]),
   ];
   return format === 'xlsx'
     ? workbook(rows)

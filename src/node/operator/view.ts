@@ -8,6 +8,7 @@ import { type Html, html } from '../../report/html/html.js';
 import type { Section } from '../../report/html/page-shell.js';
 import { toleranceInWords } from '../../report/text/bank-words.js';
 import { byteSize, counted, grouped } from '../../report/text/numbers.js';
+import { partitionLines } from '../../report/text/partition.js';
 import { printable } from '../../report/text/printable.js';
 import { systemReason } from '../../system/errors.js';
 import { SOFTWARE_VERSION } from '../../system/software.js';
@@ -92,6 +93,7 @@ export async function operatorView(
 <p class="soft">${manifest.body.name}${manifest.dryRun ? ' (a dry run)' : ''} · \
 ${toleranceInWords(manifest.size, manifest.faults)} · ${content.kind} · \
 manifest <code>${toHex(manifest.consortiumId).slice(0, 16)}</code> · times in UTC</p>
+<div>${partitionLines(manifest.schema.partition).map(remark)}</div>
 <div>${callouts.map((text) => html`<p class="callout">${text}.</p>`)}</div>
 <dl class="tiles">${tiles}</dl>
 <nav aria-label="Sections"><ul>${sections.map(({ id, title }) => html`<li><a href="#${id}">${title}</a></li>`)}</ul></nav>
