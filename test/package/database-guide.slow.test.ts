@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync } from 'node:fs';
 import { delimiter, dirname } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { partition } from '../../src/data/schema/partition.js';
 import { defineSchema } from '../../src/index.js';
 import { concordat } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
@@ -53,6 +54,13 @@ function exportOf(bank: string, epoch: number): string {
   return ['account,owner,balance', ...STEADY, ...(bank < 'c' ? rows : others), ''].join('\n');
 }
 
+async function sealEpoch(cluster: TableCluster, epoch: number): Promise<void> {
+  for (const bank of BANKS) cluster.node(bank).write('data.csv', exportOf(bank, epoch));
+  await cluster.until(BANKS, (bank) => cluster.node(bank).handle!.status().epoch === epoch);
+  for (const bank of BANKS) await cluster.node(bank).handle!.requestEpoch();
+  await cluster.until(BANKS, (bank) => cluster.about(bank, epoch));
+}
+
 const { DUCKDB_BIN } = process.env;
 
 describe.each([
@@ -101,12 +109,7 @@ describe.each([
       const { folder, shell, expectRows } = await createMirror();
       const cluster = new TableCluster({ schema: defineSchema(SCHEMA) });
       await cluster.start();
-      for (const epoch of EPOCHS.keys()) {
-        for (const bank of BANKS) cluster.node(bank).write('data.csv', exportOf(bank, epoch));
-        await cluster.until(BANKS, (bank) => cluster.node(bank).handle!.status().epoch === epoch);
-        for (const bank of BANKS) await cluster.node(bank).handle!.requestEpoch();
-        await cluster.until(BANKS, (bank) => cluster.about(bank, epoch));
-      }
+      for (const epoch of EPOCHS.keys()) await sealEpoch(cluster, epoch);
       function apply(epoch: number): void {
         for (const file of ['changes.csv', 'epoch.json'])
           folder.write(file, cluster.node('d').read(`results/00000${epoch}/${file}`)!);
@@ -137,6 +140,23 @@ describe.each([
     );
   });
 
+  it.runIf(programs)('keeps the epochs and rows of two partitions apart', async () => {
+    const { folder, shell, sql, expectRows } = await createMirror();
+    const clusters = partition(defineSchema(SCHEMA), 2, ['B']).map((schema) => new TableCluster({ schema }));
+    for (const cluster of clusters) await cluster.start();
+    for (const [epoch, { mirror }] of EPOCHS.entries()) {
+      for (const cluster of clusters) {
+        await sealEpoch(cluster, epoch);
+        expect(sql(block('complete'))).not.toBe(`${epoch}|2\n`);
+        for (const file of ['changes.csv', 'epoch.json'])
+          folder.write(file, cluster.node('d').read(`results/00000${epoch}/${file}`)!);
+        shell(block('changes'));
+      }
+      expect(sql(block('complete'))).toBe(`${epoch}|2\n`);
+      expectRows(mirror);
+    }
+  });
+
   if (name !== 'postgres') return;
 
   it.runIf(programs)('loads a text with the line \\. from a file on the server', async () => {
@@ -148,7 +168,7 @@ describe.each([
     // The server may run as another user.
     for (const path of [folder.path, file]) chmodSync(path, 0o755);
     folder.write('load.sh', block(name).replace('\\copy', 'COPY').replace('pstdin', `'${file}'`));
-    shell('sh load.sh table.csv 0 null');
+    shell('sh load.sh table.csv 0 null 0');
     expectRows(['A|a\n\\.\nb|1.00|-|false']);
   });
 
