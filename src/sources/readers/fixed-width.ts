@@ -22,6 +22,9 @@ const SIGNED_DIGITS = '{ABCDEFGHI}JKLMNOPQRpqrstuvwxy';
 
 /** The byte with which DOS ends a text file. */
 const DOS_END = 0x1a;
+/** The bytes that say nothing in a gap between columns: a space, a zero byte, a tab and line ends. */
+const BLANKS = [0x20, 0x00, 0x09, 0x0a, 0x0d];
+const EBCDIC_BLANKS = [0x40, 0x00, 0x05, 0x15, 0x25, 0x0d];
 const SHIFTED =
   'it is not ASCII and not all lines end with their last column, so its columns may be shifted: if its widths count characters, convert the file to an "encoding" of single bytes; if they count bytes, pad every line to its full length, and add any filler as a column';
 
@@ -58,12 +61,59 @@ export function fixedWidthSource(file: SourceBytes, dialect: Dialect, layout: La
   };
 }
 
+/** Watches the bytes of one type of record that are in none of its columns, because they may hold a sign or a currency. */
+class GapWatch {
+  /** The gaps, each with its first and last byte, from 1. */
+  readonly #gaps: { readonly first: number; readonly last: number; hasText: boolean }[] = [];
+  readonly #blanks: readonly number[];
+  /** The first record with text in a gap. */
+  #line: number | undefined;
+
+  /**
+   * @param records what the notice calls these records
+   * @param length the length of a record
+   */
+  constructor(
+    private readonly records: string,
+    { positions, types, ebcdic }: Layout,
+    columns: readonly string[],
+    length: number,
+  ) {
+    this.#blanks = ebcdic ? EBCDIC_BLANKS : BLANKS;
+    const ranges = [...columns, ...(types ? [types.column] : [])].map((name) => positions[name]!);
+    let next = 1;
+    for (const [first, last] of ranges.sort((a, b) => a[0] - b[0])) {
+      if (next < first) this.#gaps.push({ first: next, last: first - 1, hasText: false });
+      next = Math.max(next, last + 1);
+    }
+    if (next <= length) this.#gaps.push({ first: next, last: length, hasText: false });
+  }
+
+  add({ line, bytes }: FixedRecord): void {
+    for (const gap of this.#gaps) {
+      gap.hasText ||= bytes.subarray(gap.first - 1, gap.last).some((byte) => !this.#blanks.includes(byte));
+      if (gap.hasText) this.#line ??= line;
+    }
+  }
+
+  get notices(): Notice[] {
+    if (this.#line === undefined) return [];
+    const ranges = this.#gaps.flatMap(({ first, last, hasText }) => (hasText ? `[${first}, ${last}]` : []));
+    const text = `${this.records} have text at ${ranges.join(', ')}, which is in no column and is not compared`;
+    return [{ kind: 'remark', text, line: this.#line }];
+  }
+}
+
 /** Cuts the records of one file into cells, carries the columns of headers, and checks trailers. */
 class RecordReader {
   /** The columns of a row, which are all but those of the trailer. */
   readonly names: readonly string[];
   readonly #encoding: Exclude<Encoding, 'utf-16'>;
   readonly #width: number;
+  /** The columns that a row takes from its own record, and not from the header. */
+  readonly #own: readonly string[];
+  readonly #rowGaps: GapWatch;
+  readonly #headerGaps: GapWatch;
   /** The latest header. A trailer ends its scope, so that a lost header is noticed. */
   #header: FixedRecord | null = null;
   /** Whether a trailer is still to come. */
@@ -85,7 +135,7 @@ class RecordReader {
     private readonly dialect: Dialect,
     private readonly layout: Layout,
   ) {
-    const { positions, trailer, packed = [], binary = [] } = layout;
+    const { positions, header, trailer, packed = [], binary = [] } = layout;
     if (isUtf16(dialect.encoding))
       sourceError('SOURCE_INVALID', file.name, '"fixedWidth" does not apply to UTF-16: convert the file');
     this.#encoding = dialect.encoding ?? 'utf-8';
@@ -93,6 +143,10 @@ class RecordReader {
     this.names = Object.keys(positions).filter((name) => name === trailer?.of || !ofTrailer.includes(name));
     this.#unpadded = new Set([...packed, ...binary].map((name) => this.names.indexOf(name)));
     this.#width = Math.max(...Object.values(positions).map(([, last]) => last));
+    this.#own = this.names.filter((name) => !header?.columns.includes(name));
+    const length = layout.recordLength ?? this.#width;
+    this.#rowGaps = new GapWatch('records', layout, this.#own, length);
+    this.#headerGaps = new GapWatch('headers', layout, header?.columns ?? [], length);
   }
 
   /** Returns the row of the next record, or null if its type is not read. */
@@ -109,6 +163,7 @@ class RecordReader {
     }
     if (type === header?.type) {
       this.#expectUnshifted(record, header.columns);
+      this.#headerGaps.add(record);
       this.#header = record;
       this.#isOpen = true;
     } else if (type === trailer?.type) this.#checkTrailer(record, trailer);
@@ -129,7 +184,7 @@ class RecordReader {
       const text = `the binary "${name}" reads as negative: if it is unsigned (PIC 9 without S), that is wrong, so export it packed; otherwise list it under "signed" too`;
       notices.push({ kind: 'remark', text, line });
     }
-    return notices;
+    return [...notices, ...this.#rowGaps.notices, ...this.#headerGaps.notices];
   }
 
   #checkTrailer(record: FixedRecord, { count, total }: NonNullable<Layout['trailer']>): void {
@@ -177,8 +232,8 @@ class RecordReader {
   #rowOf(record: FixedRecord): SourceRow {
     const { positions, header } = this.layout;
     const { line } = record;
-    const own = this.names.filter((name) => !header?.columns.includes(name));
-    this.#expectUnshifted(record, own);
+    this.#expectUnshifted(record, this.#own);
+    this.#rowGaps.add(record);
     const cutShort = new Set<number>();
     const cells = this.names.map((name, column) => {
       const from = header?.columns.includes(name) ? this.#header : record;

@@ -100,6 +100,51 @@ describe('numbers that are not text', () => {
   });
 });
 
+describe('text in no column', () => {
+  const positions = { id: [2, 3], amount: [6, 8] };
+  const gapNotices = async (content: string | Buffer, layout: object) =>
+    (await load(content, { positions, ...layout })).notices.filter((notice) =>
+      notice.includes('in no column'),
+    );
+
+  test.each([
+    ['a sign between columns', ' A1  500\n A2 -700\n', {}, /records have text at \[4, 5\],.*line 2/],
+    [
+      'marks before and after them',
+      'XA1  500  A2  700C',
+      { recordLength: 9 },
+      /at \[1, 1\], \[9, 9\],.*line 1/,
+    ],
+    [
+      'a letter of EBCDIC',
+      Buffer.from('40c1f140c3f5f0f0', 'hex'),
+      { ebcdic: '037', recordLength: 8 },
+      /\[4, 5\]/,
+    ],
+    [
+      'the currency of a header',
+      'HEUR\nDA1  500\n',
+      {
+        positions: { ...positions, type: [1, 1] },
+        types: { column: 'type', read: ['D'], skip: [] },
+        header: { type: 'H', columns: [] },
+      },
+      /headers have text at \[2, 8\]/,
+    ],
+  ])('gets a notice: %s', async (_, content, layout, notice) => {
+    expect(await gapNotices(content, layout)).toEqual([expect.stringMatching(notice)]);
+  });
+
+  test.each([
+    ['spaces and zero bytes', ' A1\0\x280  \n', {}],
+    ['line ends within the record length', ' A1  500\r\n A2  700\r\n', { recordLength: 10 }],
+    ['spaces of EBCDIC', Buffer.from('40c1f14040f5f0f0', 'hex'), { ebcdic: '037', recordLength: 8 }],
+    ['a column that overlaps others', 'XA1-X500\n', { positions: { ...positions, all: [1, 8] } }],
+  ])('is not found in %s', async (_, content, layout) => {
+    expect(await gapNotices(content, layout)).toEqual([]);
+  });
+});
+
 describe('headers and trailers', () => {
   const details = { type: [1, 1], id: [2, 3], amount: [4, 9] };
   const types = { column: 'type', read: ['D'], skip: ['X'] };
@@ -116,7 +161,7 @@ describe('headers and trailers', () => {
 
   test('give their columns to the details, and are checked without a notice', async () => {
     expect(await read(text(LINES), layout)).toEqual(['A1 5.00 EAST', 'A2 -7.00 EAST', 'B1 1.00 WEST']);
-    expect((await load(text(LINES), layout)).notices.join()).not.toMatch(/count|total/);
+    expect((await load(text(LINES), layout)).notices.join()).not.toMatch(/count|total|in no column/);
   });
 
   test.each([

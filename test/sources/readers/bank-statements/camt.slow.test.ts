@@ -256,6 +256,14 @@ describe('camt messages', () => {
     });
   });
 
+  it.each(['<NtryDtls>', '</TxDtls>'])('say that the charges before %s are not compared', async (place) => {
+    const charged = await read(day(0).replace(place, '<Chrgs><Amt Ccy="EUR">0.30</Amt></Chrgs>$&'));
+    const plain = await read(day(0));
+    expect(charged.rows).toEqual(plain.rows);
+    expect(charged.notices).toContain('an entry lists charges');
+    expect(plain.notices).not.toContain('charges');
+  });
+
   it('say that a batch without its transactions is not split', async () => {
     const content = day(0).replace(/<TxDtls>.*<\/TxDtls>/, '<Btch><NbOfTxs>20</NbOfTxs></Btch>');
     const { rows, notices } = await read(content, { splitBatches: true });

@@ -1,4 +1,5 @@
 import { afterAll, describe, expect, it } from 'vitest';
+import { noticeText } from '../../../../src/sources/notice.js';
 import { decode } from '../../../../src/sources/readers/xlsx/decoder.js';
 import type { DecoderTask } from '../../../../src/sources/sandbox/open.js';
 import { SourceFile } from '../../../../src/sources/source-file.js';
@@ -88,7 +89,10 @@ async function readColumn(cells: string[], formats: string[], settings: Partial<
     const rows: SourceRow[] = [];
     let step = await batches.next();
     for (; !step.done; step = await batches.next()) rows.push(...(step.value as SourceRow[]));
-    return { cells: rows.map((row) => row.cellErrors?.get(0) ?? row.cells[0]), notices: step.value };
+    return {
+      cells: rows.map((row) => row.cellErrors?.get(0) ?? row.cells[0]),
+      notices: step.value.map(noticeText),
+    };
   } finally {
     file.close();
   }
