@@ -136,7 +136,7 @@ describe('text in no column', () => {
   });
 
   test.each([
-    ['spaces and zero bytes', ' A1\0\x280  \n', {}],
+    ['spaces and zero bytes', ' A1 \u0000500  \n', {}],
     ['line ends within the record length', ' A1  500\r\n A2  700\r\n', { recordLength: 10 }],
     ['spaces of EBCDIC', Buffer.from('40c1f14040f5f0f0', 'hex'), { ebcdic: '037', recordLength: 8 }],
     ['a column that overlaps others', 'XA1-X500\n', { positions: { ...positions, all: [1, 8] } }],
