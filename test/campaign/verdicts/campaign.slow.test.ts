@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { concordat } from '../../cli/built.js';
 import { throughCommand, throughInference, throughLibrary } from './dry-runs.js';
 import { throughNodes } from './nodes.js';
+import { throughNotations } from './notations.js';
 import { type Day, drawDryRun, type Scenario } from './scenario.js';
 
 const PLAIN = {
@@ -52,6 +53,13 @@ it.each([
 ])('an inferred schema finds what a plain diff finds in files with the faults $faults', async (day) => {
   expect(await throughInference({ ...PLAIN, days: [day] }, concordat)).toEqual([]);
 });
+
+it.each([1, 2, 3, 4, 5, 6, 7, 8])(
+  'inference misreads no ambiguous day or number in the files of seed %i',
+  async (seed) => {
+    expect(await throughNotations(seed, concordat)).toEqual([]);
+  },
+);
 
 it.each<[string, Partial<Scenario>, Day[]]>([
   [

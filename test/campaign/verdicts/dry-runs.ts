@@ -42,7 +42,7 @@ export async function throughLibrary(scenario: Scenario): Promise<string[]> {
 }
 
 /** Runs the built command line. Tests pass a faster function. */
-const spawnCommand = async (cwd: string, ...args: string[]) => {
+export const spawnCommand = async (cwd: string, ...args: string[]) => {
   const { status, stdout, stderr } = spawnSync(process.execPath, [resolve('dist/cli/main.js'), ...args], {
     cwd,
     encoding: 'utf8',
