@@ -154,7 +154,6 @@ describe('a null word', () => {
 it.each([
   ['1,"Oak,1\n2,Elm,2\n3,Pipe 5",3', {}, true],
   ['1,"Oak,1\r\n2,Pipe 5",2', {}, true],
-  ['1,"Oak,1\n2,Pipe 5",2', { where: ['id = 2'] }, true],
   ['1,"Oak Lane 1\nElmton, Kent",1', {}, false],
 ])('stray quotes get a notice, and an address does not: %j', async (text, dialect, isSaid) => {
   expect((await parties(text, dialect)).said.includes('look like records, in line 2')).toBe(isSaid);

@@ -37,6 +37,7 @@ describe.each<[string, Scenario]>([
   ['two files have no common key', { ...PLAIN, absence: 'abstain', days: [dayOf('none', 'disjoint')] }],
   ['a cut file abstains', { ...PLAIN, absence: 'abstain', days: [dayOf('none', 'cut')] }],
   ['a rate limit is given', { ...PLAIN, rule: 'median', rateLimit: 3, days: [dayOf('none', 'yesterday')] }],
+  ['a row is booked twice', { ...PLAIN, carelessBank: 1, days: [THREE] }],
   ['the files are equal', { ...PLAIN, days: [THREE] }],
   ['the files are drawn from a seed', drawDryRun(10)],
 ])('if %s', (_, scenario) => {

@@ -1,9 +1,11 @@
 // Runs a scenario through `reconcile`, as a function and as a command.
+
 import { spawnSync } from 'node:child_process';
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { defineSchema, reconcile } from '../../../src/index.js';
 import { parseCsv } from '../../../src/sources/dialects/csv-parser.js';
+import { readCsv } from '../../../src/sources/index.js';
 import { Folder } from '../../cli/folder.js';
 import { banksWith, entryOf, judge, judgeWords, type Told, toldBy } from './judge.js';
 import { FIELDS, type Files, hasBreak, isLone, keysOf, lineOf, type Table } from './oracle.js';
@@ -17,8 +19,26 @@ export function recordsOf(text: string): Record<string, string>[] {
   return lines.map((cells) => Object.fromEntries(header!.map((name, i) => [name, cells[i]!])));
 }
 
+/** Returns the row that the careless bank's file has in addition, with the cause under which it must be listed. */
+function lossOf({ carelessBank, absence }: Scenario, files: Files) {
+  if (carelessBank === undefined) return null;
+  const bank = nameOf(carelessBank);
+  if (absence === 'abstain') return { bank, cause: 'skipped', line: '99999,9OOO,EUR,2026-03-02\n' };
+  const [first] = files.get(bank)!;
+  return first ? { bank, cause: 'repeated', line: `${first[0]},${lineOf(first[1])}\n` } : null;
+}
+
+function csvOf(bank: string, table: Table, loss: ReturnType<typeof lossOf>): string {
+  const lines = [...table].map(([key, cells]) => `${key},${lineOf(cells)}\n`);
+  return `id,${FIELDS}\n${lines.join('')}${loss?.bank === bank ? loss.line : ''}`;
+}
+
 function* judgeDryRun(scenario: Scenario, files: Files, told: Told): Generator<string> {
   for (const bank of banksWith(told, 'left-out')) yield `inputs: ${bank} was left out`;
+  const loss = lossOf(scenario, files);
+  const listed = told.notCompared.filter(({ cause }) => cause === 'skipped' || cause === 'repeated');
+  if (!isDeepStrictEqual(listed, loss ? [{ bank: loss.bank, keys: 1, cause: loss.cause }] : []))
+    yield `notCompared: the lost rows are listed as ${JSON.stringify(listed)}`;
   yield* judge(scenario, files, told);
 }
 
@@ -26,9 +46,16 @@ function* judgeDryRun(scenario: Scenario, files: Files, told: Told): Generator<s
 export async function throughLibrary(scenario: Scenario): Promise<string[]> {
   const { faults, profile, rateLimit, seed } = scenario;
   const files = filesOf(scenario, 0);
-  const banks = [...files].map(([id, table]) => ({ id, dataset: objectsOf(table) }));
+  const schema = defineSchema(schemaOf(scenario) as never);
+  const loss = lossOf(scenario, files);
+  const read = (file: string, table: Table) =>
+    readCsv(schema, Buffer.from(csvOf(file, table, loss)), { file, skipBadRows: true }).dataset;
+  const banks = [...files].map(([id, table]) => ({
+    id,
+    dataset: id === loss?.bank ? read(id, table) : objectsOf(table),
+  }));
   const options = {
-    schema: defineSchema(schemaOf(scenario) as never),
+    schema,
     faults,
     profile,
     ...(rateLimit && { disclosureRateLimit: rateLimit }),
@@ -51,11 +78,8 @@ export const spawnCommand = async (cwd: string, ...args: string[]) => {
 };
 
 /** Writes each bank's file as CSV, and returns the paths. */
-function writeFiles(folder: Folder, files: Files): string[] {
-  return [...files].map(([bank, table]) => {
-    const lines = [...table].map(([key, cells]) => `${key},${lineOf(cells)}\n`);
-    return folder.write(`${bank}.csv`, `id,${FIELDS}\n${lines.join('')}`);
-  });
+function writeFiles(folder: Folder, files: Files, loss: ReturnType<typeof lossOf> = null): string[] {
+  return [...files].map(([bank, table]) => folder.write(`${bank}.csv`, csvOf(bank, table, loss)));
 }
 
 /** Changes a header in one of the folder's files. The read must then stop, and name that column. */
@@ -75,20 +99,26 @@ export async function throughCommand(scenario: Scenario, run = spawnCommand): Pr
   const files = filesOf(scenario, 0);
   const folder = new Folder();
   try {
-    const paths = writeFiles(folder, files);
+    const loss = lossOf(scenario, files);
+    const paths = writeFiles(folder, files, loss);
     folder.write('schema.json', schemaOf(scenario));
     const limit = rateLimit ? ` --disclosure-rate-limit ${rateLimit}` : '';
     const args = [
       ...`reconcile --schema schema.json -f ${faults} --profile ${profile} --seed ${seed}${limit}`.split(' '),
+      ...(loss ? ['--skip-bad-rows'] : []),
       ...paths,
     ];
     const json = await run(folder.path, ...args, '--json', '--max-breaks', '0');
     const summarise = () => run(folder.path, ...args, '--fail-on', 'not-compared');
     const summary = await summarise();
     if (!json.stdout) return [`command: ${json.stderr}`];
+    // The command also shows a repeated row as a break, which is no part of the sealed result.
+    const sealed = recordsOf(folder.text('out/breaks.csv')).filter(
+      ({ reason }) => !reason!.includes('is repeated'),
+    );
     const told = {
       rows: new Map(recordsOf(folder.text('out/reconciled.csv')).map(entryOf)),
-      breaks: recordsOf(folder.text('out/breaks.csv')).map((each) => ({
+      breaks: sealed.map((each) => ({
         key: each.key_text!,
         field: each.field!,
         dissenters: each.dissenters!.match(/bank-\d/g) ?? [],

@@ -65,6 +65,8 @@ export function* judge(
   const isWithheld = banksWith(told, 'withheld').length > 0;
   if (isWithheld && scenario.rateLimit === undefined)
     yield 'notCompared: records were withheld without a limit';
+  for (const cause of ['key-spelling', 'no-column'])
+    for (const bank of banksWith(told, cause)) yield `notCompared: ${bank} is listed falsely under ${cause}`;
   const unmatched = banksWith(told, 'no-common-keys');
   for (const bank of isolatedBanks(scenario, files))
     if (!unmatched.includes(bank)) yield `notCompared: no record of ${bank} met another, and nobody says so`;

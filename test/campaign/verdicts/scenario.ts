@@ -44,6 +44,8 @@ export interface Scenario extends Terms {
   readonly rateLimit?: number;
   /** The bank whose file has another header for the currency, which is then a field that abstains if it is empty. */
   readonly renamingBank?: number;
+  /** The bank whose file in a dry run has one more row: a copy of its first under `vote`, and otherwise an unreadable one. */
+  readonly carelessBank?: number;
 }
 
 export const nameOf = (bank: number): string => `bank-${bank}`;
@@ -83,6 +85,7 @@ export function drawDryRun(seed: number, sizes = [2, 3, 3, 3, 4, 4, 5, 6, 6, 7, 
     days: [{ faults: drawFaults(random, banks) }],
     ...(random.chance(0.15) && { rateLimit: 1 + random.int(10) }),
     ...(random.chance(0.3) && { renamingBank: random.int(banks) }),
+    ...(random.chance(0.3) && { carelessBank: random.int(banks) }),
   };
 }
 

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { concordat } from '../built.js';
 import { compare } from './own-files.js';
 
 describe('reconcile --key', () => {
@@ -203,55 +202,43 @@ describe('two stray quotes', () => {
   const table = (value: number) => `id,v,note\n1,5,"x\n2,${value},y"\n3,7,z\n`;
   const ignoring = ['--key=id', '--ignore=note'];
 
-  it.each([2, 3, 6])('in an ignored column of %i files cost the tick and fail the gate', async (banks) => {
-    const files = Array.from({ length: banks }, (_, i) => [`bank-${i}.csv`, table(i)]);
-    const { code, said } = await compare(Object.fromEntries(files), ignoring);
-    expect(said).toMatch(/! agreed, quotes may hide rows.*Check the quotes in line 2 of bank-0/);
-    expect(code).toBe(1);
-  });
+  const inHeader = 'id,v,"note\n1,5,x"\n3,7,z\n';
 
-  it.each([2, 3, 6])('in one of %i files give no bank a tick in its own report', async (banks) => {
-    const others = Array.from({ length: banks - 1 }, (_, i) => [`b${i}.csv`, 'id,v,note\n1,5,x\n3,7,z\n']);
-    const files = { 'a.csv': table(9), ...Object.fromEntries(others) };
-    const own = await compare(files, [...ignoring, '--for=a']);
-    expect(own.said).toContain('Check the quotes in line 2 of a');
-    expect(own.code).toBe(1);
-    const other = await compare(files, [...ignoring, '--for=b0']);
-    expect(other.said).toMatch(/the file of a has .*quotes that may hide rows/);
-    expect(other.code).toBe(2);
-  });
-
-  it('fail the gate in a row that a condition excludes', async () => {
-    const { code, said } = await compare({ 'a.csv': table(6), 'b.csv': table(9) }, [
-      '--key=id',
-      '--where=id != 1',
-    ]);
-    expect(said).toContain('not compared: quotes may hide rows');
-    expect(code).toBe(1);
-  });
-
-  it('fail the gate in the header of an ignored column', async () => {
-    const files = { 'a.csv': 'id,v,"note\n1,5,x"\n3,7,z\n', 'b.csv': 'id,v,"note\n1,9,x"\n3,7,z\n' };
-    const options = ['--key=id', '--ignore=note_1_5_x,note_1_9_x', '--state=kept'];
-    const { code, stdout, said, folder } = await compare(files, options);
-    const again = await concordat(folder.path, 'reconcile', ...options, 'a.csv', 'b.csv');
-    for (const text of [stdout, again.stdout]) expect(text).toContain('Check the quotes in line 1 of a');
-    expect(said).toContain('a quoted cell whose lines look like records');
-    expect(code).toBe(1);
-  });
-
-  it('fail the gate in the header of a compared column', async () => {
-    const files = { 'a.csv': 'id,"v\n1,abc"\n3,7\n', 'b.csv': 'id,"v\n1,ABC"\n3,7\n' };
-    const { code, said } = await compare(files, ['--key=id']);
-    expect(said).toContain('not compared: quotes may hide rows');
-    expect(code).toBe(1);
-  });
-
-  it('fail the gate if they join records to the footer', async () => {
-    const files = { 'a.csv': 'id,v\n1,5\n2,"6\ntotal,11"\n', 'b.csv': 'id,v\n1,5\n' };
-    const { code, said } = await compare({ ...files, 'a.dialect.json': { footerRows: 1 } }, ['--key=id']);
-    expect(said).toContain('not compared: quotes may hide rows');
-    expect(code).toBe(1);
+  it.each<[string, Record<string, string | object>, string[], number]>([
+    ['in an ignored column', { 'a.csv': table(6), 'b.csv': table(9) }, ignoring, 2],
+    [
+      'in the file of another bank',
+      { 'a.csv': table(6), 'b.csv': 'id,v\n1,5\n' },
+      [...ignoring, '--for=b'],
+      2,
+    ],
+    ['in an excluded row', { 'a.csv': table(6), 'b.csv': table(9) }, ['--key=id', '--where=id != 1'], 2],
+    [
+      'in the header of an ignored column',
+      { 'a.csv': inHeader, 'b.csv': inHeader },
+      ['--key=id', '--ignore=note_1_5_x'],
+      1,
+    ],
+    [
+      'in the header of a compared column',
+      { 'a.csv': 'id,"v\n1,abc"\n3,7\n', 'b.csv': 'id,"v\n1,ABC"\n3,7\n' },
+      ['--key=id'],
+      1,
+    ],
+    [
+      'that join records to the footer',
+      {
+        'a.csv': 'id,v\n1,5\n2,"6\ntotal,11"\n',
+        'b.csv': 'id,v\n1,5\n',
+        'a.dialect.json': { footerRows: 1 },
+      },
+      ['--key=id'],
+      3,
+    ],
+  ])('%s are refused', async (_, files, options, line) => {
+    const { code, said } = await compare(files, options);
+    expect(said).toContain(`a.csv:${line}: quotes enclose lines that look like records`);
+    expect(code).toBe(2);
   });
 
   it('hide no break once the dialect has no quote', async () => {

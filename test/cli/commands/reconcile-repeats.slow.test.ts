@@ -58,6 +58,7 @@ describe('a repeated row under "vote", without an occurrence field', () => {
     expect(run.beyondLimits).toEqual([
       '2 keys of 2 have breaks, more than --max-breaks 1',
       '--fail-on divergent: 2 divergent keys',
+      '--fail-on divergent fails because records were not compared: 2 keys of bank-1 (repeated rows, counted once)',
     ]);
     expect(run.differences.byBank[0]).toMatchObject({
       bank: 'bank-1',
@@ -73,12 +74,12 @@ describe('a repeated row under "vote", without an occurrence field', () => {
     expect(JSON.stringify(run) + folder.text('out/report.html')).not.toMatch(/\b(rent|wage)\b/);
   });
 
-  it('is shown to its own bank, and prevents the report of another', async () => {
+  it('is shown to its own bank, and only counted in the report of another', async () => {
     const run = (reader: string) =>
       concordat(folder.path, 'reconcile', '--key', 'id', '--for', reader, ...files);
     const other = await run('bank-0');
-    expect(other.code).toBe(2);
-    expect(other.stderr).toContain('the file of bank-1 has repeated or unreadable rows');
+    expect(other.stdout).toContain('! agreed, 2 rows repeated');
+    expect(other.stdout + folder.text('out/breaks.csv')).not.toContain('line 4');
     expect((await run('bank-1')).code).toBe(0);
     expect(folder.text('out/breaks.csv')).toContain('the row is repeated');
   });

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import type { NotCompared } from '../../../src/index.js';
 import type { Report } from '../../../src/report/model/report.js';
 import { summarise } from '../../../src/report/terminal/summary.js';
 import { type Findings, rowsInWords, verdictOf } from '../../../src/report/text/findings.js';
@@ -9,7 +10,7 @@ import { sampleBank } from '../html/sample-report.js';
 import { counts, differences, found, mostly, report } from './findings-fixture.js';
 
 const plain = paintFor({ isTTY: false }, {});
-const aDoubt = (bank: string) => ({ field: 'amount', banks: [bank], text: `see ${bank}` });
+const doubting = (cause: NotCompared['cause'], keys = 3) => ({ notCompared: [{ bank: 'a', keys, cause }] });
 
 describe('the verdict on a run', () => {
   it('is good if everything is agreed and no row was left out', () =>
@@ -18,15 +19,12 @@ describe('the verdict on a run', () => {
   it.each<[string, Partial<Report>, Partial<Findings>, string]>([
     ['unresolved keys', { keys: counts({ unresolved: 1 }) }, {}, 'agreed, 1 key open'],
     ['unvouched keys', { keys: counts({ unvouched: 2 }) }, {}, 'agreed, 2 keys open'],
-    ['rows left out', {}, { skippedRows: 3 }, 'agreed, 3 rows left out'],
+    ['rows left out', doubting('skipped'), {}, 'agreed, 3 rows left out'],
+    ['repeated rows', doubting('repeated'), {}, 'agreed, 3 rows repeated'],
+    ['other spellings', doubting('key-spelling'), {}, 'agreed, 3 keys written differently'],
+    ['a field without a column', doubting('no-column'), {}, 'agreed, 1 field in no file'],
     ['nothing in any file', { keys: counts({ total: 0 }) }, {}, 'agreed, the table is empty'],
     ['no row', {}, { differences: differences({ rows: 0 }) }, 'agreed, the table is empty'],
-    [
-      'a field that may be read wrongly',
-      {},
-      { parseWarnings: [aDoubt('a'), aDoubt('b')] },
-      'agreed, 1 field in doubt',
-    ],
   ])('is a warning with %s', (_, changes, others, text) => {
     expect(verdictOf(report(changes), found(others))).toEqual({ tone: 'odd', mark: '!', text });
     const lines = summarise(report(changes), 't', plain, found(others)).join('\n');
@@ -36,9 +34,15 @@ describe('the verdict on a run', () => {
     expect(markup).not.toContain('✔');
   });
 
+  it('does not depend on warnings, which only explain breaks', () => {
+    const parseWarnings = [{ field: 'amount', banks: ['a'], text: 'Check the amounts' }];
+    const findings = found({ differences: differences({ breaks: 2 }), parseWarnings });
+    expect(verdictOf(report(), findings).text).toBe('agreed, 2 breaks');
+  });
+
   it('is bad without agreement, or with a violation', () => {
     expect(verdictOf(report({ agreement: false }), found()).mark).toBe('✘');
-    expect(verdictOf(report({ violations: ['x'] }), found({ skippedRows: 1 })).tone).toBe('bad');
+    expect(verdictOf(report({ violations: ['x'] }), found()).tone).toBe('bad');
   });
 });
 
@@ -66,7 +70,7 @@ describe('the first screen', () => {
       'Differences b on 40 keys: city (39)',
       'and 2 other banks',
       'Tolerated 12 values of amount within tolerance of the agreed ones: no breaks',
-      'Next Settle 2 unresolved keys with the holders, first in breaks.csv',
+      'Next 2 keys have no agreed value: see the top of breaks.csv',
       'Ask the holders about 3 unvouched keys that the others lack, in breaks.csv',
       'Let b (40 keys), c (1), d (1), e (1) and 1 other bank correct or explain where they differ',
     ])
@@ -82,14 +86,19 @@ describe('the first screen', () => {
       'b differs, more than any other: city (39)',
     ])
       expect(head).toContain(part);
-    expect(head).toContain('Settle 2 unresolved keys with the holders, first in breaks.csv');
+    expect(head).toContain('2 keys have no agreed value: see the top of breaks.csv');
     expect(head).not.toMatch(/message delays|in the certificate/);
     expect(rest).toContain('message delays to agree');
   });
 
   it('moves the verdict to its own line if it does not fit beside the title', () => {
     const keys = counts({ unresolved: 123_456 });
-    const lines = summarise(report({ keys }), 'title '.repeat(20), plain, found({ skippedRows: 123_456 }));
+    const lines = summarise(
+      report({ keys, ...doubting('skipped', 123_456) }),
+      'title '.repeat(20),
+      plain,
+      found(),
+    );
     for (const line of lines) expect(widthOf(line)).toBeLessThanOrEqual(80);
     expect(lines).toContain('  ! agreed, 123,456 keys open, 123,456 rows left out');
   });

@@ -117,26 +117,18 @@ describe('`concordat reconcile` of files that are large enough for a second thre
   const wide = ROWS.map((row) => row + 'x'.repeat(22_000));
   const copies = [0, 1, 2, 3].map((bank) => wide.with(bank, `${bank},wrong,9.00,x`).toSpliced(50 + bank, 1));
 
-  function reconcile(tables: readonly (readonly string[])[], ...options: string[]) {
+  function reconcile(tables: readonly (readonly string[])[], headerOf = (_bank: number) => HEADER) {
     folder.write('schema.json', SCHEMA);
-    const names = filesOf(tables.map((rows) => csv(rows))).map(({ bank }) => `${bank}.csv`);
+    const names = filesOf(tables.map((rows, i) => csv(rows, headerOf(i)))).map(({ bank }) => `${bank}.csv`);
     requests.mockClear();
-    return concordat(
-      folder.path,
-      'reconcile',
-      '--schema',
-      'schema.json',
-      '--seed',
-      '1',
-      ...options,
-      ...names,
-    );
+    return concordat(folder.path, 'reconcile', '--schema', 'schema.json', '--seed', '1', ...names);
   }
 
   it('writes under one seed the bytes of a run that reads one file after the other', async () => {
     const names = ['reconciled.csv', 'breaks.csv', 'explain.jsonl', 'seal.json', 'tree.bin'];
     const written = () => names.map((name) => readFileSync(folder.at(`out/${name}`), 'latin1'));
-    expect((await reconcile(copies, '--state', 'state')).code).toBe(0);
+    // Files with different headers are read whole.
+    expect((await reconcile(copies, (bank) => `${HEADER}${bank}`)).code).toBe(0);
     expect(requests).not.toHaveBeenCalled();
     const expected = written();
     for (let run = 0; run < 2; run++) {
