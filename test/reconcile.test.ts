@@ -399,3 +399,17 @@ it('gives a reconcile function the values of an enum in their declared order', a
   });
   expect(received).toEqual(values);
 });
+
+it('a table of keys alone has no unresolved key after its reconcile function', async () => {
+  const fields = { account: { type: 'integer' } } as const;
+  const blocked = defineSchema({ name: 'blocked', version: 1, absence: 'vote', key: ['account'], fields });
+  const short = [{ account: 1 }];
+  const long = [...short, { account: 2 }];
+  const { rows, seal } = await reconcile({
+    schema: blocked,
+    datasets: { a: long, b: long, c: long, d: short, e: short },
+    reconcileFunction: { name: 'none', version: 1, run: () => [] },
+  });
+  expect(rows).toEqual([{ account: 1n }, { account: 2n }]);
+  expect(seal).toMatchObject({ totals: { disputed: 1, unresolved: 0 }, resolution: { isCertified: true } });
+});

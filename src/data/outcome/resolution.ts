@@ -53,11 +53,12 @@ export function resolveOutcome(computed: Computed, answer: Uint8Array): Outcome 
   const decisions = new Map(outcome.decisions);
   const valuesOf = new Map<Uint8Array, Outcome['list']['rows'][number]['values']>();
   let { unresolved } = outcome.totals;
-  for (const [i, { row, keyDigest }] of referredKeys(computed).entries()) {
+  for (const [i, { row, keyDigest, values }] of referredKeys(computed).entries()) {
     const decision = decideFields(request, row, request.versions.get(row)!, answers[i])!;
     decisions.set(row, { type: 'decided', decision });
     valuesOf.set(keyDigest, decision.values);
-    if (!decision.values.includes(undefined)) unresolved--;
+    // A row that has only key fields was whole before the function ran, and was never counted.
+    if (values.includes(undefined) && !decision.values.includes(undefined)) unresolved--;
   }
   const list = {
     ...outcome.list,
