@@ -4,8 +4,9 @@ import { listedNames } from '../../data/resolve/bank-names.js';
 import { REDACTED } from '../../data/schema/redaction.js';
 import { checkReceipt } from '../../protocol/seal/receipts/check-receipt.js';
 import { readReceipt } from '../../protocol/seal/receipts/receipt.js';
-import { DRY_RUN_FACT } from './facts.js';
+import { DRY_RUN_FACT, type Fact } from './facts.js';
 import { neutralise } from './formats.js';
+import { runInWords } from './seal.js';
 
 /**
  * Verifies a receipt, and describes it as JSON and as facts for the terminal. Sensitive values are redacted
@@ -16,7 +17,7 @@ export function describeReceipt(
   manifest: Manifest,
   document: unknown,
   suite: Suite,
-): { json: object; state: string; verdict: string; facts: [string, string][] } {
+): { json: object; state: string; verdict: string; facts: Fact[] } {
   const verified = checkReceipt(manifest, document, suite);
   const { fields, keyIndexes } = manifest.schema;
   const { undecidedFields } = verified;
@@ -31,9 +32,10 @@ export function describeReceipt(
   // Values are quoted and invisible characters escaped, so that a key cannot pass for another that looks the
   // same.
   const quoted = (text: unknown): string => neutralise(JSON.stringify(text));
-  const facts: [string, string][] = [
+  const facts: Fact[] = [
     ['Consortium', manifest.body.name],
     ['Epoch', String(verified.epoch)],
+    ['Run', verified.run ? runInWords(verified.run, verified.dryRun) : undefined],
     ['Result', verified.resultRoot],
     ['Signed by', listedNames(verified.signers)],
     ['Key', key.map(quoted).join(', ')],
