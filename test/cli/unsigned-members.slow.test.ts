@@ -23,7 +23,7 @@ import { anchorCodec, headerRoot } from '../../src/replication/core/state/layout
 import { MemoryStore } from '../../src/replication/core/state/store.js';
 import { verifyPartitions, verifyReceipt, verifySeal } from '../../src/verify.js';
 import type { Consortium } from '../../src/virtual/consortium.js';
-import { sealOf } from '../conformance/generator/seals.js';
+import { sealOf } from '../conformance/generator/seal-builder.js';
 import { ACCOUNTS, aggregate, bytesOf, consortiumOf, signLink, solo, suite } from '../conformance/signing.js';
 import { readVectors } from '../conformance/vectors.js';
 import { RELEASES } from '../formats/releases.js';

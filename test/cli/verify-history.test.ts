@@ -15,7 +15,7 @@ import { votersOf } from '../../src/replication/core/linear/context.js';
 import { headerRoot } from '../../src/replication/core/state/layout.js';
 import { logReconfiguration } from '../../src/replication/node/rules.js';
 import type { Consortium } from '../../src/virtual/consortium.js';
-import { sealOf } from '../conformance/generator/seals.js';
+import { sealOf } from '../conformance/generator/seal-builder.js';
 import { aggregate, bytesOf, consortiumOf, signLink, solo, suite } from '../conformance/signing.js';
 import { concordat } from './built.js';
 import { Folder } from './folder.js';

@@ -41,6 +41,7 @@ const FACTS: Record<Kind, readonly string[]> = {
   manifest: ['consortiumId', 'protocol', 'name', 'faults', 'quorum', 'profile', 'dryRun', 'banks'],
   seal: [
     'epoch',
+    'run',
     'value',
     'resultRoot',
     'parent',
@@ -52,7 +53,7 @@ const FACTS: Record<Kind, readonly string[]> = {
     'skipped',
   ],
   history: ['seals', 'lastEpoch', 'reconfigurations', 'recoveries', 'skippedEpochs'],
-  receipt: ['epoch', 'resultRoot', 'key', 'claim', 'undecidedFields', 'signers', 'skipped'],
+  receipt: ['epoch', 'run', 'resultRoot', 'key', 'claim', 'undecidedFields', 'signers', 'skipped'],
   table: ['epoch', 'resultRoot', 'rows', 'undecidedKeys'],
   partitions: ['epoch', 'cut', 'root', 'totals', 'skipped'],
 };

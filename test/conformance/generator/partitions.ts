@@ -8,7 +8,7 @@ import type { Consortium } from '../../../src/virtual/consortium.js';
 import { ACCOUNTS, bytesOf, consortiumOf, four, solo } from '../signing.js';
 import { spliced, vectorsOf } from './describe.js';
 import { linked } from './histories.js';
-import { resolvedBy, sealOf } from './seals.js';
+import { resolvedBy, sealOf } from './seal-builder.js';
 
 const { vectors, valid, wellSigned, damaged } = vectorsOf('partitions');
 export const partitionsVectors = vectors;
@@ -137,7 +137,8 @@ for (const [name, code, reason, input] of [
   ['item-member', MALFORMED, 'An item has an unknown member.', withItem({ note: 'audited' })],
   ['unsigned-member', MALFORMED, 'The document has an unknown member.', withSummary({ note: 'audited' })],
   ['format', MALFORMED, 'The format is that of a seal.', withSummary({ format: 'concordat-seal' })],
-  ['version', 'VERSION_UNSUPPORTED', 'The version is unknown.', withSummary({ version: 2 })],
+  ['version-0', 'VERSION_UNSUPPORTED', 'The version is 0.', withSummary({ version: 0 })],
+  ['version-2', 'VERSION_UNSUPPORTED', 'The version is 2.', withSummary({ version: 2 })],
 ] as const)
   damaged(name, code, reason, input, 'partitions');
 

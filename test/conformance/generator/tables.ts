@@ -15,7 +15,7 @@ import { bytesOf, consortiumOf, four, guarded, range, solo, typed } from '../sig
 import { vectorsOf } from './describe.js';
 import { knownOprf, oneShareTranscript } from './forgeries.js';
 import { longRows, rowOfLength } from './long-rows.js';
-import { resolvedBy, sealOf } from './seals.js';
+import { resolvedBy, sealOf } from './seal-builder.js';
 
 const { vectors, valid, wellSigned, damaged } = vectorsOf('table');
 export const tableVectors = vectors;
@@ -255,12 +255,13 @@ for (const [name, reason, input] of [
   ],
 ] as const)
   damaged(name, REFUSED, reason, input);
-damaged(
-  'version',
-  'VERSION_UNSUPPORTED',
-  'The version of the tree is unknown.',
-  edited(one, 'tree', lineOf(2), lineOf(3)),
-);
+for (const version of [1, 3])
+  damaged(
+    `version-${version}`,
+    'VERSION_UNSUPPORTED',
+    `The version of the tree is ${version}.`,
+    edited(one, 'tree', lineOf(2), lineOf(version)),
+  );
 damaged('false-seal', 'SEAL_RESULT_INVALID', 'The seal has the signature of another result.', {
   ...one,
   seal: { ...one.seal, canonical: one.seal.canonical.slice(0, -194) + mixed.seal.canonical.slice(-194) },
