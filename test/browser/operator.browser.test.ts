@@ -2,6 +2,7 @@ import { cpSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { writeEvidenceFile } from '../../src/node/storage/evidence-file.js';
 import { launchChromium } from '../../tools/chromium.mjs';
 import { HOSTILE, served, TOKEN } from '../node/operator/served.js';
 
@@ -24,7 +25,8 @@ const violations = () =>
 beforeAll(async () => {
   bank = await served();
   for (let epoch = 1; epoch < 12; epoch++) addEpoch(epoch);
-  bank.folder.alter('000010/seal.json', { evidence: [{ accused: 'bank-1', kind: 'two-commits' }] });
+  writeEvidenceFile(bank.folder.path, bank.manifest, bank.proofAgainst(1));
+  bank.folder.write('evidence/earlier.json', { consortiumId: '00', accused: 'bank-9', kind: 'bad-slices' });
   bank.monitor.output({ type: 'suspected', epoch: 11, bank: 1, reason: HOSTILE });
   browser = await launchChromium();
   const context = await browser.newContext();

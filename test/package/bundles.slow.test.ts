@@ -132,7 +132,7 @@ describe('concordat/verify', async () => {
   });
 
   it.each(['concordat', 'concordat/verify'])(
-    'verifySeal of %s takes at most 96 kB in one file, with all checks of evidence',
+    'verifySeal of %s takes at most 96 kB in one file',
     async (entry) => {
       await bundle(project, `export { isConcordatError, verifySeal } from '${entry}';`, directory);
       expect(gzippedSize(directory, ['main.js'])).toBeLessThanOrEqual(MAX_VERIFY_SEAL_IN_ONE_FILE);

@@ -36,6 +36,7 @@ export type EvidenceError = {
   readonly code: 'EVIDENCE_INVALID';
   /** The check that failed. */
   readonly reason:
+    | 'other-manifest'
     | 'unknown-bank'
     | 'not-unique'
     | 'not-in-conflict'

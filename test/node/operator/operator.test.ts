@@ -9,6 +9,7 @@ import { MAX_LABELS, MAX_NOTICES, Monitor } from '../../../src/node/operator/mon
 import { type HttpRoute, json } from '../../../src/node/operator/panel.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
 import { describePendingChange } from '../../../src/node/service/pending-change.js';
+import { writeEvidenceFile } from '../../../src/node/storage/evidence-file.js';
 import { replicationRoutes } from '../../../src/replication/node/replication-api.js';
 import { HOSTILE, served, TOKEN } from './served.js';
 
@@ -226,5 +227,39 @@ describe('the view', () => {
     expect(monitor.notices).toHaveLength(MAX_NOTICES + 1);
     expect([monitor.notices[0]!.count, monitor.notices.at(-1)!.text]).toEqual([2, 'grave']);
     expect(monitor.linkRefusals.get('other')).toBe(500 - MAX_LABELS);
+  });
+});
+
+describe('the evidence on the page', () => {
+  afterEach(() => rmSync(bank.folder.at('evidence'), { recursive: true, force: true }));
+  const rowsOf = (markup: string) =>
+    markup
+      .slice(markup.indexOf('id="evidence"'))
+      .split('</table>')[0]!
+      .split('<tr')
+      .slice(2)
+      .map((row) => `<${row}`.replaceAll(/(<[^>]*>|\s)+/g, ' ').trim());
+
+  it('names each bank once, from the files of all manifests and from the log', async () => {
+    const [written, unwritten] = [bank.proofAgainst(1), bank.proofAgainst(2)];
+    Object.assign(bank.node.status, { evidence: [written, unwritten] });
+    writeEvidenceFile(bank.folder.path, bank.manifest, written);
+    bank.folder.write('evidence/x.json', { consortiumId: '00', accused: 'bank-0', kind: 'two-commits' });
+    expect(rowsOf(await view())).toEqual([
+      expect.stringMatching(/^bank-1 signed two different .* in force evidence.\w{16}-1.json$/),
+      expect.stringMatching(/^bank-0 .* an earlier one evidence.x.json$/),
+      expect.stringMatching(/^bank-2 .* in force only in this node’s log$/),
+    ]);
+  });
+
+  it('counts only members as faulty, and lists a damaged file', async () => {
+    writeEvidenceFile(bank.folder.path, bank.manifest, bank.proofAgainst(1));
+    bank.folder.write('evidence/y.json', { consortiumId: '00', accused: HOSTILE, kind: HOSTILE });
+    bank.folder.write('evidence/z.json', '{');
+    const markup = await view();
+    expect(markup).not.toContain(HOSTILE);
+    expect(rowsOf(markup)).toHaveLength(3);
+    expect(rowsOf(markup)[2]).toContain('cannot be read');
+    expect(markup.replaceAll(/<[^>]*>/g, ' ')).toMatch(/\b1\s+proven faulty|proven faulty\s+1\b/);
   });
 });

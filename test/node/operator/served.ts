@@ -4,6 +4,7 @@ import { Monitor, type NodeStatus } from '../../../src/node/operator/monitor.js'
 import type { Panel } from '../../../src/node/operator/panel.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
 import { epochsPanel } from '../../../src/node/reconciliation/epochs-panel.js';
+import type { Evidence } from '../../../src/protocol/evidence/format.js';
 import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
 import { wholeTableFiles } from '../../../src/report/files/tree-file.js';
 import { replaceDirectory } from '../../../src/system/output.js';
@@ -28,6 +29,19 @@ export async function served(...others: Panel[]) {
     new Map([...bankFiles({ manifest, bank: 'bank-3', sealed }), ...wholeTableFiles(sealed.outcome!)]),
   );
   const node = { now: 0, asked: 0, status: {} as Partial<NodeStatus> };
+  /** Returns a proof that a bank has signed two votes in one slot. */
+  const proofAgainst = (accused: number): Evidence => {
+    const [first, second] = [1, 2].map((byte) => {
+      const statement = {
+        type: 'commit',
+        epoch: 0,
+        slot: { view: 0, index: 0 },
+        body: Uint8Array.of(byte),
+      } as const;
+      return { statement, signature: fixture.sign(accused, statement) };
+    });
+    return { kind: 'equivocation', accused, first: first!, second: second! };
+  };
   const monitor = new Monitor(
     'bank-3',
     () => ({ manifest, epoch: 1, linked: ['bank-0', 'bank-1'], ...node.status }),
@@ -64,5 +78,5 @@ export async function served(...others: Panel[]) {
       },
     );
   const close = () => server.close().then(() => folder.remove());
-  return { node, manifest, monitor, sealed, folder, options, url: server.url, ask, close };
+  return { node, manifest, monitor, sealed, proofAgainst, folder, options, url: server.url, ask, close };
 }

@@ -119,6 +119,20 @@ describe('evidence', () => {
     }
   });
 
+  it('is valid for two commitments only if they are of one run', () => {
+    const commitment = (run: number, rest: number) =>
+      signedBy(2, statement('commitment', { slot: null, body: Uint8Array.of(0x81, 0, run, rest) }));
+    const first = commitment(1, 0);
+    expect(reasonOf({ ...proof('commitment'), first, second: commitment(1, 1) })).toBe('holds');
+    expect(reasonOf({ ...proof('commitment'), first, second: commitment(2, 1) })).toBe('not-in-conflict');
+  });
+
+  it('is invalid if the accused signed one of the statements in another consortium', () => {
+    const good = proof('proposal');
+    const second = signedBy(2, good.second.statement, foreign);
+    expect(reasonOf({ ...good, second })).toBe('signature');
+  });
+
   it('accuses nobody but the bank that signed both', () => {
     for (const type of UNIQUE) {
       const good = proof(type);
