@@ -63,9 +63,8 @@ export function sketchError(detail: SketchError): never {
  *
  * Each function is SipHash-2-4 with 128 bits of output, under its own subkey.
  *
- * The sketch key is revealed only after records are fixed,
- * so whoever chose the records cannot make items collide or make their XOR vanish. This does not hold against
- * the leader, who knows the key earlier: SipHash gives no protection against a holder of its key. Once the
+ * Records that were chosen without the sketch key collide, or have an XOR that vanishes, only by chance. SipHash gives no
+ * protection against a holder of its key: the leader, and any bank while a slow bank has yet to fix its records. Once the
  * key is public, a version digest relies on the underlying 256-bit record digest being a SHA-256 output
  * rather than a free choice.
  */
