@@ -2,7 +2,12 @@ import { defaultSuite } from '../../src/consortium/signing/suite.js';
 import { loadBls } from '../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { MIN_COVERAGE, runBarrier } from './barrier/run.js';
-import { type BarrierScenario, drawBarrierScenario, smallerBarrierScenarios } from './barrier/scenario.js';
+import {
+  type BarrierScenario,
+  drawBarrierScenario,
+  smallerBarrierScenarios,
+  withChange,
+} from './barrier/scenario.js';
 import { budgetCampaign } from './budget/run.js';
 import type { Campaign } from './campaign.js';
 import { ConsensusCampaign } from './consensus/run.js';
@@ -79,6 +84,8 @@ async function epochs(banks?: number, isGuarded = false): Promise<Campaign<Scena
         'a lost disk': verdict.lost > 0,
         'a history sync': verdict.caughtUp > 0,
         'a reconfiguration': verdict.reconfigured,
+        'a stop in a begun epoch': verdict.stoppedBegunEpoch,
+        'an attack on a reconfiguration': verdict.reconfigured && verdict.acted.has('forge-stop'),
         'disputed keys': verdict.disputed,
         'a seal of a later run': verdict.laterRun,
         'a locked value of an earlier run': verdict.earlierRun,
@@ -100,6 +107,9 @@ async function epochs(banks?: number, isGuarded = false): Promise<Campaign<Scena
       'the guarded profile': 0.1,
       'a view change': 0.3,
       'a crash and restart': 0.2,
+      'a reconfiguration': 1 / 3,
+      'a stop in a begun epoch': 0.05,
+      'an attack on a reconfiguration': 0.08,
       'disputed keys': 0.2,
       'a seal of a later run': 0.05,
       'a locked value of an earlier run': 0.01,
@@ -161,7 +171,7 @@ function decisions(): Campaign<DecisionScenario> {
 async function barrier(banks?: number): Promise<Campaign<BarrierScenario>> {
   const cryptography = await loadCryptography();
   return {
-    draw: (seed) => drawBarrierScenario(seed, banks ?? drawSize(seed, 0.25)),
+    draw: (seed) => withChange(drawBarrierScenario(seed, banks ?? drawSize(seed, 0.25))),
     run: (scenario) => runBarrier(scenario, cryptography),
     smaller: smallerBarrierScenarios,
     maxShrinkRuns: 15,

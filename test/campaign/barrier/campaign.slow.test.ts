@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { attack, cryptography, SCENARIOS } from '../../mutation/attacks/barrier-nodes.js';
 import { IS_LONG } from '../../sweep.js';
 import { runBarrier } from './run.js';
-import { drawBarrierScenario } from './scenario.js';
+import { drawBarrierScenario, withChange } from './scenario.js';
 
 /** In this seed the faults end in view 6, so the views outlast every wait of the barrier. */
 const LATE_VIEW = 900045;
@@ -12,6 +12,8 @@ const HELD_START = 910006;
 const WITHDRAWN_WHILE_HELD = 5400420;
 /** In this seed such a withdrawn run starts only after its records have passed the age limit. */
 const EXPIRED_WHILE_HELD = 8000189;
+/** In this seed a Byzantine bank shows its consent to some banks only. */
+const SPLIT_STOP = 1;
 const SEEDS = [
   HELD_START,
   WITHDRAWN_WHILE_HELD,
@@ -25,5 +27,13 @@ describe('the start barrier and the reconfiguration handshake of whole nodes', (
   it.each(SEEDS)('keep them under the faults of seed %i', async (seed) => {
     const { violations } = await runBarrier(drawBarrierScenario(seed), await cryptography());
     expect(violations).toEqual([]);
+  });
+
+  it('keep them if a Byzantine bank attacks a change of manifest', async () => {
+    const { violations, coverage } = await runBarrier(
+      withChange(drawBarrierScenario(SPLIT_STOP)),
+      await cryptography(),
+    );
+    expect([violations, coverage['an attack on a reconfiguration']]).toEqual([[], true]);
   });
 });

@@ -33,7 +33,9 @@ export const MIN_COVERAGE = {
   'a catch-up': 0.15,
   'a reported stall': 0.15,
   'a missed scheduled time': 0.15,
-  'a reconfiguration': 0.15,
+  'a reconfiguration': 1 / 3,
+  'an attack on a reconfiguration': 0.1,
+  'a stop in a begun epoch': 0.05,
   'a forwarded reconfiguration': 0.03,
 };
 
@@ -209,7 +211,9 @@ export class BarrierSimulation {
       !scenario.isUnanimous || isIdle || checker.successor !== null,
       () => 'termination: the successor to which all operators consent is not in force',
     );
-    if (checker.successor) this.facts.add('a reconfiguration');
+    if (!checker.successor) return;
+    this.facts.add('a reconfiguration');
+    if (scenario.byzantine.includes('split-stop')) this.facts.add('an attack on a reconfiguration');
   }
 
   /**

@@ -16,9 +16,9 @@ export const nameOf = (bank: number): string => `bank-${bank}`;
 export const isDuring = ({ fromMs, untilMs }: Omit<Outage, 'bank'>, time: number): boolean =>
   fromMs <= time && time < untilMs;
 
-export const STRATEGIES = ['silent', 'random', 'agree', 'ladder', 'stall', 'ahead', 'forge'] as const;
+const STRATEGIES = ['silent', 'random', 'agree', 'ladder', 'stall', 'ahead', 'forge'] as const;
 /** The behaviour of a Byzantine bank; `byzantine-bank.ts` describes each. */
-export type Strategy = (typeof STRATEGIES)[number];
+export type Strategy = (typeof STRATEGIES)[number] | 'split-stop';
 
 /** A period at one bank. */
 export interface Outage {
@@ -174,6 +174,20 @@ export function drawBarrierScenario(seed: number, fixedSize?: number): BarrierSc
     unstable: drawInstability(healMs - 20 * DELTA, DELTA, random),
     phaseMs: trigger === 'schedules' ? 0 : random.pick([0, 3000]),
   };
+}
+
+/**
+ * Adds a change of manifest to most scenarios without one. Its consents arrive while the faults last, so they meet an
+ * epoch at any stage. Half of the Byzantine banks attack a change. The regression tests pin seeds as they are before this step.
+ */
+export function withChange(scenario: BarrierScenario): BarrierScenario {
+  const { seed, honest, healMs, placements } = scenario;
+  const random = new Random(seed).fork('change');
+  if (placements.length === 0 && random.chance(0.3)) return scenario;
+  const byzantine = scenario.byzantine.map((strategy) => (random.chance(0.5) ? 'split-stop' : strategy));
+  if (placements.length > 0) return { ...scenario, byzantine };
+  const added = honest.map((_, bank) => ({ bank, atMs: random.int(healMs), successor: 1 }));
+  return { ...scenario, byzantine, isUnanimous: true, placements: added.sort((a, b) => a.atMs - b.atMs) };
 }
 
 /** Yields the scenario with one fault less. */

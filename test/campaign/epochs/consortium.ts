@@ -2,18 +2,21 @@ import type { VoteRoute } from '../../../src/consortium/consensus/committee.js';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import type { ReconfigurationSignature } from '../../../src/consortium/reconfiguration/reconfiguration.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
+import type { MachineInput } from '../../../src/protocol/machine/effects.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import type { SimulatedConsortiumOptions } from '../../../src/sim/hosts/consortium-options.js';
 import { DEFAULT_PATIENCE, SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import type { CheckerFacts } from '../../../src/sim/invariants/facts.js';
 import type { BankProcess, BankProcessOptions } from '../../../src/virtual/bank-process.js';
+import type { EpochRecord } from '../../../src/virtual/epoch-record.js';
 import { isTimely } from '../../../src/virtual/network.js';
 import type { CrashPoint } from '../../../src/virtual/process.js';
 import type { TraceEvent } from '../../../src/virtual/trace.js';
 import type { NodeEffects } from '../../../src/virtual/world.js';
 import { CrashingBank } from './crashing-bank.js';
 import { withSecretSharing, withVoteRoute } from './routes.js';
+import type { StopPlan } from './scenario.js';
 import { StorageLossChecker } from './storage-loss-checker.js';
 
 /** The options of a {@link CampaignConsortium}. */
@@ -48,6 +51,12 @@ export class CampaignConsortium extends SimulatedConsortium {
   readonly #reportedSeals = new Set<string>();
   /** The reply to the latest call of `signReconfiguration`. */
   #reconfigurationSignature: ReconfigurationSignature | null = null;
+  /** The plan of the current epoch, if the banks are to want a stop before it. */
+  #stopPlan: StopPlan | null = null;
+  /** The honest banks that have decided to stop. */
+  readonly #stopped = new Set<number>();
+  /** The epochs in which an honest bank has decided a draft. */
+  readonly #agreed = new Set<number>();
 
   constructor(
     protected override readonly options: CampaignConsortiumOptions,
@@ -75,6 +84,41 @@ export class CampaignConsortium extends SimulatedConsortium {
   protected override startBanks(isFirstStart: boolean): void {
     if (isFirstStart && this.#fetchesFirst) this.#fetchInheritedBase();
     super.startBanks(isFirstStart && !this.#fetchesFirst);
+    for (const [bank, deltas] of this.#stopPlan?.consentsAt.entries() ?? [])
+      this.#wantStop(bank, this.epoch, Math.round(deltas * this.options.network.deltaMs));
+  }
+
+  protected override startBank(bank: number, dataset?: Dataset, run?: number): void {
+    if (this.#stopPlan?.begins !== false) super.startBank(bank, dataset, run);
+  }
+
+  /** Tells a bank to stop before an epoch. It repeats that in every Δ, as a node does, because a restart forgets it. */
+  #wantStop(bank: number, epoch: number, afterMs: number): void {
+    this.world.schedule(afterMs, () => {
+      if (epoch !== this.epoch || !this.#stopPlan) return;
+      // A machine takes this input only from its barrier, which these banks lack.
+      const input = { type: 'want-stop', epoch, isWanted: true } as unknown as MachineInput;
+      if (!this.world.isDown(bank)) this.virtualBanks.step(bank, input);
+      this.#wantStop(bank, epoch, this.options.network.deltaMs);
+    });
+  }
+
+  /**
+   * Runs an epoch before which the banks want to stop.
+   * @returns null if all honest banks have stopped, and otherwise the record of the epoch
+   */
+  stopOrRunEpoch(datasets: readonly Dataset[], plan: StopPlan): EpochRecord | null {
+    const haveStopped = () => this.honest.every((bank) => this.#stopped.has(bank));
+    this.#stopPlan = plan;
+    const finish = this.startEpoch(datasets, haveStopped);
+    const record = haveStopped() ? null : finish();
+    this.#stopPlan = null;
+    this.stopBanks(Infinity);
+    // A bank may have crashed after its decision, and must be back in order to sign.
+    const { network, patience = DEFAULT_PATIENCE } = this.options;
+    const until = () => this.honest.every((bank) => !this.world.isDown(bank));
+    if (!record && !until()) this.runWorld({ until, maxTimeMs: this.now + patience * network.deltaMs });
+    return record;
   }
 
   /** Also ends the crashes at their time limit, and at the end of an epoch, where `elapsed` is infinite. */
@@ -145,6 +189,18 @@ export class CampaignConsortium extends SimulatedConsortium {
     super.onOutput(bank, output);
     if (output.type === 'reconfiguration-signed') this.#reconfigurationSignature = output.signed;
     if (output.type === 'sealed' && this.honest.includes(bank)) this.#noteSealed(bank, output.epoch);
+    if ((output.type === 'agreed' || output.type === 'stop-decided') && this.honest.includes(bank))
+      this.#checkDecision(bank, output);
+  }
+
+  /** Checks that banks stop only if they were told to, and never in an epoch that has a draft decided. */
+  #checkDecision(bank: number, { type, epoch }: { readonly type: string; readonly epoch: number }): void {
+    const { violations } = this.checker;
+    if (type === 'agreed') this.#agreed.add(epoch);
+    else if (this.#stopPlan && epoch === this.epoch) this.#stopped.add(bank);
+    else if (this.#stopped.size === 0) violations.push(`validity: epoch ${epoch}: a stop has no consent`);
+    if (this.#stopped.size > 0 && this.#agreed.has(this.epoch))
+      violations.push(`agreement: epoch ${epoch}: both a draft and a stop are decided`);
   }
 
   /** Records a seal. A bank that first reports the seal of an earlier epoch has caught up. */

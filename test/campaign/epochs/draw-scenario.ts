@@ -10,9 +10,15 @@ import { farNetwork } from '../worst-case-networks.js';
 import { BASE_STRATEGIES, withHistory } from './history.js';
 import { idsOf } from './inputs.js';
 import { withChangeTo, withGuardedProfile, withPrivateProfile } from './profiles.js';
-import { drawCrashes, drawRecovery } from './recovery.js';
+import { drawCrashes, drawReconfiguration, drawRecovery } from './recovery.js';
 import { withRuns } from './runs.js';
-import { type ByzantineBank, honestOf, profileIn, type Scenario } from './scenario.js';
+import {
+  type ByzantineBank,
+  honestOf,
+  profileIn,
+  type ReconfigurationPlan,
+  type Scenario,
+} from './scenario.js';
 
 /** Small consortia more often: they run faster, and f = 1 has its own corners. */
 const SIZES = [4, 4, 4, 4, 4, 4, 4, 4, 4, 4, 5, 5, 5, 6, 6, 7, 7, 7, 7, 10];
@@ -24,7 +30,7 @@ const PRIVATE_SHARE = 1 / 3;
 const GUARDED_SHARE = 0.4;
 /** The share of scenarios that require proofs of statistics. */
 const PROOFS_SHARE = 0.1;
-/** The share of scenarios whose epochs have several runs. Those with a reconfiguration have none. */
+/** The share of scenarios whose epochs have several runs. Those that are first drawn with a reconfiguration have none. */
 const RUNS_SHARE = 0.25;
 /** The share of scenarios with a history, by absence rule. Under `abstain` every epoch starts from the empty base. */
 const HISTORY_SHARES = { vote: 0.85, abstain: 0.1 };
@@ -101,6 +107,10 @@ const ON_DISPUTES = [...BEFORE_DECISION, ...AFTER_DECISION];
 const ON_DEALING = ['corrupt-slices', 'split-slices', 'bad-shares', 'withhold-slices'];
 /** The share of scenarios in which Byzantine banks hold minority versions. */
 const MINORITY_SHARE = 0.5;
+/** The share of the scenarios without a reconfiguration that get one, if they allow it. */
+const ADDED_CHANGES_SHARE = 0.8;
+/** The share of the scenarios with a stop in which the Byzantine banks also attack it. */
+const STOP_ATTACKS_SHARE = 0.5;
 /** The number of consecutive losses that Δ allows for on lossy links. */
 const LOSSES_IN_DELTA = 3;
 
@@ -122,7 +132,32 @@ export function variantOf(scenario: Scenario): string {
  * @param isGuarded whether the first manifest or its successor must be `guarded`
  */
 export function drawEpochScenario(seed: number, banks?: number, isGuarded = false): Scenario {
-  return withMinorityVersions(drawUnderAnyProfile(seed, banks, isGuarded));
+  return withStop(withMinorityVersions(drawUnderAnyProfile(seed, banks, isGuarded)));
+}
+
+/** Adds a reconfiguration to most scenarios that allow one, and lets consensus choose the epoch of every uncontested one. */
+function withStop(scenario: Scenario): Scenario {
+  const random = new Random(scenario.seed).fork('stop');
+  const plan = scenario.reconfiguration ?? drawAddedChange(scenario, random.fork('change'));
+  if (!plan || plan.late.length > 0) return scenario;
+  const spread = random.pick([1, 4, 10]);
+  const consentsAt = Array.from({ length: scenario.banks }, () => random.int(10 * spread) / 10);
+  const stopping = {
+    ...scenario,
+    reconfiguration: { ...plan, stop: { begins: random.chance(0.7), consentsAt } },
+    ...(scenario.oprf && { oprf: { ...scenario.oprf, maySitOut: false } }),
+  };
+  return random.chance(STOP_ATTACKS_SHARE) ? withStrategy(stopping, 'forge-stop') : stopping;
+}
+
+/** Draws a reconfiguration, unless some honest bank could not sign it or take part under the successor. */
+function drawAddedChange(scenario: Scenario, random: Random): ReconfigurationPlan | null {
+  const { outages, crashes, provenRows, outlier, authority = [] } = scenario;
+  const isAllowed = !outages && !provenRows && outlier === undefined && !crashes.some(({ disk }) => disk);
+  if (!isAllowed || !random.chance(ADDED_CHANGES_SHARE)) return null;
+  const plan = drawReconfiguration(scenario, random);
+  const ids = idsOf(scenario.banks);
+  return { ...plan, leaving: plan.leaving.filter((bank) => !authority.includes(ids[bank]!)), late: [] };
 }
 
 /** In some scenarios, gives the Byzantine banks versions of their own, and one or two more strategies, against the disputes. */

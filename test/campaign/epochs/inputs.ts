@@ -36,7 +36,8 @@ function boundOf({ outlier: _, ...scenario }: Scenario, room: number): number {
   const honest = honestOf(banks, byzantine);
   // Under `private`, all runs of an epoch have the same datasets.
   const runsWithNewData = scenario.oprf ? [] : (scenario.runs ?? []).slice(1);
-  const counts = Array.from({ length: epochs + 1 }, (_, epoch) => {
+  // A draft may be decided in place of a stop, which adds an epoch.
+  const counts = Array.from({ length: epochs + (scenario.reconfiguration?.stop ? 2 : 1) }, (_, epoch) => {
     const { datasets } = datasetsOf(scenario, epoch);
     const later = runsWithNewData.map((_, i) => runDatasetsOf(scenario, epoch, i + 1));
     return Math.max(

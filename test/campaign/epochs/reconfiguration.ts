@@ -172,7 +172,7 @@ export class ReconfigurationRun {
     const byzantine = scenario.byzantine
       .filter(({ bank }) => staying.includes(bank))
       .map((each) => ({ ...each, bank: staying.indexOf(each.bank) }));
-    const { outages, reconfiguration, ...rest } = scenario;
+    const { outages, reconfiguration, runs, undecidedViews, ...rest } = scenario;
     const banks = ids.length;
     const calm = { partitions: [], unstable: null, crashes: [], healsAtMs: 0 };
     const next: Scenario = {

@@ -9,6 +9,7 @@ import { type BankKeys, createConsortium, drawKeys } from '../../../src/virtual/
 import type { EpochRecord, OprfRecord } from '../../../src/virtual/epoch-record.js';
 import { Random } from '../../../src/virtual/random.js';
 import { violationOf } from '../campaign.js';
+import { forgeStop } from '../forge-stop.js';
 import { ResolutionChecker, type ResolutionSituation } from '../resolution/checker.js';
 import { slowestNetwork } from '../worst-case-networks.js';
 import { BaseCoverage, type BaseSituation } from './base-coverage.js';
@@ -20,7 +21,7 @@ import { hideDecision } from './hide-decision.js';
 import { datasetsOf, idsOf, parametersOf } from './inputs.js';
 import { type Configuration, ReconfigurationRun } from './reconfiguration.js';
 import { plannedRuns } from './runs.js';
-import { honestOf, profileIn, type Scenario } from './scenario.js';
+import { honestOf, profileIn, type Scenario, type StopPlan } from './scenario.js';
 import { createTrackedAdversary } from './tracking.js';
 
 /** The result of one scenario. */
@@ -39,6 +40,8 @@ export interface EpochVerdict {
   readonly caughtUp: number;
   /** Whether an epoch followed under another manifest. */
   readonly reconfigured: boolean;
+  /** Whether the banks stopped for that manifest in an epoch that they had begun. */
+  readonly stoppedBegunEpoch: boolean;
   /** Whether that epoch started from the table of the previous manifest. */
   readonly keptTable: boolean;
   /** Whether keys were disputed. */
@@ -73,6 +76,7 @@ export class EpochCampaign {
   readonly #suite: Suite;
   readonly #keys: BankKeys[] = [];
   #reconfigured = false;
+  #stoppedBegunEpoch = false;
   #keptTable = false;
   #earlierRun = false;
   #situations = new Set<BaseSituation>();
@@ -91,6 +95,7 @@ export class EpochCampaign {
     private readonly patience = PATIENCE,
     private readonly customStrategies: Readonly<Record<string, Adversary>> = {
       'hide-decision': hideDecision,
+      'forge-stop': forgeStop,
     },
     private readonly keysOf = (name: string): BankKeys => drawKeys(suite.bls, new Random(name)),
   ) {
@@ -102,6 +107,7 @@ export class EpochCampaign {
     const records: EpochRecord[] = [];
     const acted = new Set<string>();
     this.#reconfigured = false;
+    this.#stoppedBegunEpoch = false;
     this.#keptTable = false;
     this.#earlierRun = false;
     this.#situations = new Set();
@@ -127,6 +133,7 @@ export class EpochCampaign {
       resolutions: this.#resolutions,
       oprf: records.flatMap(({ oprf }) => oprf ?? []),
       reconfigured: this.#reconfigured,
+      stoppedBegunEpoch: this.#stoppedBegunEpoch,
       keptTable: this.#keptTable,
       strategies: new Set(scenario.byzantine.flatMap(({ strategies }) => strategies)),
       acted,
@@ -156,13 +163,33 @@ export class EpochCampaign {
       const { datasets } = datasetsOf(scenario, epochs);
       return [...violations, ...change.contest(reconfiguration.late, datasets)];
     }
+    if (reconfiguration.stop)
+      violations.push(...this.#stop(simulation, scenario, reconfiguration.stop, records));
+    if (violations.length > 0) return violations;
     const { term, faults } = change.agree();
     if (!term || faults.length > 0) return [...violations, ...faults];
     const next = new CampaignConsortium(this.#optionsOf(term, acted), simulation);
-    violations.push(...this.#runEpochs(next, term.scenario, epochs, 1, records));
+    violations.push(...this.#runEpochs(next, term.scenario, term.chain!.epoch, 1, records));
     this.#reconfigured = true;
     this.#keptTable = term.chain!.base !== null;
     return [...violations, ...change.follow(next), ...change.checkOlderBases(next, term.chain!)];
+  }
+
+  /** Lets the banks stop before their next epoch or, if a draft wins that one, before the one after it. */
+  #stop(
+    simulation: CampaignConsortium,
+    scenario: Scenario,
+    plan: StopPlan,
+    records: EpochRecord[],
+  ): string[] {
+    const attempt = (epoch: number, begins: boolean) =>
+      simulation.stopOrRunEpoch(datasetsOf(scenario, epoch).datasets, { ...plan, begins });
+    const record = attempt(scenario.epochs, plan.begins);
+    this.#stoppedBegunEpoch = plan.begins && !record;
+    if (record) records.push(record);
+    // No honest bank begins an epoch while it wants to stop, so no draft can win again.
+    const hasStopped = !record || (record.complete && !attempt(scenario.epochs + 1, false));
+    return [...(hasStopped ? [] : ['termination: the banks do not stop']), ...simulation.checker.violations];
   }
 
   /**

@@ -134,6 +134,16 @@ export interface ReconfigurationPlan {
    * the successor.
    */
   readonly late: readonly number[];
+  /** Lets consensus choose the successor's first epoch, as nodes do. It excludes `late`. */
+  readonly stop?: StopPlan;
+}
+
+/** The way in which banks come to want a stop. If a draft is decided instead, they stop before the next epoch. */
+export interface StopPlan {
+  /** Whether the banks also begin the epoch. Otherwise they join its consensus without records. */
+  readonly begins: boolean;
+  /** For each bank, the time from which it sees a quorum of consents, in Δ after the epoch is due. */
+  readonly consentsAt: readonly number[];
 }
 
 /** Returns the profile of a scenario's first manifest. */

@@ -62,7 +62,7 @@ export interface NodeScenario {
   readonly slowLinks?: { readonly bytesPerSecond: number; readonly extraRows: number } | undefined;
   /** The amount by which each bank's wall clock is ahead. */
   readonly skewsMs: readonly number[];
-  readonly byzantine: { readonly bank: string; readonly strategy: AdversaryName } | null;
+  readonly byzantine: { readonly bank: string; readonly strategy: AdversaryName | 'forge-stop' } | null;
   /** The honest bank that has a wrong value in epoch 1, if any. */
   readonly mistaken: string | null;
   /** A reconcile function that takes `afterMs`, and has a fault at some banks. */
@@ -149,6 +149,16 @@ export function drawNodeScenario(seed: number, size?: number): NodeScenario {
     faults,
     healMs,
   };
+}
+
+/** Gives half of the scenarios with a change of manifest a Byzantine bank that attacks it, unless a bank loses its log. */
+export function withAttackOnChange(scenario: NodeScenario): NodeScenario {
+  const { seed, banks, changes, faults, byzantine, mistaken } = scenario;
+  const random = new Random(seed).fork('attack on change');
+  const losesLog = faults.some(({ type }) => type === 'lost-disk' || type === 'restored-backup');
+  if (changes.length === 0 || losesLog || !random.chance(0.5)) return scenario;
+  const bank = byzantine?.bank ?? mistaken ?? random.pick(banks);
+  return { ...scenario, byzantine: { bank, strategy: 'forge-stop' } };
 }
 
 /**

@@ -351,7 +351,7 @@ describe('attacks on the OPRF', () => {
     const strategies = drawn.flatMap(({ byzantine }) => byzantine.flatMap((bank) => bank.strategies));
     const elsewhere: readonly string[] = [...ON_OPENINGS, ...ON_RESOLUTIONS];
     const applicable = Object.keys(adversaries).filter((name) => !elsewhere.includes(name));
-    expect(new Set(strategies)).toEqual(new Set([...applicable, 'hide-decision']));
+    expect(new Set(strategies)).toEqual(new Set([...applicable, 'hide-decision', 'forge-stop']));
   });
 });
 
