@@ -1,7 +1,7 @@
 // Explores the models within larger bounds than the tests do, and prints the counts. See docs/explanation/testing.md.
 //
 //   node tools/run.mjs test/model/main.ts            runs all parts
-//   node tools/run.mjs test/model/main.ts PART…      runs some: consensus, reduction, removals, inclusion, runs, base, barrier, oprf-key, holder-threshold, slices, recovery, resolution
+//   node tools/run.mjs test/model/main.ts PART…      runs some: consensus, reduction, removals, inclusion, runs, base, barrier, stop, oprf-key, holder-threshold, slices, recovery, resolution
 //   node tools/run.mjs test/model/main.ts golden     writes the counterexample for each removed rule to test/golden
 
 import { writeFileSync } from 'node:fs';
@@ -28,6 +28,7 @@ import { RUN_WEAKENINGS, searchRuns } from './runs/search.js';
 import { checkBaseRows, checkClaims } from './slices/claims.js';
 import { checkAttestationsToAll, checkLists } from './slices/lists.js';
 import { checkReveals } from './slices/reveals.js';
+import { searchStop } from './stop/search.js';
 import { withChange, withoutRule } from './traces.js';
 
 const BOUNDS: readonly (readonly [banks: number, faults: number, views: number, slots: number])[] = [
@@ -168,6 +169,18 @@ const parts: Record<string, () => void | Promise<void>> = {
       report(`the start barrier: ${name}`, () => {
         const { states, bankStates, violation } = searchBarrier(bounds);
         return { counts: `${states} states, ${bankStates} of a bank`, failure: violation };
+      });
+  },
+
+  stop() {
+    for (const [banks, views, slots] of [
+      [4, 2, 1],
+      [4, 1, 2],
+      [5, 1, 1],
+    ] as const)
+      report(`a stop beside a draft: n = ${banks}, ${views} views of ${slots} slots`, () => {
+        const { states, found } = searchStop({ banks, faults: 1, views, slots });
+        return { counts: `${states} states`, failure: found };
       });
   },
 

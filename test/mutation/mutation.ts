@@ -76,6 +76,7 @@ export interface ScriptedCampaign {
     | 'restart'
     | 'positions'
     | 'setup'
+    | 'stop'
     | 'voting';
   /** The attack's title, or its beginning. */
   readonly attack: string;

@@ -12,6 +12,7 @@ import { oprf } from './mutations/oprf.mjs';
 import { recovery } from './mutations/recovery.mjs';
 import { recoveryChecks } from './mutations/recovery-checks.mjs';
 import { resolution } from './mutations/resolution.mjs';
+import { stop } from './mutations/stop.mjs';
 import { validity } from './mutations/validity.mjs';
 
 /** The mutations, by the guarantee or the feature whose rules they break. Their members are described in mutation.ts. */
@@ -23,6 +24,7 @@ export const MUTATIONS_BY_SUBJECT = {
   Confidentiality: confidentiality,
   Freshness: freshness,
   'Recovery and reconfiguration': recovery,
+  'The stop for a change of manifest': stop,
   'The checks of a recovery': recoveryChecks,
   'The OPRF': oprf,
   'The OPRF key': dkg,

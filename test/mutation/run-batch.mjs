@@ -27,6 +27,7 @@ const SCRIPTED = {
   rejoining: ['attacks/rejoining.ts', 'rejoiningAttacks'],
   resolution: ['../protocol/finalize/resolver-attacks.ts', 'resolverAttacks'],
   runs: ['attacks/runs.ts', 'runAttacks'],
+  stop: ['attacks/stop.ts', 'stopAttacks'],
   voting: ['attacks/voting.ts', 'votingAttacks'],
 };
 

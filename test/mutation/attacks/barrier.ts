@@ -53,6 +53,72 @@ const signsEarly = (statuses: readonly (BarrierStatus | null)[]): string[] =>
     'consent: the bank signs before a quorum consents',
   );
 
+/** Returns a status of a bank whose operator consents. */
+const pending = (status = idle, successor = SUCCESSOR) => ({ ...status, pending: successor });
+
+/** Returns a bank that sees a quorum of consents at noon, when all banks are ready. */
+const withholding = (): Driver =>
+  new Driver()
+    .consentTo(SUCCESSOR)
+    .at(NOON)
+    .hear([pending(ready()), pending(ready()), ready()]);
+
+const STOP: Attacks = {
+  'too few operators consent to one successor': () =>
+    [idle, pending(idle, OTHER), null].flatMap((third) => {
+      const bank = new Driver().consentTo(SUCCESSOR).hear([pending(), third, idle]);
+      return violation(bank.barrier.wantsStop, 'consent: the bank wants to stop before a quorum consents');
+    }),
+
+  'a quorum consents, but the others have sealed the epoch'() {
+    const past = pending(statusOf({ epoch: EPOCH + 1, served: NOON }));
+    const bank = new Driver().consentTo(SUCCESSOR).hear([past, past, idle]);
+    return violation(bank.barrier.wantsStop, 'termination: the bank wants to stop before a sealed epoch');
+  },
+
+  'two banks say that they have stopped, and the bank restarts'() {
+    const stopped = statusOf({ hasStopped: true });
+    const bank = new Driver().hear([stopped, stopped, null]).restart().hear([null, null, null]);
+    return violation(!bank.status.hasStopped, 'termination: the bank misses or forgets the stop');
+  },
+
+  'an epoch is due while a quorum consents'() {
+    const bank = withholding().hear([pending(ready()), pending(ready()), go()]);
+    const isFirst = bank.status.stage === 'go';
+    bank.hear([pending(ready()), pending(go()), go()]);
+    return [
+      ...violation(isFirst, 'termination: the bank says go first, and so puts the change off'),
+      ...violation(bank.emitted('begin').length === 0, 'inclusion: the bank stays out of a run that begins'),
+    ];
+  },
+
+  'an agreed epoch needs a later run while a quorum consents': () =>
+    violation(
+      withholding().step({ type: 'agreed', epoch: EPOCH }).tick().status.stage !== 'go',
+      'termination: the bank holds up an epoch that cannot be stopped',
+    ),
+
+  'a quorum consents, but no stop is decided'() {
+    const bank = withholding();
+    const isOverdueAfter = (ms: number) => bank.at(NOON + ms).tick().barrier.isStopOverdue;
+    return [
+      ...violation(isOverdueAfter(64 * DELTA), 'false alarm: the stop is given too little time'),
+      ...violation(!isOverdueAfter(64 * DELTA + 1), 'silence: the bank does not report the halt'),
+      ...violation(bank.consentTo(null).barrier.isStopOverdue, 'false alarm: the halt outlasts its cause'),
+      ...violation(bank.status.stage !== 'go', 'termination: a withdrawal does not end the halt'),
+    ];
+  },
+
+  'a quorum consents while an epoch waits for another reason'() {
+    const unavailable = pending(statusOf({ run: NOON, stage: 'unavailable' }));
+    const bank = new Driver().at(NOON).hear([unavailable, unavailable, ready()]).consentTo(SUCCESSOR);
+    return violation(
+      bank.at(NOON + 100 * DELTA).tick().barrier.isStopOverdue,
+      'false alarm: the stop is blamed for the wait',
+    );
+  },
+};
+
 const HANDSHAKE: Attacks = {
   'fewer banks than a quorum consent': () => signsEarly([consents(), idle, idle]),
 
@@ -493,4 +559,4 @@ const BARRIER: Attacks = {
   },
 };
 
-export const barrierAttacks = (): Attacks => ({ ...HANDSHAKE, ...BARRIER });
+export const barrierAttacks = (): Attacks => ({ ...STOP, ...HANDSHAKE, ...BARRIER });

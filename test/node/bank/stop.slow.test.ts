@@ -1,0 +1,236 @@
+// Changes of manifest that meet a halted epoch, an agreed one, or a Byzantine bank, among whole nodes.
+import { describe, expect, it } from 'vitest';
+import { decodeFrame, encodeFrame } from '../../../src/host/transport/channels.js';
+import {
+  type BarrierStatus,
+  decodeBarrierStatus,
+  encodeBarrierStatus,
+} from '../../../src/protocol/barrier/status.js';
+import type { Message } from '../../../src/protocol/wire/messages.js';
+import { createMessageReader } from '../../../src/sim/network/message-reader.js';
+import { rmSync } from '../../../src/system/files.js';
+import { MACHINE } from '../../campaign/nodes/replication-client.js';
+import { BANKS, TableCluster } from './table-cluster.js';
+
+const DELTA = 200;
+const HIGHER_LIMIT = { parameters: { delta: DELTA, statistics: 'none', maxDifferences: 100 } } as const;
+const read = createMessageReader(BANKS.length);
+
+/** A status or a message of an epoch, between two banks. */
+interface Frame {
+  readonly from: string;
+  readonly to: string;
+  readonly status: BarrierStatus | null;
+  readonly message: Message | null;
+}
+
+/** Four banks that may differ on 32 keys, with an attacker on their links. */
+class AttackedCluster extends TableCluster {
+  /** Returns false to drop a frame, or the members of a status that are to be replaced. */
+  attack: (frame: Frame) => boolean | Partial<BarrierStatus> = () => true;
+
+  constructor(options: ConstructorParameters<typeof TableCluster>[0] = {}) {
+    super({ delta: DELTA, parameters: { maxDifferences: 32 }, config: { epochs: {} }, ...options });
+    for (const [from, node] of this.nodes)
+      node.wrapLinks = (links) => ({
+        status: () => links.status(),
+        start: (receive) => links.start(receive),
+        stop: () => links.stop(),
+        send: (to, bytes) => {
+          const frame = decodeFrame(bytes);
+          const status = frame.channel === 'start-barrier' ? decodeBarrierStatus(frame.message) : null;
+          const message = frame.channel === 'epochs' ? read(frame.message) : null;
+          const verdict = this.attack({ from, to: BANKS[to]!, status, message });
+          if (verdict === false) return;
+          const altered =
+            status && verdict !== true && encodeBarrierStatus({ ...status, ...verdict }, status.sentAt);
+          links.send(to, altered ? encodeFrame(frame.channel, altered) : bytes);
+        },
+      });
+  }
+
+  /** Writes 40 rows with this value at these banks. */
+  export(banks: string, value: string): void {
+    const rows = Array.from({ length: 40 }, (_, k) => `${k},${value}\n`);
+    for (const bank of banks) this.node(bank).write('data.csv', `k,v\n${rows.join('')}`);
+  }
+
+  async ask(banks = BANKS): Promise<void> {
+    for (const bank of banks) await this.node(bank).handle!.requestEpoch();
+  }
+
+  /** Requests an epoch in which two banks differ from the other two on every key. */
+  async split(): Promise<void> {
+    this.export('ab', 'left');
+    this.export('cd', 'right');
+    await this.ask();
+  }
+
+  withdraw(banks: string): void {
+    for (const node of [...banks].map((bank) => this.node(bank)))
+      node.computer.operate(() => rmSync(node.path('successors/after-0.manifest.json')));
+  }
+
+  sealed(epoch: number, banks = BANKS): Promise<void> {
+    return this.until(banks, (bank) => this.about(bank, epoch));
+  }
+
+  /** The errors that have reported a halt with this cause. */
+  halts(cause: string): Error[] {
+    return this.errors.filter((error) => Reflect.get(error, 'detail')?.cause === cause);
+  }
+
+  async untilHalt(cause: string): Promise<string> {
+    for (let seconds = 0; seconds < 600 && this.halts(cause).length === 0; seconds++)
+      await this.scheduler.advance(1000);
+    return this.halts(cause)[0]?.message ?? `no halt: ${this.problems('a')}`;
+  }
+}
+
+async function afterFirstEpoch(...options: ConstructorParameters<typeof AttackedCluster>) {
+  const cluster = new AttackedCluster(...options);
+  await cluster.start();
+  cluster.export(BANKS, 'first');
+  await cluster.ask();
+  await cluster.sealed(0);
+  return cluster;
+}
+
+describe('an epoch that is halted by the limit on differences', () => {
+  it.each([
+    ['shared', {}],
+    ['private', { oprf: {} }],
+    ['shared with a replicated log', { machine: MACHINE }],
+  ])('is stopped for a higher limit, and sealed under it: %s', async (_, options) => {
+    const cluster = await afterFirstEpoch(options);
+    await cluster.split();
+    const advice = await cluster.untilHalt('too-different');
+    expect(advice).toContain('`concordat node change --max-differences N`');
+    expect(advice).not.toContain('first seal');
+    const since = cluster.scheduler.now;
+    cluster.propose(BANKS, {}, HIGHER_LIMIT);
+    await cluster.until(BANKS, (bank) => cluster.node(bank).reconfigurations.length > 0);
+    expect(cluster.scheduler.now - since).toBeLessThan(64 * DELTA);
+    await cluster.switched(BANKS, 1);
+    await cluster.ask();
+    await cluster.sealed(1);
+    expect(cluster.about('a', 1)).toMatchObject({ state: 'complete', notCompared: [] });
+    expect(cluster.halts('stopping')).toEqual([]);
+  });
+
+  it('is sealed with one agreed table if it is the first of its manifest, and the change follows', async () => {
+    const cluster = new AttackedCluster();
+    await cluster.start();
+    await cluster.split();
+    expect(await cluster.untilHalt('too-different')).toContain(
+      'all banks must therefore export one agreed table',
+    );
+    cluster.propose(BANKS, {}, HIGHER_LIMIT);
+    await cluster.scheduler.advance(128 * DELTA);
+    expect(cluster.firstEpochs).toEqual([0]);
+    expect(cluster.problems('a')).toContain('must first seal an epoch');
+    cluster.export(BANKS, 'agreed');
+    for (let seconds = 0; seconds < 600 && !cluster.about('a', 0); seconds++)
+      await cluster.scheduler.advance(1000);
+    await cluster.switched(BANKS, 1);
+    await cluster.split();
+    await cluster.sealed(1);
+    expect(cluster.about('a', 1)).toMatchObject({ state: 'complete', notCompared: [] });
+  });
+});
+
+describe('a Byzantine bank', () => {
+  it('that shows its consent to two banks halts the epoch with a diagnosis, until one of them withdraws', async () => {
+    const cluster = await afterFirstEpoch();
+    cluster.attack = ({ from, to, status }) =>
+      from !== 'd' || (status !== null && { stage: 'ready', pending: to === 'c' ? null : status.pending });
+    cluster.propose('abd', {});
+    await cluster.scheduler.advance(10 * DELTA);
+    await cluster.ask();
+    expect(await cluster.untilHalt('stopping')).toContain(
+      'Remedy: compare the consents that the nodes list.',
+    );
+    expect(cluster.problems('a')).toContain('has the consent of a, b, d');
+    expect(cluster.problems('c')).toContain('has the consent of a, b (');
+    cluster.withdraw('b');
+    await cluster.sealed(1, 'abc');
+  });
+
+  it('that shows its consent to one bank halts nothing', async () => {
+    const cluster = await afterFirstEpoch();
+    cluster.attack = ({ from, to, status }) =>
+      from !== 'd' || (status !== null && { pending: to === 'c' ? status.pending : null });
+    cluster.propose('abd', {});
+    for (const epoch of [1, 2]) {
+      await cluster.scheduler.advance(20 * DELTA);
+      await cluster.ask('abc');
+      await cluster.sealed(epoch, 'abc');
+    }
+    expect(cluster.firstEpochs).toEqual([0]);
+  });
+
+  it('that says go and falls silent cannot keep banks without exports from a change', async () => {
+    const cluster = await afterFirstEpoch();
+    cluster.attack = ({ from, status }) =>
+      from !== 'd' || (status !== null && { stage: 'go', consent: null });
+    cluster.node('c').write('data.csv', 'other,columns\n');
+    await cluster.ask();
+    await cluster.scheduler.advance(20 * DELTA);
+    for (const bank of 'ab') cluster.node(bank).write('data.csv', 'other,columns\n');
+    await cluster.start('ab');
+    await cluster.change('abc', {});
+    expect(cluster.firstEpochs).toEqual([0, 1]);
+  });
+});
+
+it('a stop that one bank has decided is completed after a restart and withdrawn consents', async () => {
+  const cluster = await afterFirstEpoch();
+  cluster.attack = ({ to, message }) =>
+    message?.type === 'vote' ? message.phase !== 'commit' || to === 'a' : message?.type !== 'certificate';
+  cluster.propose(BANKS, {});
+  await cluster.until('a', () => cluster.problems('a').includes('has the consent of a, b, c, d'));
+  await cluster.scheduler.advance(2 * DELTA);
+  cluster.kill();
+  cluster.withdraw('abc');
+  cluster.attack = () => true;
+  await cluster.start('abc');
+  await cluster.ask('abc');
+  expect(await cluster.untilHalt('stopped')).toContain(
+    'If a change was withdrawn, consent to that one again.',
+  );
+  for (const bank of 'abc') cluster.node(bank).consentTo(cluster.generations[1]!);
+  await cluster.switched('abc', 1);
+});
+
+it('an agreed epoch gets the later run that its seal needs, although all banks want to stop', async () => {
+  const cluster = await afterFirstEpoch();
+  const seen = new Set<string | undefined>();
+  cluster.attack = ({ message }) => seen.add(message?.type) && message?.type !== 'result';
+  cluster.export('abd', 'second');
+  cluster.node('c').write('data.csv', 'other,columns\n');
+  await cluster.ask();
+  await cluster.until('a', () => seen.has('omitted'));
+  cluster.propose(BANKS, {});
+  await cluster.until('a', () => seen.has('result'));
+  await cluster.scheduler.advance(2 * DELTA);
+  cluster.kill('abd');
+  cluster.attack = () => true;
+  await cluster.scheduler.advance(100 * DELTA);
+  await cluster.start('ab');
+  cluster.export('c', 'second');
+  await cluster.switched('abc', 2);
+  expect(cluster.about('c', 1)).toMatchObject({ state: 'complete' });
+});
+
+it('a bank that has lost its log consents as soon as its abstention has ended', async () => {
+  const cluster = await afterFirstEpoch();
+  cluster.node('c').replaceDisk(cluster.node('c').backUp());
+  await cluster.start('c');
+  cluster.propose('abc', {});
+  for (const epoch of [1, 2, 3]) {
+    await cluster.until(BANKS, (bank) => cluster.node(bank).handle!.status().epoch === epoch);
+    await cluster.ask();
+    await cluster.sealed(epoch);
+  }
+  await cluster.switched('abc', 4);
+});
