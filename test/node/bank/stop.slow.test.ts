@@ -26,11 +26,22 @@ interface Frame {
 
 /** Four banks that may differ on 32 keys, with an attacker on their links. */
 class AttackedCluster extends TableCluster {
+  /** The text with which each bank has last logged a pending change. */
+  readonly changes: ReadonlyMap<string, unknown>;
   /** Returns false to drop a frame, or the members of a status that are to be replaced. */
   attack: (frame: Frame) => boolean | Partial<BarrierStatus> = () => true;
 
   constructor(options: ConstructorParameters<typeof TableCluster>[0] = {}) {
-    super({ delta: DELTA, parameters: { maxDifferences: 32 }, config: { epochs: {} }, ...options });
+    const changes = new Map<string, unknown>();
+    super({
+      delta: DELTA,
+      parameters: { maxDifferences: 32 },
+      config: { epochs: {} },
+      onLog: (bank, _, event, { reason }) =>
+        event === 'change of manifest pending' && changes.set(bank, reason),
+      ...options,
+    });
+    this.changes = changes;
     for (const [from, node] of this.nodes)
       node.wrapLinks = (links) => ({
         status: () => links.status(),
@@ -128,7 +139,7 @@ describe('an epoch that is halted by the limit on differences', () => {
     cluster.propose(BANKS, {}, HIGHER_LIMIT);
     await cluster.scheduler.advance(128 * DELTA);
     expect(cluster.firstEpochs).toEqual([0]);
-    expect(cluster.problems('a')).toContain('must first seal an epoch');
+    expect(cluster.changes.get('a')).toContain('must first seal an epoch');
     cluster.export(BANKS, 'agreed');
     for (let seconds = 0; seconds < 600 && !cluster.about('a', 0); seconds++)
       await cluster.scheduler.advance(1000);
@@ -147,11 +158,9 @@ describe('a Byzantine bank', () => {
     cluster.propose('abd', {});
     await cluster.scheduler.advance(10 * DELTA);
     await cluster.ask();
-    expect(await cluster.untilHalt('stopping')).toContain(
-      'Remedy: compare the consents that the nodes list.',
-    );
-    expect(cluster.problems('a')).toContain('has the consent of a, b, d');
-    expect(cluster.problems('c')).toContain('has the consent of a, b (');
+    expect(await cluster.untilHalt('stopping')).toContain('Remedy: compare the consents that the nodes list');
+    expect(cluster.changes.get('a')).toContain('has the consent of a, b, d');
+    expect(cluster.changes.get('c')).toContain('has the consent of a, b (');
     cluster.withdraw('b');
     await cluster.sealed(1, 'abc');
   });
@@ -188,7 +197,7 @@ it('a stop that one bank has decided is completed after a restart and withdrawn 
   cluster.attack = ({ to, message }) =>
     message?.type === 'vote' ? message.phase !== 'commit' || to === 'a' : message?.type !== 'certificate';
   cluster.propose(BANKS, {});
-  await cluster.until('a', () => cluster.problems('a').includes('has the consent of a, b, c, d'));
+  await cluster.until('a', () => `${cluster.changes.get('a')}`.includes('has the consent of a, b, c, d'));
   await cluster.scheduler.advance(2 * DELTA);
   cluster.kill();
   cluster.withdraw('abc');
