@@ -9,11 +9,11 @@ import {
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { rmSync } from '../../../src/system/files.js';
+import { createConsortium } from '../../../src/virtual/consortium.js';
 import { MACHINE } from '../../campaign/nodes/replication-client.js';
 import { BANKS, TableCluster } from './table-cluster.js';
 
 const DELTA = 200;
-const HIGHER_LIMIT = { parameters: { delta: DELTA, statistics: 'none', maxDifferences: 100 } } as const;
 const read = createMessageReader(BANKS.length);
 
 /** A status or a message of an epoch, between two banks. */
@@ -24,7 +24,7 @@ interface Frame {
   readonly message: Message | null;
 }
 
-/** Four banks that may differ on 32 keys, with an attacker on their links. */
+/** Four banks that may differ on 32 keys, and under a successor on 100, with an attacker on their links. */
 class AttackedCluster extends TableCluster {
   /** The text with which each bank has last logged a pending change. */
   readonly changes: ReadonlyMap<string, unknown>;
@@ -35,8 +35,12 @@ class AttackedCluster extends TableCluster {
     const changes = new Map<string, unknown>();
     super({
       delta: DELTA,
-      parameters: { maxDifferences: 32 },
       config: { epochs: {} },
+      deal: (terms) =>
+        createConsortium({
+          ...terms,
+          parameters: { ...terms.parameters, maxDifferences: terms.before ? 100 : 32 },
+        }),
       onLog: (bank, _, event, { reason }) =>
         event === 'change of manifest pending' && changes.set(bank, reason),
       ...options,
@@ -55,7 +59,7 @@ class AttackedCluster extends TableCluster {
           if (verdict === false) return;
           const altered =
             status && verdict !== true && encodeBarrierStatus({ ...status, ...verdict }, status.sentAt);
-          links.send(to, altered ? encodeFrame(frame.channel, altered) : bytes);
+          links.send(to, altered ? encodeFrame('start-barrier', altered) : bytes);
         },
       });
   }
@@ -119,7 +123,7 @@ describe('an epoch that is halted by the limit on differences', () => {
     expect(advice).toContain('`concordat node change --max-differences N`');
     expect(advice).not.toContain('first seal');
     const since = cluster.scheduler.now;
-    cluster.propose(BANKS, {}, HIGHER_LIMIT);
+    cluster.propose(BANKS, {});
     await cluster.until(BANKS, (bank) => cluster.node(bank).reconfigurations.length > 0);
     expect(cluster.scheduler.now - since).toBeLessThan(64 * DELTA);
     await cluster.switched(BANKS, 1);
@@ -136,7 +140,7 @@ describe('an epoch that is halted by the limit on differences', () => {
     expect(await cluster.untilHalt('too-different')).toContain(
       'all banks must therefore export one agreed table',
     );
-    cluster.propose(BANKS, {}, HIGHER_LIMIT);
+    cluster.propose(BANKS, {});
     await cluster.scheduler.advance(128 * DELTA);
     expect(cluster.firstEpochs).toEqual([0]);
     expect(cluster.changes.get('a')).toContain('must first seal an epoch');
