@@ -1,7 +1,7 @@
 // Runs each command that takes a node.json on a table of two partitions, and follows the guides' sections on partitions.
 import { execFileSync } from 'node:child_process';
-import { chmodSync } from 'node:fs';
-import { join } from 'node:path';
+import { chmodSync, copyFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freeAddresses, World } from '../../node/service/world.js';
 import { blocksOf, textOf } from '../../package/documents.js';
@@ -19,14 +19,14 @@ const configOf = (bank: string, partition: number) => `${bank}/partitions/${part
 const atSecond = (line: string) => run(`${line} --config ${configOf('north', 1)}`);
 
 /** Runs the shell block of a guide that has this title. */
-function follow(guide: string, title: string): string {
+function follow(guide: string, title: string, cwd = world.path): string {
   const { code } = blocksOf(textOf(`docs/guides/${guide}`)).find((each) => each.title === title)!;
   const script = code.replaceAll(
     'npx concordat',
     `"${process.execPath}" "${join(ROOT, 'dist/cli/main.js')}"`,
   );
   const env = { ...process.env, BANK: 'north', EPOCH: '0' };
-  return execFileSync('sh', ['-c', script], { cwd: world.path, env, encoding: 'utf8' });
+  return execFileSync('sh', ['-c', script], { cwd, env, encoding: 'utf8' });
 }
 
 beforeAll(async () => {
@@ -98,6 +98,15 @@ it.each(['breaks list', 'export --config partitions.json', 'node check'])(
 
 it('the guide to breaks lists those of every partition', () => {
   expect(follow('breaks.md', 'partitions')).toMatch(/ 0 listed.*partition 0\..* 1 listed.*partition 1\./s);
+});
+
+it('the guide to a missed epoch finds a wrong amount in the table of another bank', async () => {
+  await run(`export --epoch 0 --config ${configOf('south', 0)} --out sent`);
+  const home = 'north/partitions/0';
+  for (const file of ['sent/seal.json', 'sent/tree.bin', 'sent/reconciled.csv', 'schema.json'])
+    copyFileSync(world.at(file), world.at(`${home}/${basename(file)}`));
+  world.write(`${home}/export.csv`, 'id,amount\n1,9000\n');
+  expect(follow('breaks.md', 'missed', world.at(home))).toMatch(/is the sealed result.*amount +9000 +5/s);
 });
 
 it('the guide to loading results gives the loader the rows, the epoch and the index of every partition', () => {
