@@ -20,13 +20,13 @@ it('a seal does not grow with the records of a dealer that is proven faulty, so 
       south: rowsOf('Other'),
       east: rowsOf('Other'),
     };
-    const { seal, perBank } = await simulate({
+    const { seal, report } = await simulate({
       schema,
       datasets,
       seed: 1,
       adversaries: { west: 'false-attestation' },
     });
-    expect(perBank.find(({ id }) => id === 'west')!.evidence).toMatchObject([{ verified: true }]);
+    expect(report.perBank.find(({ id }) => id === 'west')!.evidence).toMatchObject([{ verified: true }]);
     return seal!.canonical.length;
   };
   expect(await sealLength('Secret client with a much longer name')).toBe(await sealLength('Secret'));
