@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { Dataset, parseSchema, reconcile } from '../../../../src/index.js';
-import { bankStatementSchema, openSource, readSource } from '../../../../src/sources/index.js';
+import { bankStatementSchema, defineDialect, openSource, readSource } from '../../../../src/sources/index.js';
 import { Folder } from '../../../cli/folder.js';
 import { camt } from './camt-writer.js';
 
@@ -48,8 +48,9 @@ function bai2(balances: Record<string, number>): string {
   return `01,A,B,300303,0700,1,,,2/\n02,B,A,1,300302,,EUR,2/\n03,7,EUR${summary.join('')}/\n16,475,1000,,,,/\n16,475,5000,,,,/\n49,${total},4/\n98,${total},1,6/\n99,${total},1,8/\n`;
 }
 
-async function read(name: string, text: string) {
-  const { dataset, notices } = await readSource(schema, await openSource(folder.write(name, text)));
+async function read(name: string, text: string, dialect = {}) {
+  const source = await openSource(folder.write(name, text), { dialect: defineDialect(dialect) });
+  const { dataset, notices } = await readSource(schema, source);
   const rows = dataset.toObjects();
   const balances = rows
     .filter((row) => row.day_opening_balance !== null)
@@ -114,6 +115,14 @@ describe('day_opening_balance', () => {
     const { balances, said } = await read('a.bai', bai2(stated));
     expect(balances).toEqual(expected);
     expect(said).not.toContain('not compared');
+  });
+
+  it.each([
+    ['a.sta', mt940(1, 2, 1000, DEBITS)],
+    ['a.bai', bai2({ '010': 100_000 })],
+  ])('is on the lowest amount after the dialect has negated those of %s', async (name, text) => {
+    const { balances } = await read(name, text, { negate: ['amount', 'day_opening_balance'] });
+    expect(balances).toEqual(['2030-03-02 10 -1000']);
   });
 
   const ENTRIES = [
