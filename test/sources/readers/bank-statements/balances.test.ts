@@ -170,7 +170,7 @@ describe('copies of a statement', () => {
     const datasets = Array.from({ length: banks }, (_, i) => [`bank${i}`, i < banks - 1 ? dataset : other]);
     const { breaks, notCompared } = await reconcile({ schema, datasets: Object.fromEntries(datasets) });
     expect(notCompared).toEqual([]);
-    return new Set(breaks.map(({ key }) => Object.values(key).join())).size;
+    return new Set(breaks.map(({ key }) => Object.values(key!).join())).size;
   }
 
   it.each([2, 3, 6])('have breaks on each day if one of %i has another balance', async (banks) => {
