@@ -87,10 +87,10 @@ export async function inheritanceAttacks(): Promise<Attacks> {
       if (signsWithoutBase(net, 0, keeping.manifest)) violations.add('a lost base is inherited');
       net.start();
       while (net.output(0, 'sealed').length < 2) {
-        const votes = net.packets('vote').filter(({ message }) => message.epoch === 1);
-        for (const voter of new Set(votes.map(({ from }) => from)))
-          if (signsWithoutBase(net, voter, empty.manifest))
-            violations.add('a bank both votes in an epoch and signs an empty start');
+        const results = net.packets('result').filter(({ message }) => message.epoch === 1);
+        for (const signer of new Set(results.map(({ from }) => from)))
+          if (signsWithoutBase(net, signer, empty.manifest))
+            violations.add('a bank signs both the result of an epoch and an empty start');
         net.run(100);
       }
       return [...violations];

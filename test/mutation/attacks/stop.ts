@@ -21,9 +21,9 @@ const STOP_MS = 64 * DELTA;
 
 const violation = (isViolated: unknown, text: string): string[] => (isViolated ? [text] : []);
 
-const isCommit = (message: Message): boolean =>
-  (message.type === 'vote' && message.phase === 'commit') ||
-  (message.type === 'certificate' && message.certificate.phase === 'commit');
+/** Returns whether a message is a commit vote of view 0. Without those, a value is locked but not decided. */
+const isFirstCommit = (message: Message): boolean =>
+  message.type === 'vote' && message.phase === 'commit' && message.slot.view === 0;
 
 /** A network whose hosts report the consents, and which loses the messages that `isLost` selects. */
 export class StopNet extends RunNet {
@@ -88,7 +88,7 @@ export async function stopAttacks(): Promise<Attacks> {
   /** Returns banks that have locked a draft of run 1, and have not decided it. */
   const lockedOnDraft = (): StopNet =>
     new StopNet(fixture)
-      .lose(isCommit)
+      .lose(isFirstCommit)
       .move(1)
       .run(2 * DELTA);
 
@@ -194,21 +194,21 @@ export async function stopAttacks(): Promise<Attacks> {
     'the consents arrive after a draft is locked, and all banks restart without records'() {
       const net = lockedOnDraft();
       for (const bank of ALL) net.restart(bank, null);
-      const violations = net.lose().wantStop().expectSeal(1);
+      const violations = net.wantStop().expectSeal(1);
       const isCommitted = ALL.some((bank) => net.signedRuns(bank).includes(0));
       return [...violations, ...violation(isCommitted, 'validity: a bank commits without records')];
     },
 
     'a bank that has rejoined without records is given a run that it has left'() {
-      const net = new StopNet(fixture).lose(isCommit).move(2).run(DELTA);
+      const net = new StopNet(fixture).lose(isFirstCommit).move(2).run(DELTA);
       net.restart(slow, null);
       const refusal = refusalOf(() => net.wantStop([slow]).move(1, [slow]));
       return violation(refusal?.code !== 'WAL_CONFLICT', 'commitment: the bank returns to an earlier run');
     },
 
     'the consents are withdrawn after STOP is locked, and all banks restart'() {
-      const net = new StopNet(fixture).lose(isCommit).wantStop().run(DELTA);
-      return net.lose().restartIn(1).expectStop();
+      const net = new StopNet(fixture).lose(isFirstCommit).wantStop().run(DELTA);
+      return net.restartIn(1).expectStop();
     },
 
     'the consents are withdrawn before STOP is locked'() {
@@ -232,7 +232,7 @@ export async function stopAttacks(): Promise<Attacks> {
 
     'a draft is decided after banks that voted for it have signed a successor'() {
       const net = new StopNet(fixture).move(1);
-      net.run(STOP_MS, () => ALL.every((bank) => net.sentBy(bank, 'vote').some(isCommit)));
+      net.run(STOP_MS, () => ALL.every((bank) => net.sentBy(bank, 'vote').some(isFirstCommit)));
       const signers = followers.filter((bank) => signsSuccessor(net, bank));
       net.run(STOP_MS);
       return [

@@ -104,7 +104,7 @@ describe('a signature', () => {
       expect(refuses(made, statement({ ...other, ...place }))).toBe(false);
   });
 
-  it('of a reconfiguration blocks other signatures from its epoch on, and is refused for an epoch that already has one', () => {
+  it('of a reconfiguration blocks other signatures from its epoch on, and is refused for a sealed epoch', () => {
     const reconfiguration = (epoch: number, body = 1): Statement =>
       statement({ type: 'succession', epoch, slot: null, body: Uint8Array.of(body) });
     for (const restarted of [false, true]) {
@@ -187,7 +187,7 @@ describe('a log', () => {
     const signed = STATEMENT_TYPES.filter((type) => !REPEATABLE.has(type)).map((type, i) =>
       statement({ type, slot: i % 2 === 0 ? null : { view: i, index: 1 } }),
     );
-    // A reconfiguration is signed before anything else of its epoch.
+    // A reconfiguration is signed before its epoch's result and any later statement.
     for (const each of signed)
       before.sign(each.type === 'succession' ? Object.assign(each, { epoch: 2 }) : each);
     const after = wal(outbox.take().persist);
