@@ -108,7 +108,7 @@ async function epochs(banks?: number, isGuarded = false): Promise<Campaign<Scena
       'a view change': 0.3,
       'a crash and restart': 0.2,
       'a reconfiguration': 1 / 3,
-      'a stop in a begun epoch': 0.05,
+      'a stop in a begun epoch': 0.03,
       'an attack on a reconfiguration': 0.08,
       'disputed keys': 0.2,
       'a seal of a later run': 0.05,

@@ -13,7 +13,7 @@ const WITHDRAWN_WHILE_HELD = 5400420;
 /** In this seed such a withdrawn run starts only after its records have passed the age limit. */
 const EXPIRED_WHILE_HELD = 8000189;
 /** In this seed a Byzantine bank shows its consent to some banks only. */
-const SPLIT_STOP = 1;
+const SPLIT_STOP = 19;
 const SEEDS = [
   HELD_START,
   WITHDRAWN_WHILE_HELD,

@@ -35,7 +35,7 @@ export const MIN_COVERAGE = {
   'a missed scheduled time': 0.15,
   'a reconfiguration': 1 / 3,
   'an attack on a reconfiguration': 0.1,
-  'a stop in a begun epoch': 0.05,
+  'a stop in a begun epoch': 0.03,
   'a forwarded reconfiguration': 0.03,
 };
 

@@ -1,16 +1,18 @@
 // Changes of manifest that meet a halted epoch, an agreed one, or a Byzantine bank, among whole nodes.
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { decodeFrame, encodeFrame } from '../../../src/host/transport/channels.js';
 import {
   type BarrierStatus,
   decodeBarrierStatus,
   encodeBarrierStatus,
 } from '../../../src/protocol/barrier/status.js';
+import { View } from '../../../src/protocol/proposal/view.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { rmSync } from '../../../src/system/files.js';
 import { createConsortium } from '../../../src/virtual/consortium.js';
 import { MACHINE } from '../../campaign/nodes/replication-client.js';
+import { ServedCluster } from './served-cluster.js';
 import { BANKS, TableCluster } from './table-cluster.js';
 
 const DELTA = 200;
@@ -126,8 +128,6 @@ describe('an epoch that is halted by the limit on differences', () => {
     cluster.propose(BANKS, {});
     await cluster.until(BANKS, (bank) => cluster.node(bank).reconfigurations.length > 0);
     expect(cluster.scheduler.now - since).toBeLessThan(64 * DELTA);
-    await cluster.switched(BANKS, 1);
-    await cluster.ask();
     await cluster.sealed(1);
     expect(cluster.about('a', 1)).toMatchObject({ state: 'complete', notCompared: [] });
     expect(cluster.halts('stopping')).toEqual([]);
@@ -246,4 +246,24 @@ it('a bank that has lost its log consents as soon as its abstention has ended', 
     await cluster.sealed(epoch);
   }
   await cluster.switched('abc', 4);
+});
+
+it('a node shows no epoch as under way after a change, whether or not it had begun the stopped one', async () => {
+  const cluster = new ServedCluster();
+  const phaseOf = async () =>
+    /concordat_epoch_phase\{phase="(\w+)"\} 1/.exec((await cluster.get('a', '/metrics')).body)?.[1];
+  await cluster.start();
+  await cluster.seal(0);
+  await cluster.change(BANKS, {});
+  expect(await phaseOf()).toBe('sealed');
+  await cluster.seal(1);
+  // Without the others' commitments, the leader proposes nothing.
+  const handle = vi.spyOn(View.prototype, 'handle').mockReturnValue(null);
+  onTestFinished(() => handle.mockRestore());
+  await cluster.request(2);
+  await cluster.until('a', () => cluster.lastLine('a', 'epoch begun')?.epoch === 2);
+  expect(await phaseOf()).toBe('agreeing');
+  for (const bank of BANKS) cluster.node(bank).write('data.csv', 'other,columns\n');
+  await cluster.change(BANKS, {});
+  expect(await phaseOf()).not.toBe('agreeing');
 });
