@@ -103,6 +103,13 @@ describe('the first screen', () => {
     expect(lines).toContain('  ! agreed, 123,456 keys open, 123,456 rows left out');
   });
 
+  it('wraps a verdict with many doubts', () => {
+    const causes = ['key-spelling', 'skipped', 'repeated', 'no-column'] as const;
+    const notCompared = causes.flatMap((cause) => doubting(cause, 123_456).notCompared);
+    for (const line of summarise(report({ notCompared }), 't', plain, found()))
+      expect(widthOf(line)).toBeLessThanOrEqual(80);
+  });
+
   it('labels a bank "differs much", because "divergent" describes keys', () => {
     const perBank = [sampleBank('a', { state: 'divergent' })];
     expect(summarise(report({ perBank }), 't', plain).join('\n')).toContain('≠ differs much');
