@@ -55,7 +55,8 @@ it.each([
   expect(await throughInference({ ...PLAIN, days: [day] }, concordat)).toEqual([]);
 });
 
-it.each([1, 2, 3, 4, 5, 6, 7, 8])(
+// Inference that guesses gives a false tick or a wrong value for each of these seeds.
+it.each([6, 8, 11, 19, 20, 23])(
   'inference misreads no ambiguous day or number in the files of seed %i',
   async (seed) => {
     expect(await throughNotations(seed, concordat)).toEqual([]);
