@@ -106,7 +106,7 @@ describe('scenarios generated from seeds', () => {
   it('have every strategy, mixes, triggers and kinds of fault in them', () => {
     const used = new Set(drawn.flatMap(({ byzantine }) => byzantine.flatMap(({ strategies }) => strategies)));
     expect([...used, ...ON_RESOLUTIONS].sort()).toEqual(
-      [...Object.keys(adversaries), 'hide-decision'].sort(),
+      [...Object.keys(adversaries), 'forge-stop', 'hide-decision'].sort(),
     );
     expect(
       share(drawn, ({ byzantine }) => byzantine.some(({ strategies }) => strategies.length > 1)),

@@ -55,7 +55,7 @@ it.each([
       expect(Object.values(sent).reduce((sum, count) => sum + count)).toBe(report.messages.total);
       expect(sizes['start-barrier']).toBe(report.bytes.byStep['start-barrier']);
       if (size === 4 && profile === 'shared')
-        expect(sizes['start-barrier']).toBe((epoch === 0 ? 78 : 86) * pairs);
+        expect(sizes['start-barrier']).toBe((epoch === 0 ? 56 : 62) * pairs);
     }
   },
 );
