@@ -5,6 +5,8 @@
 export const REDUNDANT_CHECKS = {
   "isHex: typeof value === 'string'":
     'No other JSON value has both the digits and the length that callers need.',
+  'decode: hex.length % 2 === 0':
+    'Types read whole bytes, so a surplus digit fails the check of trailing bytes.',
   'fixed: input.at <= input.hex.length':
     'Truncated input fails the check of trailing bytes, a count or a root.',
   'isObject: value !== null': 'Object.keys throws for null.',
