@@ -1,9 +1,11 @@
-import { expect, it } from 'vitest';
-import { consortium } from '../../protocol/fixtures/network.js';
+import { describe, expect, it } from 'vitest';
+import { consortium, type Packet } from '../../protocol/fixtures/network.js';
 import { StopNet, stopAttacks } from './stop.js';
 
-it.each(Object.entries(await stopAttacks()))('no rule is broken if %s', (_, attack) => {
-  expect(attack()).toEqual([]);
+describe.each(['all', 'leader'] as const)('with votes to %s', async (votes) => {
+  it.each(Object.entries(await stopAttacks(votes)))('no rule is broken if %s', (_, attack) => {
+    expect(attack()).toEqual([]);
+  });
 });
 
 it.each([
@@ -18,4 +20,16 @@ it.each([
   const absent = faults > 0 ? [schedule[0]!, ...schedule.slice(size - faults + 1)] : [];
   const present = schedule.filter((bank) => !absent.includes(bank));
   expect(new StopNet(fixture, { absent }).wantStop(present).expectStop(present)).toEqual([]);
+});
+
+it('17 banks stop although their leader shows the decision to one of them alone', async () => {
+  const fixture = await consortium(17, 5);
+  const [leader, ...honest] = new StopNet(fixture).banks[0]!.chain.schedule;
+  const hide = (packet: Packet): Packet[] => {
+    const { to, message } = packet;
+    const isDecision = message.type === 'certificate' && message.certificate.phase === 'commit';
+    return isDecision && to !== honest.at(-1) ? [] : [packet];
+  };
+  const net = new StopNet(fixture, { byzantine: { [leader!]: hide } }).wantStop([leader!, ...honest]);
+  expect(net.expectStop(honest)).toEqual([]);
 });

@@ -1,15 +1,18 @@
 // Attacks on the choice between an epoch and a change of manifest. Four real banks run epoch 0, and their hosts say when they want to stop.
 
+import type { VoteRoute } from '../../../src/consortium/consensus/committee.js';
 import { runOfStatement } from '../../../src/consortium/signing/run.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { refusalOf } from '../../../src/crypto/encoding/error.js';
-import type { Message } from '../../../src/protocol/wire/messages.js';
+import { STOP } from '../../../src/protocol/draft/draft.js';
+import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { logEntryCodec } from '../../../src/protocol/wire/write-ahead-log.js';
 import {
   consortium,
   DELTA,
   type NetOptions,
   others,
+  type Packet,
   sampleDataset,
 } from '../../protocol/fixtures/network.js';
 import type { Attacks } from './attack.js';
@@ -74,9 +77,10 @@ export class StopNet extends RunNet {
   }
 }
 
-export async function stopAttacks(): Promise<Attacks> {
+/** @param votes the receivers of votes. Among more than 16 banks, only the leader gets them. */
+export async function stopAttacks(votes: VoteRoute = 'all'): Promise<Attacks> {
   const parameters = { statistics: 'none', maxDifferences: 32 } as const;
-  const fixture = await consortium(4, 1, { parameters });
+  const fixture = await consortium(4, 1, { parameters, votes });
   const successor = (await consortium(4, 1, { parameters, name: 'successor' })).manifest;
   const leader = new StopNet(fixture).leader(0);
   const [slow, ...followers] = others(fixture, leader) as [number, number, number];
@@ -151,6 +155,55 @@ export async function stopAttacks(): Promise<Attacks> {
       return [
         ...violation(`${codes}` !== 'not-the-leader,unjustified', `validity: the refusals are [${codes}]`),
         ...violation(net.packets('vote').length > 0, 'validity: a bank votes for a forged proposal'),
+      ];
+    },
+
+    'a leader forges a lock on STOP'() {
+      const next = new StopNet(fixture).leader(1);
+      const slot = { view: 0, index: 0 };
+      const forge = (packet: Packet): Packet[] => {
+        if (packet.message.type !== 'new-view') return [];
+        const timeouts = packet.message.justification!;
+        const { signers, signature } = timeouts;
+        const lock = {
+          phase: 'prepare',
+          epoch: 0,
+          slot,
+          value: STOP,
+          attested: false,
+          signers,
+          signature,
+        } as const;
+        const justification = { ...timeouts, highSlots: signers.map(() => slot), certificate: lock };
+        return [{ ...packet, message: { type: 'stop', epoch: 0, view: 1, justification } }];
+      };
+      const net = new StopNet(fixture, { byzantine: { [next]: forge } });
+      net.lose((message) => message.type === 'new-view' && message.view === 0).move(1);
+      const violations = net.expectSeal(1, others(fixture, next));
+      const hasVoted = net
+        .packets('vote')
+        .some(({ message }) => (message as MessageOf<'vote'>).slot.view === 1);
+      return [
+        ...violation(net.packets('stop').length === 0, 'setup: nothing is forged'),
+        ...violation(hasVoted, 'validity: a bank votes to stop under a forged lock'),
+        ...violations,
+      ];
+    },
+
+    'a leader proposes to stop to one bank, and then a draft to all'() {
+      const net = new StopNet(fixture).wantStop([slow]);
+      net.post({ from: leader, to: slow, message: { type: 'stop', epoch: 0, view: 0, justification: null } });
+      const hasVoted = net.run(DELTA / 2).sentBy(slow, 'vote').length > 0;
+      const violations = net.move(1).expectSeal(1);
+      const [sealed] = net.output(slow, 'sealed');
+      return [
+        ...violation(
+          !hasVoted || net.viewOf(slow) > 0,
+          'setup: the bank does not vote to stop in the view of the draft',
+        ),
+        ...violation(!sealed?.inputs.includes(slow), 'inclusion: the bank that voted to stop is left out'),
+        ...violation(sealed?.seal.unopened.some(Boolean), 'inclusion: its version stays closed'),
+        ...violations,
       ];
     },
 
@@ -232,7 +285,9 @@ export async function stopAttacks(): Promise<Attacks> {
 
     'a draft is decided after banks that voted for it have signed a successor'() {
       const net = new StopNet(fixture).move(1);
-      net.run(STOP_MS, () => ALL.every((bank) => net.sentBy(bank, 'vote').some(isFirstCommit)));
+      net.run(STOP_MS, () =>
+        [slow, ...followers].every((bank) => net.sentBy(bank, 'vote').some(isFirstCommit)),
+      );
       const signers = followers.filter((bank) => signsSuccessor(net, bank));
       net.run(STOP_MS);
       return [

@@ -11,7 +11,7 @@ import type { Message } from '../../../src/protocol/wire/messages.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { rmSync } from '../../../src/system/files.js';
 import { createConsortium } from '../../../src/virtual/consortium.js';
-import { MACHINE } from '../../campaign/nodes/replication-client.js';
+import { MACHINE, ReplicationClient } from '../../campaign/nodes/replication-client.js';
 import { ServedCluster } from './served-cluster.js';
 import { BANKS, TableCluster } from './table-cluster.js';
 
@@ -116,8 +116,8 @@ async function afterFirstEpoch(...options: ConstructorParameters<typeof Attacked
 describe('an epoch that is halted by the limit on differences', () => {
   it.each([
     ['shared', {}],
-    ['private', { oprf: {} }],
-    ['shared with a replicated log', { machine: MACHINE }],
+    // A bucket holds 124 tokens, and the two epochs take 80 and 40. None are left to evaluate the records again.
+    ['private, without further tokens', { oprf: { allowances: [31, 31, 31, 31] } }],
   ])('is stopped for a higher limit, and sealed under it: %s', async (_, options) => {
     const cluster = await afterFirstEpoch(options);
     await cluster.split();
@@ -131,6 +131,61 @@ describe('an epoch that is halted by the limit on differences', () => {
     await cluster.sealed(1);
     expect(cluster.about('a', 1)).toMatchObject({ state: 'complete', notCompared: [] });
     expect(cluster.halts('stopping')).toEqual([]);
+  });
+
+  it('is stopped while the replicated log takes operations and a decision is open, and neither loses any', async () => {
+    const cluster = await afterFirstEpoch({ machine: MACHINE });
+    const violations: string[] = [];
+    const clients = [...BANKS].map(
+      (bank) => new ReplicationClient(cluster.node(bank), (text) => violations.push(text)),
+    );
+    const pollUntil = (holds: () => unknown) =>
+      cluster.until('a', () => {
+        for (const client of clients) client.poll();
+        return holds();
+      });
+    await cluster.split();
+    await cluster.scheduler.advance(20 * DELTA);
+    let submitted = 0;
+    cluster.attack = ({ from, status }) => {
+      if (status?.hasStopped && submitted < 12) clients[BANKS.indexOf(from)]!.submit(submitted++);
+      return true;
+    };
+    clients[0]!.vote();
+    cluster.propose(BANKS, {});
+    await pollUntil(() => cluster.about('a', 1));
+    for (const client of clients.slice(1, 3)) client.vote();
+    await pollUntil(() => clients.every(({ isDone, list }) => isDone && list.length >= 12));
+    expect(cluster.firstEpochs).toEqual([0, 1]);
+    expect(violations).toEqual([]);
+    expect(clients[0]!.list.toSorted((x, y) => x - y)).toEqual([...Array(12).keys()]);
+    for (const { list } of clients) expect(list).toEqual(clients[0]!.list);
+  });
+
+  it.each<[string, (frame: Frame) => unknown]>([
+    ['the proposal', ({ message }) => message?.type === 'stop'],
+    ['the first commit vote', ({ message }) => message?.type === 'vote' && message.phase === 'commit'],
+    ['the first announcement', ({ status }) => status?.hasStopped],
+    ['the first signature', ({ status }) => status?.consent?.signature],
+  ])('is stopped although all banks lose power after %s', async (_, isReached) => {
+    const cluster = await afterFirstEpoch();
+    await cluster.split();
+    await cluster.scheduler.advance(20 * DELTA);
+    let isOver = false;
+    cluster.attack = (frame) => {
+      if (isOver) return false;
+      isOver = Boolean(isReached(frame));
+      return true;
+    };
+    cluster.propose('abc', {});
+    await cluster.until('a', () => isOver);
+    for (const node of cluster.nodes.values()) node.computer.crash('power');
+    cluster.attack = () => true;
+    await cluster.start();
+    await cluster.switched(BANKS, 1);
+    await cluster.ask();
+    await cluster.sealed(1);
+    expect(cluster.errors).toEqual([]);
   });
 
   it('is sealed with one agreed table if it is the first of its manifest, and the change follows', async () => {
@@ -151,6 +206,31 @@ describe('an epoch that is halted by the limit on differences', () => {
     await cluster.split();
     await cluster.sealed(1);
     expect(cluster.about('a', 1)).toMatchObject({ state: 'complete', notCompared: [] });
+  });
+});
+
+describe('a network partition', () => {
+  it('leaves a bank in the stopped epoch, which follows the change once its links are back', async () => {
+    const cluster = await afterFirstEpoch();
+    await cluster.split();
+    await cluster.scheduler.advance(20 * DELTA);
+    for (const bank of 'abc') cluster.network.setCut(bank, 'd', true);
+    await cluster.change('abc', {});
+    await cluster.sealed(1, 'abc');
+    cluster.network.heal();
+    await cluster.switched('d', 1);
+    await cluster.seal(2);
+    expect(cluster.about('d', 2)).toMatchObject({ state: 'complete', notCompared: [] });
+  });
+
+  it('that hides a consent from two banks puts the change off, but no epoch', async () => {
+    const cluster = await afterFirstEpoch();
+    cluster.network.setCut('a', 'c', true);
+    cluster.propose('abc', {});
+    await cluster.scheduler.advance(20 * DELTA);
+    await cluster.seal(1);
+    cluster.network.heal();
+    await cluster.switched(BANKS, 2);
   });
 });
 
@@ -180,6 +260,23 @@ describe('a Byzantine bank', () => {
       await cluster.sealed(epoch, 'abc');
     }
     expect(cluster.firstEpochs).toEqual([0]);
+  });
+
+  it('that shows its consent to a bank without an export leaves it the sealed rows, under private', async () => {
+    const cluster = await afterFirstEpoch({ oprf: {} });
+    await cluster.seal(1);
+    cluster.node('c').write('data.csv', 'other,columns\n');
+    cluster.attack = ({ from, to, status }) =>
+      from !== 'd' || status === null || { pending: to === 'c' ? status.pending : null };
+    cluster.propose('acd', {});
+    await cluster.scheduler.advance(20 * DELTA);
+    await cluster.request(2, 'abd');
+    await cluster.sealed(2);
+    // The bank has joined without claims, which must not count as agreeing with the last table.
+    expect(cluster.about('c', 2)).toMatchObject({
+      state: 'complete',
+      notCompared: [{ bank: 'c', cause: 'left-out' }],
+    });
   });
 
   it('that says go and falls silent cannot keep banks without exports from a change', async () => {
