@@ -28,7 +28,7 @@ it.each(['shared', 'private'] as const)('the totals of every %s epoch include it
 it('the total of messages is quadratic above 16 banks too, and counts the statuses of Byzantine banks', async () => {
   const { report } = await simulate({ banks: 19, records: 10, adversaries: ['falsify'] });
   expect(report.messages.total).toBeGreaterThan(4 * 19 * 18);
-  expect(report.messages.byStep['start-barrier']).toBeLessThanOrEqual(5 * 19 * 18);
+  expect(report.messages.byStep['start-barrier']).toBeLessThanOrEqual(4 * 19 * 18);
 });
 
 it('a bank keeps its OPRF client, so a late epoch costs no more than an early one', async () => {
