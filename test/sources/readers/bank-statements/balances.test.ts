@@ -152,12 +152,43 @@ describe('day_opening_balance', () => {
   });
 });
 
-it.each([
-  ['of an account without entries', mt940(1, 2, 5, [], '8'), 'an account has no entries'],
-  ['that changes after the last entry', mt940(2, 3, 900_940, []), 'a balance is not compared'],
-  ['that changes within a day', mt940(2, 2, 900_940, [{ day: 2, amount: 1 }]), 'a balance is not compared'],
-])('a balance %s gets a notice', async (_, second, notice) => {
-  expect((await read('a.sta', mt940(1, 2, 1000, DEBITS) + second)).said).toContain(notice);
+it('the balance of an account without entries gets a notice', async () => {
+  const { said } = await read('a.sta', mt940(1, 2, 1000, DEBITS) + mt940(1, 2, 5, [], '8'));
+  expect(said).toContain('an account has no entries');
+});
+
+describe.each([
+  ['before the first entry', mt940(1, 1, 900_940, [])],
+  ['within a day', mt940(3, 2, 900_940, [{ day: 2, amount: 1 }])],
+  ['back to that with which its day opened', mt940(3, 2, 1000, [{ day: 2, amount: 1 }])],
+  ['after the last entry', mt940(3, 3, 900_940, [])],
+])('a balance that jumps %s', (_, other) => {
+  const text = mt940(2, 2, 1000, DEBITS) + other;
+
+  it('is refused, and the dialect that the error names reads it with a notice', async () => {
+    const { message } = await read('a.sta', text).then(
+      () => expect.unreachable(),
+      (error: Error) => error,
+    );
+    expect(message).toContain('the balance in line 12 does not follow');
+    const dialect = JSON.parse(`{${/"constants": \{.*\}/.exec(message)![0]}}`);
+    expect((await read('a.sta', text, dialect)).said).toContain('a balance is not compared');
+  });
+
+  it('is read under a schema without balances', async () => {
+    const { fields, ...rest } = bankStatementSchema('statement');
+    const { day_opening_balance: _, ...others } = fields as Record<string, object>;
+    const source = await openSource(folder.write('a.sta', text));
+    expect((await readSource(parseSchema({ ...rest, fields: others }), source)).badRows).toEqual([]);
+  });
+});
+
+it('an intraday report may repeat the balance with which its day opened', async () => {
+  const idle = '02,B,A,1,300302,,EUR,3/\n03,7,EUR,010,100000,,/\n49,100000,2/\n98,100000,1,4/\n';
+  const text = bai2({ '010': 100_000 }).replace(/^99,.*/m, `${idle}99,206000,2,12/`);
+  const { balances, said } = await read('a.bai', text);
+  expect(balances).toEqual(['2030-03-02 -50 1000']);
+  expect(said).not.toContain('not compared');
 });
 
 describe('copies of a statement', () => {
