@@ -23,3 +23,7 @@ it('refuses them in a field on which other banks may abstain', () => {
 it('does not take them for prose in a file that puts a space after each delimiter', () => {
   expect(() => read('memo, id, amount\n", 1, 9000.00\n", 2, 5.00\n')).toThrow('quotes enclose lines');
 });
+
+it('does not take them for prose if only the rows have such spaces', () => {
+  expect(() => read('id,amount,memo\n1, 5.00,"foo\n2, 9000.00, bar"\n')).toThrow('quotes enclose lines');
+});
