@@ -14,6 +14,7 @@ import {
   successorId,
 } from '../../protocol/barrier/driver.js';
 import type { Attacks } from './attack.js';
+import { LINEAR_START } from './linear-start.js';
 
 const HOUR = 3_600_000;
 const SUCCESSOR = successorId(1);
@@ -559,4 +560,4 @@ const BARRIER: Attacks = {
   },
 };
 
-export const barrierAttacks = (): Attacks => ({ ...STOP, ...HANDSHAKE, ...BARRIER });
+export const barrierAttacks = (): Attacks => ({ ...STOP, ...HANDSHAKE, ...BARRIER, ...LINEAR_START });

@@ -6,9 +6,14 @@ import type {
   BarrierOptions,
   BarrierOutput,
   BarrierTick,
+  Relay,
 } from '../../../src/protocol/barrier/effects.js';
 import { StartBarrier } from '../../../src/protocol/barrier/start-barrier.js';
-import { type BarrierStatus, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
+import {
+  type BarrierStatus,
+  decodeBarrierStatus,
+  encodeBarrierStatus,
+} from '../../../src/protocol/barrier/status.js';
 import { type Instant, Schedule } from '../../../src/protocol/barrier/time.js';
 
 export const DELTA = 1000;
@@ -51,8 +56,8 @@ export class Driver {
   time = NOON - DAY / 2;
   /** The outputs since they were last taken. */
   outputs: BarrierOutput[] = [];
-  /** The number of statuses that the bank has sent. */
-  sent = 0;
+  /** The statuses that the bank has sent. */
+  readonly messages: { readonly to: number; readonly status: BarrierStatus }[] = [];
   /** The age at which an export that is read now becomes too old, or null. */
   maxAgeMs: number | null = null;
   /** The time of the last read. */
@@ -65,7 +70,10 @@ export class Driver {
   deferred: readonly BarrierOutput['type'][] = [];
   /** The operator's consent, which every tick reports. */
   consent: Uint8Array | null = null;
-  #linked: number[] = [];
+  /** The relay, which every tick reports. */
+  relay: Relay | null = null;
+  /** The other banks whose link is up. */
+  linked: number[] = [];
 
   /** @param earlyMs the time by which the daily schedule precedes noon */
   constructor(
@@ -77,6 +85,10 @@ export class Driver {
 
   get status(): BarrierStatus {
     return this.barrier.status;
+  }
+
+  get sent(): number {
+    return this.messages.length;
   }
 
   get now(): Instant {
@@ -113,7 +125,7 @@ export class Driver {
   step(input: BarrierInput): this {
     const { persist, send, output } = this.barrier.step(input, this.now);
     this.saved = persist.at(-1) ?? this.saved;
-    this.sent += send.length;
+    for (const { to, bytes } of send) this.messages.push({ to, status: decodeBarrierStatus(bytes)! });
     this.outputs.push(...output);
     for (const each of output) if (!this.deferred.includes(each.type)) this.#answer(each);
     return this;
@@ -132,8 +144,8 @@ export class Driver {
 
   /** Delivers the statuses of banks 1 to 3, where null means that the link is down, and ticks. */
   hear(statuses: readonly (BarrierStatus | null)[], facts: Partial<BarrierTick> = {}): this {
-    this.#linked = statuses.flatMap((status, i) => (status ? [i + 1] : []));
-    for (const from of this.#linked)
+    this.linked = statuses.flatMap((status, i) => (status ? [i + 1] : []));
+    for (const from of this.linked)
       this.step({ type: 'message', from, bytes: encodeBarrierStatus(statuses[from - 1]!, this.time) });
     return this.tick(facts);
   }
@@ -143,7 +155,7 @@ export class Driver {
     const before = this.outputs.length;
     this.step({
       type: 'tick',
-      linked: this.#linked,
+      linked: this.linked,
       mayEnter: true,
       isRequested: false,
       isStartHeld: false,
@@ -151,6 +163,7 @@ export class Driver {
       evaluation: 'ready',
       allowedWaitMs: 0,
       consent: this.consent,
+      relay: this.relay,
       ...facts,
     });
     const isAnswered = this.outputs
