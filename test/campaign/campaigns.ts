@@ -1,6 +1,7 @@
 import { defaultSuite } from '../../src/consortium/signing/suite.js';
 import { loadBls } from '../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
+import { withLinearStart } from './barrier/linear-start.js';
 import { MIN_COVERAGE, runBarrier } from './barrier/run.js';
 import {
   type BarrierScenario,
@@ -25,7 +26,7 @@ import type { Scenario } from './epochs/scenario.js';
 import { ledgerCampaign } from './ledger/run.js';
 import { loadCryptography, speedUpKeyGeneration } from './nodes/cryptography.js';
 import { drawFullScenario, MIN_GUARDED_COVERAGE, MIN_NODE_COVERAGE, runNodes } from './nodes/run.js';
-import { type NodeScenario, smallerNodeScenarios } from './nodes/scenario.js';
+import { type NodeScenario, smallerNodeScenarios, withCalmStart } from './nodes/scenario.js';
 import { ENGINES } from './replication/engines.js';
 import { runReconfiguration } from './replication/reconfiguration/run.js';
 import { type ReconfiguringScenario, withManifests } from './replication/reconfiguration/scenario.js';
@@ -35,7 +36,7 @@ import { smallerReplicationScenarios } from './replication/scenario.js';
 import { withStoreLoss } from './replication/store-loss.js';
 import { resolutionCampaign } from './resolution/run.js';
 import { smallerConsensusScenarios, smallerScenarios } from './shrink.js';
-import { drawSize } from './sizes.js';
+import { drawSize, largeSize } from './sizes.js';
 import { VERDICT_CAMPAIGNS } from './verdicts/run.js';
 
 /**
@@ -130,7 +131,8 @@ async function nodes(banks?: number, isGuarded = false): Promise<Campaign<NodeSc
   await speedUpKeyGeneration();
   const cryptography = await loadCryptography();
   return {
-    draw: (seed) => drawFullScenario(seed, banks ?? drawSize(seed, 0.4), isGuarded),
+    draw: (seed) =>
+      withCalmStart(drawFullScenario(seed, banks ?? largeSize(seed) ?? drawSize(seed, 0.4), isGuarded)),
     run: (scenario) => runNodes(scenario, cryptography),
     smaller: smallerNodeScenarios,
     maxShrinkRuns: 15,
@@ -171,7 +173,8 @@ function decisions(): Campaign<DecisionScenario> {
 async function barrier(banks?: number): Promise<Campaign<BarrierScenario>> {
   const cryptography = await loadCryptography();
   return {
-    draw: (seed) => withChange(drawBarrierScenario(seed, banks ?? drawSize(seed, 0.25))),
+    draw: (seed) =>
+      withLinearStart(withChange(drawBarrierScenario(seed, banks ?? largeSize(seed) ?? drawSize(seed, 0.25)))),
     run: (scenario) => runBarrier(scenario, cryptography),
     smaller: smallerBarrierScenarios,
     maxShrinkRuns: 15,

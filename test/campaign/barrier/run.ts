@@ -19,7 +19,18 @@ import { sizeCoverage } from '../sizes.js';
 import { BankEnvironment, COMMON_ROWS, configOf } from './bank-environment.js';
 import { ByzantineBank } from './byzantine-bank.js';
 import { BarrierChecker, reconfigurationDigest } from './checker.js';
-import { type BarrierScenario, DELTA, isDuring, MINUTE, nameOf, OPRF_WAIT_MS, START } from './scenario.js';
+import { ByzantineRelay } from './linear-start.js';
+import {
+  type BarrierScenario,
+  CALM_GATHER_MS,
+  CALM_LATENCY_MS,
+  DELTA,
+  isDuring,
+  MINUTE,
+  nameOf,
+  OPRF_WAIT_MS,
+  START,
+} from './scenario.js';
 
 /** The situations whose share the campaign reports, with the share that each must reach. */
 export const MIN_COVERAGE = {
@@ -37,6 +48,9 @@ export const MIN_COVERAGE = {
   'an attack on a reconfiguration': 0.1,
   'a stop in a begun epoch': 0.03,
   'a forwarded reconfiguration': 0.03,
+  'an epoch begun upon an aggregate': 0.2,
+  'an attack on the linear start': 0.15,
+  'a restart between two steps': 0.1,
 };
 
 /** The interval at which operators act, and at which the rules about time are checked. */
@@ -56,7 +70,7 @@ export class BarrierSimulation {
   requested = -1;
   /** The latest run in which an epoch was sealed. */
   latestRun = 0;
-  readonly #byzantine: ByzantineBank[];
+  readonly #byzantine: (ByzantineBank | ByzantineRelay)[];
   readonly #successorChecker: BarrierChecker;
   /** The banks whose stored reconfiguration has been checked. */
   readonly #reconfigured = new Set<number>();
@@ -71,7 +85,7 @@ export class BarrierSimulation {
     readonly scenario: BarrierScenario,
     cryptography: Cryptography,
   ) {
-    const { honest, byzantine, placements, seed } = scenario;
+    const { honest, byzantine, placements, seed, calm } = scenario;
     const random = new Random(seed).fork('world');
     const banks = [...honest, ...byzantine].map((_, bank) => nameOf(bank));
     const cluster = new Cluster({
@@ -87,7 +101,8 @@ export class BarrierSimulation {
         oprf: honest.some(({ evaluateMs }) => evaluateMs > 0) ? {} : undefined,
       },
       configOf: (name) => {
-        const settings = honest[banks.indexOf(name)];
+        // A Byzantine relay keeps the schedule, and takes its records from the function below.
+        const settings = honest[banks.indexOf(name)] ?? (calm && { ...honest[0]!, readMs: 1 });
         return settings ? configOf(settings, scenario) : {};
       },
       records: (name, request) => this.honest[banks.indexOf(name)]?.read(request) ?? COMMON_ROWS,
@@ -99,12 +114,12 @@ export class BarrierSimulation {
       },
     });
     this.cluster = cluster;
-    cluster.network.maxLatencyMs = DELTA / 2;
+    cluster.network.maxLatencyMs = calm ? CALM_LATENCY_MS : DELTA / 2;
     while (placements.some(({ successor }) => !cluster.generations[successor])) cluster.prepareSuccessor({});
 
     const { manifest } = cluster.generations[0]!;
     this.runTimeoutMs = (manifest.faults + 1) * 32 * DELTA;
-    this.preparationTimeoutMs = 2 * DELTA + OPRF_WAIT_MS + this.runTimeoutMs;
+    this.preparationTimeoutMs = (calm ? CALM_GATHER_MS : 2 * DELTA) + OPRF_WAIT_MS + this.runTimeoutMs;
     this.checker = new BarrierChecker(manifest, byzantine.length);
     this.#successorChecker = new BarrierChecker(manifest, byzantine.length, this.checker.violations);
     const nodes = [...cluster.nodes.values()];
@@ -113,12 +128,17 @@ export class BarrierSimulation {
     );
     this.#byzantine = byzantine.map((strategy, i) => {
       const bank = honest.length + i;
+      if (calm) return new ByzantineRelay(this, nodes[bank]!, calm);
       return new ByzantineBank(this, bank, nodes[bank]!, strategy, random.fork(nameOf(bank)));
     });
   }
 
   get now(): number {
     return this.cluster.scheduler.now;
+  }
+
+  get isCalm(): boolean {
+    return this.now < (this.scenario.calm?.untilMs ?? 0);
   }
 
   /** Schedules an action for a time, or for now if that has passed. */
@@ -181,6 +201,20 @@ export class BarrierSimulation {
     this.checkerOf(manifest).onSeal(epoch, run, isOncePerTime && !this.isPast(epoch));
     this.#sealed = Math.max(this.#sealed, epoch + 1);
     this.latestRun = Math.max(this.latestRun, run);
+  }
+
+  /**
+   * Requires that a seal of the calm period has all honest banks as inputs, unless one has crashed. A leader of more than
+   * q + f banks may leave some out.
+   */
+  checkInclusion(epoch: number, inputs: readonly string[]): void {
+    const { size, quorum, faults } = this.cluster.generations[0]!.manifest;
+    if (!this.isCalm || this.facts.has('a crash and restart') || size > quorum + faults) return;
+    const missing = this.honest.filter(({ bank }) => !inputs.includes(nameOf(bank))).map(({ bank }) => bank);
+    this.checker.require(
+      missing.length === 0,
+      () => `inclusion: epoch ${epoch} is sealed without bank ${missing}`,
+    );
   }
 
   async run(): Promise<void> {
@@ -257,6 +291,7 @@ export class BarrierSimulation {
   async #runUntil(isOver: () => boolean): Promise<void> {
     while (!isOver() && this.checker.violations.length === 0) {
       for (const bank of this.honest) bank.poll();
+      for (const bank of this.#byzantine) if (bank instanceof ByzantineRelay) bank.poll();
       await this.cluster.scheduler.advance(POLL_MS - (this.now % POLL_MS));
       for (const bank of this.honest) this.#checkReconfiguration(bank);
     }

@@ -3,11 +3,16 @@
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import type { Instability, Partition } from '../../../src/virtual/network.js';
 import { Random } from '../../../src/virtual/random.js';
+import type { Tactic } from '../byzantine-relay.js';
 import { drawInstability } from '../instability.js';
 
 export const DELTA = 500;
 export const MINUTE = 60_000;
 export const OPRF_WAIT_MS = 30_000;
+/** The wait for the remaining banks in a scenario with a calm period. Other scenarios have the default of 2Δ. */
+export const CALM_GATHER_MS = 4500;
+/** The longest time of a message in such a scenario, unless the bank is far. */
+export const CALM_LATENCY_MS = 20;
 /** The wall clock time at which a simulation starts. */
 export const START = Date.UTC(2030, 0, 1) + 1000;
 
@@ -47,6 +52,21 @@ export interface BankSettings {
   readonly evaluateMs: number;
 }
 
+/**
+ * A first period in which only the Byzantine banks and `stepCrashes` disturb the linear start. Those banks then follow
+ * `tactics` instead of their strategies.
+ */
+export interface CalmPeriod {
+  readonly untilMs: number;
+  /** The honest bank that they try to leave out. */
+  readonly victim: number;
+  /** The time that is added to each message between it and another honest bank. */
+  readonly farMs: number;
+  readonly tactics: readonly Tactic[];
+  /** Crashes just after a bank has sent its n-th signed status. */
+  readonly stepCrashes: readonly { readonly bank: number; readonly step: number; readonly downMs: number }[];
+}
+
 export interface BarrierScenario {
   readonly seed: number;
   /** The honest banks, which have the first indices. */
@@ -79,6 +99,9 @@ export interface BarrierScenario {
   readonly partitions: readonly Partition[];
   /** The losses and delays of statuses and forwarded reconfigurations. */
   readonly unstable: Instability | null;
+  /** Whether the banks have the linear start although they are few. */
+  readonly hasLinearStart?: boolean | undefined;
+  readonly calm?: CalmPeriod | undefined;
 }
 
 export function drawBarrierScenario(seed: number, fixedSize?: number): BarrierScenario {
@@ -195,6 +218,7 @@ export function* smallerBarrierScenarios(scenario: BarrierScenario): Iterable<Ba
   for (const name of ['crashes', 'writeCrashes', 'lateExports', 'clockErrors', 'partitions'] as const)
     for (const i of scenario[name].keys())
       yield { ...scenario, [name]: scenario[name].filter((_, other) => other !== i) };
+  if (scenario.calm?.stepCrashes.length) yield { ...scenario, calm: { ...scenario.calm, stepCrashes: [] } };
   if (scenario.unstable) yield { ...scenario, unstable: null };
   if (scenario.placements.length > 0) yield { ...scenario, placements: [], isUnanimous: false };
   if (scenario.byzantine.some((each) => each !== 'silent'))

@@ -79,6 +79,8 @@ export interface NodeScenario {
   /** The time at which all faults have ended. */
   readonly healMs: number;
   readonly deadEnd?: DeadEnd | undefined;
+  /** Whether the banks have the linear start although they are few. */
+  readonly hasLinearStart?: boolean | undefined;
 }
 
 export function drawNodeScenario(seed: number, size?: number): NodeScenario {
@@ -219,6 +221,15 @@ export function withSlowLinks(scenario: NodeScenario): NodeScenario {
   return { ...scenario, slowLinks: { bytesPerSecond, extraRows: 20 } };
 }
 
+/** Gives two scenarios in five the linear start, and clocks that are close enough for it. Large consortia have it anyway. */
+export function withCalmStart(scenario: NodeScenario): NodeScenario {
+  const calm = { ...scenario, skewsMs: scenario.skewsMs.map((skew) => skew % (DELTA / 2)) };
+  if (scenario.banks.length > 16) return calm;
+  return new Random(scenario.seed).fork('linear start').chance(0.4)
+    ? { ...calm, hasLinearStart: true }
+    : scenario;
+}
+
 /** Yields the scenario with one fault or feature less. */
 export function* smallerNodeScenarios(scenario: NodeScenario): Iterable<NodeScenario> {
   const { faults, changes, skewsMs, deadEnd } = scenario;
@@ -250,6 +261,7 @@ export function* smallerNodeScenarios(scenario: NodeScenario): Iterable<NodeScen
     mistaken: null,
     reconcileFunction: undefined,
     slowLinks: undefined,
+    hasLinearStart: undefined,
   };
   for (const [name, value] of Object.entries(plain))
     if (scenario[name as keyof typeof plain] !== value) yield { ...scenario, [name]: value };

@@ -57,7 +57,7 @@ export class Driver {
   /** The outputs since they were last taken. */
   outputs: BarrierOutput[] = [];
   /** The statuses that the bank has sent. */
-  readonly messages: { readonly to: number; readonly status: BarrierStatus }[] = [];
+  messages: { readonly to: number; readonly status: BarrierStatus }[] = [];
   /** The age at which an export that is read now becomes too old, or null. */
   maxAgeMs: number | null = null;
   /** The time of the last read. */
