@@ -57,6 +57,7 @@ export type SimulatedCampaign =
 export interface ScriptedCampaign {
   readonly campaign:
     | 'barrier'
+    | 'barrier-nodes'
     | 'base'
     | 'decision-host'
     | 'dispersal'

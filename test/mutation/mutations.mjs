@@ -7,6 +7,7 @@ import { dkg } from './mutations/dkg.mjs';
 import { engines } from './mutations/engines.mjs';
 import { freshness } from './mutations/freshness.mjs';
 import { integrity } from './mutations/integrity.mjs';
+import { linearStart } from './mutations/linear-start.mjs';
 import { log } from './mutations/log.mjs';
 import { oprf } from './mutations/oprf.mjs';
 import { recovery } from './mutations/recovery.mjs';
@@ -22,6 +23,7 @@ export const MUTATIONS_BY_SUBJECT = {
   Validity: validity,
   'The reconcile function': resolution,
   Confidentiality: confidentiality,
+  'Inclusion in the linear start': linearStart,
   Freshness: freshness,
   'Recovery and reconfiguration': recovery,
   'The stop for a change of manifest': stop,

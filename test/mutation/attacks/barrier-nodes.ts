@@ -2,6 +2,7 @@
 
 import { runBarrier } from '../../campaign/barrier/run.js';
 import type { BankSettings, BarrierScenario } from '../../campaign/barrier/scenario.js';
+import type { Tactic } from '../../campaign/byzantine-relay.js';
 import { loadCryptography } from '../../campaign/nodes/cryptography.js';
 import { attackTitled, once } from './attack.js';
 
@@ -36,6 +37,15 @@ const CALM: BarrierScenario = {
   unstable: null,
 };
 
+/** Returns a calm scenario in which the Byzantine bank leads an epoch. The victim's read takes `lagMs` longer. */
+const attackedBy = (tactic: Tactic, lagMs: number): BarrierScenario => ({
+  ...CALM,
+  honest: [0, 0, lagMs].map((lag) => bank({ periodMs: 10_000, readMs: 1 + lag })),
+  hasLinearStart: true,
+  healMs: 50_000,
+  calm: { untilMs: 50_000, victim: 2, farMs: 300, tactics: [tactic], stepCrashes: [] },
+});
+
 /** The scenarios by title. The first two are halts that the campaign has found, reduced to their causes. */
 export const SCENARIOS: Readonly<Record<string, BarrierScenario>> = {
   'the clocks are several periods apart': {
@@ -63,6 +73,13 @@ export const SCENARIOS: Readonly<Record<string, BarrierScenario>> = {
     healMs: 86_000,
     lateExports: [{ bank: 3, fromMs: 0, untilMs: 85_102, isMissing: true }],
   },
+
+  'a Byzantine relay withholds the aggregate of ready from a far bank': attackedBy('withheld ready', 0),
+
+  'a Byzantine relay withholds the aggregate of the wish from a far and slow bank': attackedBy(
+    'withheld wish',
+    3400,
+  ),
 
   'a bank restarts in a run': { ...CALM, healMs: 7000, crashes: [{ bank: 0, fromMs: 5000, untilMs: 6000 }] },
 
