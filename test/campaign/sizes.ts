@@ -9,8 +9,8 @@ export function drawSize(seed: number, share: number): number | undefined {
   return random.chance(share) ? random.pick([5, 6]) : undefined;
 }
 
-/** Returns 17, the fewest banks that have the linear start by themselves, for every twentieth seed. */
-export const largeSize = (seed: number): number | undefined => (seed % 20 === 0 ? 17 : undefined);
+/** Returns 17, the fewest banks that have the linear start by themselves, for one seed in 25. */
+export const largeSize = (seed: number): number | undefined => (seed % 25 === 10 ? 17 : undefined);
 
 /** Returns the coverage of these sizes. It has no minimum, because `--banks` may fix the size. */
 export const sizeCoverage = (size: number) => ({

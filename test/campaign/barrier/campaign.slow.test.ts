@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { attack, cryptography, SCENARIOS } from '../../mutation/attacks/barrier-nodes.js';
 import { IS_LONG } from '../../sweep.js';
+import { withLinearStart } from './linear-start.js';
 import { runBarrier } from './run.js';
 import { drawBarrierScenario, withChange } from './scenario.js';
 
@@ -14,6 +15,8 @@ const WITHDRAWN_WHILE_HELD = 5400420;
 const EXPIRED_WHILE_HELD = 8000189;
 /** In this seed a Byzantine bank shows its consent to some banks only. */
 const SPLIT_STOP = 19;
+/** In this seed a calm period precedes the faults, and a bank crashes after it has signed a step. */
+const RESTARTED_STEP = 12;
 const SEEDS = [
   HELD_START,
   WITHDRAWN_WHILE_HELD,
@@ -35,5 +38,15 @@ describe('the start barrier and the reconfiguration handshake of whole nodes', (
       await cryptography(),
     );
     expect([violations, coverage['an attack on a reconfiguration']]).toEqual([[], true]);
+  });
+
+  it('keep them if banks restart between the steps of the linear start', async () => {
+    const scenario = withLinearStart(drawBarrierScenario(RESTARTED_STEP));
+    const { violations, coverage } = await runBarrier(scenario, await cryptography());
+    expect(violations).toEqual([]);
+    expect(coverage).toMatchObject({
+      'an epoch begun upon an aggregate': true,
+      'a restart between two steps': true,
+    });
   });
 });

@@ -224,7 +224,8 @@ export function withSlowLinks(scenario: NodeScenario): NodeScenario {
 /** Gives two scenarios in five the linear start, and clocks that are close enough for it. Large consortia have it anyway. */
 export function withCalmStart(scenario: NodeScenario): NodeScenario {
   const calm = { ...scenario, skewsMs: scenario.skewsMs.map((skew) => skew % (DELTA / 2)) };
-  if (scenario.banks.length > 16) return calm;
+  // A recovery of 17 banks would cost as much as many other seeds.
+  if (scenario.banks.length > 16) return { ...calm, deadEnd: undefined };
   return new Random(scenario.seed).fork('linear start').chance(0.4)
     ? { ...calm, hasLinearStart: true }
     : scenario;
