@@ -6,21 +6,25 @@ import { SimulatedComputer } from '../../../src/testing/computer.js';
 import { createTestConsortium } from '../../../src/testing/index.js';
 import { SimulatedNetwork } from '../../../src/testing/network.js';
 
-/** Every message takes equally long, because a bank merges the changes of its status that fall close together. */
-const LATENCY_MS = 20;
+/**
+ * Every message takes equally long, because a bank merges the changes of its status that fall close together. The time is
+ * longer than all of a node's pauses in an epoch, so that the time of a seal gives its message delays.
+ */
+const LATENCY_MS = 200;
 
 it.each([
   [4, 'shared'],
   [4, 'private'],
   [3, 'shared'],
+  [17, 'shared'],
 ] as const)(
-  'the simulator counts all messages, and the barrier’s bytes, that %i nodes send in a quiet %s epoch',
+  'the simulator counts the messages, the delays and the barrier’s bytes of %i nodes in a quiet %s epoch',
   async (size, profile) => {
-    const banks = ['a', 'b', 'c', 'd'].slice(0, size);
+    const banks = [...'abcdefghijklmnopq'].slice(0, size);
     const pairs = size * (size - 1);
     const { schema, datasets, truth } = generateDatasets({ banks, records: 3, divergence: 0 });
     const network = {
-      ...networkPreset('synchronous', { banks: size }),
+      ...networkPreset('synchronous', { banks: size, latencyMs: 2 * LATENCY_MS }),
       latencyMs: { min: LATENCY_MS, max: LATENCY_MS },
       jitterMs: 0,
     };
@@ -33,7 +37,12 @@ it.each([
     // The records arrive with the request, so that the nodes cannot fetch their OPRF outputs ahead of it.
     let isRequested = false;
     const records = () => (isRequested ? truth : []);
-    const nodes = await createTestConsortium({ schema, banks, records, profile });
+    let sealedAt = 0;
+    const log = (_: object, event: string) => {
+      if (event === 'epoch sealed') sealedAt = nodes.clock.now.getTime();
+    };
+    const logger = { debug: log, info: log, warn: log, error: log };
+    const nodes = await createTestConsortium({ schema, banks, records, profile, logger });
     onTestFinished(() => nodes.close());
     // Nodes also send their status when a link comes up, which is no part of an epoch.
     await nodes.clock.advance(15_000);
@@ -48,11 +57,13 @@ it.each([
         sent[step] = (sent[step] ?? 0) + 1;
         sizes[step] = (sizes[step] ?? 0) + message.length;
       };
+      const requestedAt = nodes.clock.now.getTime();
       await nodes.runEpoch();
       await nodes.clock.advance(3000);
       const { report } = simulation.runEpoch();
       expect(sent, `epoch ${epoch}`).toEqual(report.messages.byStep);
       expect(Object.values(sent).reduce((sum, count) => sum + count)).toBe(report.messages.total);
+      expect(Math.floor((sealedAt - requestedAt) / LATENCY_MS)).toBe(report.roundsToSeal);
       expect(sizes['start-barrier']).toBe(report.bytes.byStep['start-barrier']);
       if (size === 4 && profile === 'shared')
         expect(sizes['start-barrier']).toBe((epoch === 0 ? 56 : 62) * pairs);

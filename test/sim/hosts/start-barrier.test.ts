@@ -14,7 +14,7 @@ it.each(['shared', 'private'] as const)('the totals of every %s epoch include it
   });
   expect(report.violations).toEqual([]);
   for (const { messages, bytes, rounds, roundsToStart } of report.byEpoch) {
-    // Each of the three honest banks tells the two others at least its wish, its readiness and its vote.
+    // Each of the three honest banks tells the two others at least its wish, its readiness and its `go`.
     expect(messages.byStep['start-barrier']).toBeGreaterThanOrEqual(3 * 2 * 3);
     expect(roundsToStart).toBeGreaterThanOrEqual(3);
     expect(rounds).toBeGreaterThanOrEqual(roundsToStart + 5);
@@ -25,11 +25,22 @@ it.each(['shared', 'private'] as const)('the totals of every %s epoch include it
   expect(report.perBank.find(({ adversary }) => adversary)).toMatchObject({ state: 'silent', bytesSent: 0 });
 });
 
-it('the total of messages is quadratic above 16 banks too, and counts the statuses of Byzantine banks', async () => {
-  const { report } = await simulate({ banks: 19, records: 10, adversaries: ['falsify'] });
-  expect(report.messages.total).toBeGreaterThan(4 * 19 * 18);
-  expect(report.messages.byStep['start-barrier']).toBeLessThanOrEqual(4 * 19 * 18);
-});
+it.each([
+  { banks: 16, statuses: 4 * 16 * 15 },
+  { banks: 17, statuses: 6 * 16 },
+])(
+  '$banks banks send $statuses statuses, including those of Byzantine banks',
+  async ({ banks, statuses }) => {
+    const network = {
+      ...networkPreset('synchronous', { banks }),
+      latencyMs: { min: 20, max: 20 },
+      jitterMs: 0,
+    };
+    const { report } = await simulate({ banks, records: 10, adversaries: ['falsify'], network });
+    expect(report.messages.byStep['start-barrier']).toBe(statuses);
+    expect(report.roundsToStart).toBe(3);
+  },
+);
 
 it('a bank keeps its OPRF client, so a late epoch costs no more than an early one', async () => {
   // Servers remember 16 batches. After that they would refuse the requests of a new client as stale.

@@ -163,8 +163,8 @@ function reconciliationTextbook(protocol: string, n: number): Textbook {
   const toAll = n <= MAX_BANKS_VOTING_TO_ALL;
   return {
     messages: is(
-      `(n − 1)(7n + 7, or 5n + 8 for n > ${MAX_BANKS_VOTING_TO_ALL}) + 3f`,
-      (toAll ? 7 * n + 7 : 5 * n + 8) * (n - 1) + 3 * maxFaults(n),
+      `(n − 1)(6n + 7, or 14 for n > ${MAX_BANKS_VOTING_TO_ALL}) + 3f`,
+      (toAll ? 6 * n + 7 : 14) * (n - 1) + 3 * maxFaults(n),
     ),
     bytes: is('O(nd + n²)'),
     delays: is(`8, or 10 for n > ${MAX_BANKS_VOTING_TO_ALL}`, toAll ? 8 : 10),
