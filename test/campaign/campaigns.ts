@@ -174,7 +174,9 @@ async function barrier(banks?: number): Promise<Campaign<BarrierScenario>> {
   const cryptography = await loadCryptography();
   return {
     draw: (seed) =>
-      withLinearStart(withChange(drawBarrierScenario(seed, banks ?? largeSize(seed) ?? drawSize(seed, 0.25)))),
+      withLinearStart(
+        withChange(drawBarrierScenario(seed, banks ?? largeSize(seed) ?? drawSize(seed, 0.25))),
+      ),
     run: (scenario) => runBarrier(scenario, cryptography),
     smaller: smallerBarrierScenarios,
     maxShrinkRuns: 15,

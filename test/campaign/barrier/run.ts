@@ -128,8 +128,8 @@ export class BarrierSimulation {
     );
     this.#byzantine = byzantine.map((strategy, i) => {
       const bank = honest.length + i;
-      if (calm) return new ByzantineRelay(this, nodes[bank]!, calm);
-      return new ByzantineBank(this, bank, nodes[bank]!, strategy, random.fork(nameOf(bank)));
+      const create = () => new ByzantineBank(this, bank, nodes[bank]!, strategy, random.fork(nameOf(bank)));
+      return calm ? new ByzantineRelay(this, nodes[bank]!, calm, () => create().begin()) : create();
     });
   }
 

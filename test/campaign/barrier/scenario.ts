@@ -53,8 +53,8 @@ export interface BankSettings {
 }
 
 /**
- * A first period in which only the Byzantine banks and `stepCrashes` disturb the linear start. Those banks then follow
- * `tactics` instead of their strategies.
+ * A first period in which only the Byzantine banks and `stepCrashes` disturb the linear start. Those banks follow
+ * `tactics` in it, and their strategies afterwards.
  */
 export interface CalmPeriod {
   readonly untilMs: number;
