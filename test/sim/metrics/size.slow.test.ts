@@ -52,10 +52,10 @@ describe('the size of messages', () => {
     ).toBeGreaterThan(1);
   });
 
-  it('above 16 banks votes go to the leader, so only the start barrier is quadratic where nothing is sliced', async () => {
+  it('above 16 banks votes and statuses go to the leader, so the messages are linear where nothing is sliced', async () => {
     const report = await simulationReport({ banks: 33, records: 20, divergence: 0, statistics: 'none' });
     expectSound(report);
-    expect(report.messages.total - report.messages.byStep['start-barrier']!).toBeLessThanOrEqual(12 * 33);
+    expect(report.messages.total).toBeLessThanOrEqual(16 * 33);
   });
 
   it('where nobody differs the bytes stop growing once the first sketch has 256 symbols', async () => {
