@@ -26,6 +26,23 @@ it('a node warns of a record that a power failure has torn', async () => {
   expect([violations, coverage['a torn log']]).toEqual([[], true]);
 });
 
+it('nodes seal through a relay, although one loses power and another attacks the linear start', async () => {
+  const scenario: NodeScenario = {
+    ...drawNodeScenario(1),
+    hasLinearStart: true,
+    trigger: 'schedule',
+    skewsMs: [],
+    byzantine: { bank: 'd', strategy: 'replay' },
+    mistaken: null,
+    changes: [],
+    faults: [{ type: 'power', bank: 'a', atMs: 12_000, forMs: 100, change: 1 }],
+    healMs: 24_000,
+  };
+  const { violations, coverage } = await runNodes(scenario, await loadCryptography());
+  expect(violations).toEqual([]);
+  expect(coverage).toMatchObject({ 'an aggregate of ready': true, 'an attack on the linear start': true });
+});
+
 it('nodes hold the output of a reconcile function that throws at one bank', async () => {
   const reconcileFunction = { afterMs: 400, faulty: ['a'], fault: 'throws' } as const;
   const scenario = { ...drawNodeScenario(1), byzantine: null, changes: [], faults: [], reconcileFunction };
