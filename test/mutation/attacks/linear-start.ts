@@ -10,6 +10,8 @@ const violation = (isViolated: boolean, text: string): string[] => (isViolated ?
 const GO = statusOf({ run: NOON, stage: 'go' });
 /** The time for which a bank that signed the wish waits for one that still reads: `gatherMs`, and 3Δ more. */
 const WAIT_MS = 5 * DELTA;
+/** The time limit of a run among four banks. */
+const TIME_LIMIT_MS = 64 * DELTA;
 
 /** Lets a bank see a ready quorum at noon while bank 2, which was denied the aggregate of the wish, still reads. */
 function waitsForReader(bank: RelayDriver): string[] {
@@ -51,6 +53,44 @@ export const LINEAR_START: Attacks = {
 
   'the relay withholds the aggregate of the wish from this bank and another': () =>
     waitsForReader(new RelayDriver().pass(ENTRY).at(NOON).tick()),
+
+  'a Byzantine bank names the run to this bank alone'() {
+    const bank = new RelayDriver().receive(3, statusOf({ wish: 0, run: NOON }));
+    bank.deferred = ['read'];
+    bank.messages = [];
+    bank.at(NOON).tick();
+    return violation(!bank.isBroadcasting, 'inclusion: the bank reads before the others know of the run');
+  },
+
+  'the relay makes this bank broadcast in the tick in which it signs its wish': () =>
+    waitsForReader(
+      new RelayDriver()
+        .pass(ENTRY)
+        .receive(3, signedBy(WISH, [3]))
+        .at(NOON)
+        .tick(),
+    ),
+
+  'the relay withholds the aggregate of ready from a bank whose export changes'() {
+    const bank = new RelayDriver().pass(ENTRY, WISH);
+    bank.deferred = ['read'];
+    const changed = { isExportChanged: true };
+    bank.tick(changed).at(NOON + 3 * DELTA - 1);
+    bank.tick(changed).hear([GO, GO, GO], changed);
+    return violation(bank.emitted('begin').length === 0, 'inclusion: the bank reads while the others begin');
+  },
+
+  'the relay lets this bank begin alone, and keeps the others waiting'() {
+    const bank = new RelayDriver().pass(ENTRY, WISH, READY);
+    bank.at(NOON + 2 * DELTA).hear([READY, READY, WISH]);
+    const othersBegin = NOON + 2 * TIME_LIMIT_MS;
+    bank.at(othersBegin).tick().hear([GO, GO, GO]);
+    const hasWithdrawnAt = (time: number) => bank.at(time).tick().status.stage === 'withdrawn';
+    return [
+      ...violation(hasWithdrawnAt(othersBegin + TIME_LIMIT_MS), 'inclusion: the bank withdraws too early'),
+      ...violation(!hasWithdrawnAt(othersBegin + TIME_LIMIT_MS + 1), 'freshness: the bank does not withdraw'),
+    ];
+  },
 
   'the relay keeps the signed wish of a bank that restarts'() {
     const bank = new RelayDriver().pass(ENTRY).tick({ isRequested: true });

@@ -59,6 +59,20 @@ describe('the linear start', () => {
     expect(bank.at(NOON + 2 * DELTA).tick().status.stage).toBe('go');
   });
 
+  it('reads a changed export once the others have had 3Δ to say that they have begun', () => {
+    const bank = new RelayDriver().pass(ENTRY, WISH).tick({ isExportChanged: true });
+    const readsAt = (time: number) =>
+      bank.at(time).hear([WISH, WISH, WISH], { isExportChanged: true }).emitted('read').length;
+    expect([readsAt(NOON + 3 * DELTA - 1), readsAt(NOON + 3 * DELTA)]).toEqual([1, 2]);
+  });
+
+  it('withdraws in the end from a run that the others never begin', () => {
+    const bank = new RelayDriver({ oprfWaitMs: 0 }).pass(ENTRY, WISH, READY).hear([READY, READY, WISH]);
+    // The time limit is 64Δ, and the preparation may last for that time and `gatherMs`.
+    const stageAt = (time: number) => bank.at(time).tick().status.stage;
+    expect([stageAt(NOON + 130 * DELTA), stageAt(NOON + 130 * DELTA + 1)]).toEqual(['go', 'withdrawn']);
+  });
+
   it('says nothing about other banks in a diagnosis until it broadcasts', () => {
     const bank = new RelayDriver().pass(ENTRY, WISH);
     const unheard = () => bank.barrier.stalls.waiting(bank.now)!.banks.map((each) => each.isUnheard === true);
