@@ -1,0 +1,64 @@
+/**
+ * Entries that keep their bytes in shared buffers. A byte array takes about 100 bytes of heap as a view, and twice that
+ * with a buffer of its own. An epoch holds an entry for every version of every contested key.
+ */
+
+import type { Value } from '../schema/value.js';
+import type { Entry } from './record-store.js';
+
+/** The length of both digests of an entry, in bytes. */
+const DIGEST_BYTES = 32;
+/** The size of a shared buffer. It is small, because one entry keeps the whole buffer alive. */
+const BUFFER_BYTES = 2 ** 14;
+
+/** The buffer that is being filled, and the number of its bytes that are taken. */
+let current = new Uint8Array(0);
+let used = 0;
+
+/** An entry whose key digest, digest and bytes follow each other in a shared buffer. */
+export class PackedEntry implements Entry {
+  readonly keyDigest: Uint8Array;
+  declare readonly digest: Uint8Array;
+  declare readonly bytes: Uint8Array;
+  readonly values: readonly Value[];
+  readonly #length: number;
+
+  /** Getters that make a new view on each access. As own properties, they are spread and compared like plain members. */
+  static readonly #VIEWS = {
+    digest: {
+      enumerable: true,
+      get(this: PackedEntry): Uint8Array {
+        return PackedEntry.#viewOf(this, 'digest');
+      },
+    },
+    bytes: {
+      enumerable: true,
+      get(this: PackedEntry): Uint8Array {
+        return PackedEntry.#viewOf(this, 'bytes');
+      },
+    },
+  };
+
+  /** Copies the digests and the bytes. */
+  constructor({ keyDigest, digest, bytes, values }: Entry) {
+    const size = 2 * DIGEST_BYTES + bytes.length;
+    if (used + size > current.length) {
+      current = new Uint8Array(Math.max(BUFFER_BYTES, size));
+      used = 0;
+    }
+    current.set(keyDigest, used);
+    current.set(digest, used + DIGEST_BYTES);
+    current.set(bytes, used + 2 * DIGEST_BYTES);
+    this.keyDigest = current.subarray(used, used + DIGEST_BYTES);
+    used += size;
+    this.values = values;
+    this.#length = bytes.length;
+    Object.defineProperties(this, PackedEntry.#VIEWS);
+  }
+
+  static #viewOf(entry: PackedEntry, part: 'digest' | 'bytes'): Uint8Array {
+    const { buffer, byteOffset } = entry.keyDigest;
+    if (part === 'digest') return new Uint8Array(buffer, byteOffset + DIGEST_BYTES, DIGEST_BYTES);
+    return new Uint8Array(buffer, byteOffset + 2 * DIGEST_BYTES, entry.#length);
+  }
+}
