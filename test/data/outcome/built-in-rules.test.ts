@@ -273,7 +273,7 @@ describe('a row is marked as composed', () => {
     const schema = schemaOf({ owner: TEXT });
     const { request } = run(schema, [...times(2, 'Ada'), ...times(2, 'Eve')]);
     const isComposed = (owner: string) => resolvedTo(request, { owner }).explanations[0]!.isComposed;
-    expect([isComposed('Bob'), isComposed('Eve')]).toEqual([true, undefined]);
+    expect([isComposed('Bob'), isComposed('Eve')]).toEqual([true, false]);
   });
 });
 

@@ -27,7 +27,6 @@ describe('a disputed key with unopened versions', () => {
   it('has its key from all holders, withheld or not', () => {
     expect(decideWith(1)!.fields[0]).toEqual({
       field: 'id',
-      value: 1n,
       rule: 'majority',
       supporters: ['bank-0', 'bank-1', 'bank-2'],
       dissenters: [],

@@ -82,7 +82,7 @@ describe('an empty field that makes no claim', () => {
       'empty',
     ]);
     expect(odd.breaks[0]!.reason).toBe('3 of 5 hold the agreed value, 1 claim none; bank-3 differs');
-    const { supporters, dissenters } = odd.explanations.find(({ field }) => field === 'phone')!;
+    const { supporters, dissenters } = odd.explanations[0]!.fields.find(({ field }) => field === 'phone')!;
     expect([supporters, dissenters]).toEqual([['bank-0', 'bank-1', 'bank-2'], ['bank-3']]);
   });
 
@@ -155,8 +155,7 @@ describe('a field that nobody claims', () => {
   it('is null, and its explanation names the rule "abstain"', () => {
     const outcome = outcomeOf(ABSTAIN, 1, copies);
     expect(sortedRows(outcome)[0]!.values[1]).toBeNull();
-    expect(outcome.explanations.find(({ field }) => field === 'phone')).toMatchObject({
-      value: null,
+    expect(outcome.explanations[0]!.fields.find(({ field }) => field === 'phone')).toMatchObject({
       rule: 'abstain',
       dissenters: [],
     });
@@ -224,7 +223,7 @@ describe('settling a key when empty fields abstain', () => {
       ['x', 1],
     ]);
     expect(outcome.breaks).toEqual([]);
-    const phone = outcome.explanations.find(({ field }) => field === 'phone')!;
+    const phone = outcome.explanations[0]!.fields.find(({ field }) => field === 'phone')!;
     expect([phone.supporters.includes('bank-0'), phone.dissenters]).toEqual([false, []]);
   });
 });

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
+import { explainFields } from '../../../src/data/outcome/explanations.js';
 import { callFunction, inputOf, resultOf } from '../../../src/data/outcome/function-call.js';
 import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import type { ReconcileFunction } from '../../../src/data/outcome/reconcile-function.js';
@@ -131,7 +132,7 @@ describe('the output of a reconcile function', () => {
       { row: { id: 1, owner: 'Eve', rating: null, note: undefined as never } },
     ]);
     expect(valuesOf(outcome, 1n)).toEqual([1n, 'Eve', 103n, null, 'b2']);
-    const explained = outcome.explanations.filter(isOfFirstKey);
+    const explained = outcome.explanations.find(isOfFirstKey)!.fields;
     expect(explained.map(({ rule }) => rule)).toEqual([
       'majority',
       'function',
@@ -150,7 +151,9 @@ describe('the output of a reconcile function', () => {
 
   it('may have a value that no bank holds, which the banks within tolerance support', async () => {
     const { explanations } = await resolve(() => [{ row: { id: 1, amount: '1.05' } }]);
-    const amount = explanations.find((each) => isOfFirstKey(each) && each.field === 'amount');
+    const amount = explainFields(schema, explanations.find(isOfFirstKey)!).find(
+      ({ field }) => field === 'amount',
+    );
     expect(amount).toMatchObject({ value: 105n, supporters: ['bank-0', 'bank-1'], dissenters: ['bank-2'] });
   });
 

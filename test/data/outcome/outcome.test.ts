@@ -6,6 +6,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { ORDER } from '../../../src/crypto/groups/babyjubjub.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
+import { explainFields } from '../../../src/data/outcome/explanations.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import { type OpenedStatistics, scalarsToStatistics } from '../../../src/data/records/statistics.js';
@@ -23,7 +24,7 @@ it('an outcome whose explanations are unread does not keep the dataset in memory
   setFlagsFromString('--expose-gc');
   runInNewContext('gc')();
   expect(records.deref()).toBeUndefined();
-  expect(outcome.explanations).toHaveLength(VOTE.fields.length);
+  expect(outcome.explanations[0]!.fields).toHaveLength(VOTE.fields.length);
 });
 
 describe('unanimous records', () => {
@@ -89,15 +90,12 @@ describe('a settled key', () => {
   });
 
   it('explains every field, with the votes it had beyond those it needed', () => {
-    expect(outcome.explanations.map(({ field }) => field)).toEqual(['id', 'owner', 'balance', 'branch']);
-    for (const each of outcome.explanations)
-      expect(each).toMatchObject({
-        class: 'settled',
-        rule: 'settled',
-        margin: 0,
-      });
+    expect(outcome.explanations).toMatchObject([{ class: 'settled', isComposed: false }]);
+    const fields = explainFields(VOTE, outcome.explanations[0]!);
+    expect(fields.map(({ field }) => field)).toEqual(['id', 'owner', 'balance', 'branch']);
+    for (const each of fields) expect(each).toMatchObject({ rule: 'settled', margin: 0 });
     // All agree on the key. What the record that lost says of the rest is not shown here: nobody is called a dissenter.
-    expect(outcome.explanations.map(({ dissenters, hidden }) => [dissenters, hidden])).toEqual([
+    expect(fields.map(({ dissenters, hidden }) => [dissenters, hidden])).toEqual([
       [[], []],
       [[], ['bank-2']],
       [[], ['bank-2']],
@@ -198,7 +196,7 @@ describe('a disputed key', () => {
         reason: 'best value has 2 of 4 votes, but needs 3; 1 of 4 versions were not opened',
       },
     ]);
-    expect(partly.explanations.map(({ field }) => field)).toEqual(['id', 'balance', 'branch']);
+    expect(partly.explanations[0]!.fields.map(({ field }) => field)).toEqual(['id', 'balance', 'branch']);
   });
 
   it('has another root with every set of versions that is open', () => {
@@ -212,14 +210,15 @@ describe('a disputed key', () => {
     const outcome = reconcileOutcome(requestOf(VOTE, 1, split, { opened: () => true }));
     const [, owner, balance, branch] = rowFor(outcome, 2)!.values;
     expect([owner, balance, branch]).toEqual(['owner 2', 200n, null]);
-    expect(outcome.explanations.map(({ field, rule }) => `${field} by ${rule}`)).toEqual([
+    expect(outcome.explanations).toMatchObject([{ class: 'disputed' }]);
+    const { fields } = outcome.explanations[0]!;
+    expect(fields.map(({ field, rule }) => `${field} by ${rule}`)).toEqual([
       'id by majority',
       'owner by majority',
       'balance by median',
       'branch by majority',
     ]);
-    expect(outcome.explanations[1]).toMatchObject({
-      class: 'disputed',
+    expect(fields[1]).toMatchObject({
       supporters: ['bank-0', 'bank-1', 'bank-2'],
       dissenters: ['bank-3'],
     });

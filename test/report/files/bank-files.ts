@@ -1,5 +1,4 @@
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
-import { contestedRows } from '../../../src/data/outcome/outcome.js';
 import { type Result, storedChanges } from '../../../src/data/outcome/result.js';
 import { sealedOutcome } from '../../../src/protocol/finalize/sealed-outcome.js';
 import { sealDocument } from '../../../src/protocol/seal/documents.js';
@@ -22,7 +21,7 @@ export function bankFiles(
 ) {
   const { seal } = sealed;
   const own = sealedOutcome(sealed, bank);
-  const outcome = { ...own, contested: contestedRows(own), proofs: sealed.proofs };
+  const outcome = { ...own, proofs: sealed.proofs };
   return new Map<string, FileContent>([
     ...outcomeFiles({ manifest, bank, seal, outcome }),
     [

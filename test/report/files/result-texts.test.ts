@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
+import type { Value } from '../../../src/data/schema/value.js';
 import { contestedFields, explainJsonl } from '../../../src/report/files/result-texts.js';
 import { csvLine, joinedNames, neutralise } from '../../../src/report/text/formats.js';
 import { parseCsv } from '../../../src/sources/dialects/csv-parser.js';
@@ -74,51 +75,61 @@ describe('a cell of CSV', () => {
 
 describe('contested fields', () => {
   it('are the fields of disputed keys that have dissenters, sorted and formatted as in reconciled.csv', () => {
+    const votes = { rule: 'median', supporters: ['a'], dissenters: ['b'], margin: 1 };
+    const unanimous = { ...votes, dissenters: [] };
     const each = {
       key: '10',
-      field: 'balance',
-      value: 1250n,
-      rule: 'median',
-      supporters: ['a'],
-      dissenters: ['b'],
-      margin: 1,
+      values: [null, 10n, 1250n],
       class: 'disputed' as const,
+      fields: [
+        { field: 'name', ...unanimous },
+        { field: 'id', ...unanimous },
+        { field: 'balance', ...votes },
+      ],
+      hidden: [],
+      isComposed: false,
     };
-    const { class: _, ...decision } = each;
-    const explanations = [
-      each,
-      { ...each, class: 'settled' as const },
-      { ...each, field: 'name', value: null, dissenters: [] },
-      { ...each, key: '9', field: 'name', value: null },
-    ];
-    expect(contestedFields(schema, explanations)).toEqual([
-      { ...decision, key: '9', field: 'name', value: '' },
-      { ...decision, value: '12.50' },
+    const partial = {
+      ...each,
+      key: '9',
+      values: [null, 9n, undefined],
+      fields: [{ field: 'name', ...votes }, each.fields[1]!],
+    };
+    expect(contestedFields(schema, [each, { ...each, class: 'settled' }, partial])).toEqual([
+      { ...votes, key: '9', field: 'name', value: '', isComposed: false },
+      { ...votes, key: '10', field: 'balance', value: '12.50', isComposed: false },
     ]);
   });
 });
 
 describe('explain.jsonl', () => {
   it('has one object a line, by key and field, with values as text', () => {
-    const common = {
-      rule: 'settled',
-      supporters: ['a'],
-      dissenters: ['b'],
-      margin: 1,
-      class: 'settled' as const,
-    };
+    const votes = { rule: 'majority', supporters: ['a'], dissenters: ['b'], margin: 1 };
+    const common = { ...votes, class: 'disputed' };
+    const explanation = (key: string, values: (Value | undefined)[], hidden: string[]) => ({
+      key,
+      values,
+      class: 'disputed' as const,
+      fields: schema.fields.flatMap(({ name }, f) =>
+        values[f] === undefined ? [] : { field: name, ...votes },
+      ),
+      hidden,
+      isComposed: false,
+    });
     const lines = text(
       explainJsonl(schema, [
-        { ...common, key: '10', field: 'balance', value: 1250n },
-        { ...common, key: '10', field: 'name', value: 'line\nbreak' },
-        { ...common, key: '9', field: 'name', value: null },
+        explanation('10', ['line\nbreak', 10n, null], []),
+        explanation('9', [undefined, 9n, 1250n], ['c']),
       ]),
     ).split('\n');
     expect(lines.pop()).toBe('');
+    // A hidden version has the same key, also if the key follows an unresolved field.
     expect(lines.map((line) => JSON.parse(line))).toEqual([
-      { key: '9', field: 'name', value: null, ...common },
+      { key: '9', field: 'id', value: '9', ...common },
+      { key: '9', field: 'balance', value: '12.50', ...common, hidden: ['c'] },
       { key: '10', field: 'name', value: 'line\nbreak', ...common },
-      { key: '10', field: 'balance', value: '12.50', ...common },
+      { key: '10', field: 'id', value: '10', ...common },
+      { key: '10', field: 'balance', value: null, ...common },
     ]);
   });
 });

@@ -1,6 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
+import { explainFields } from '../../../src/data/outcome/explanations.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { formatKey } from '../../../src/data/schema/record.js';
@@ -94,7 +95,10 @@ function expectAsCounted({ report, explanations, breaks, result }: ReconcileOutc
   for (const [key, fields] of disputed)
     for (const [field, decided] of fields) {
       const place = schema.fields.findIndex(({ name }) => name === field);
-      const why = explanations.filter((each) => each.key === key && each.field === field);
+      const why = explanations
+        .filter((each) => each.key === key)
+        .flatMap((each) => explainFields(schema, each).map((one) => ({ key, class: each.class, ...one })))
+        .filter((each) => each.field === field);
       if (!decided) {
         expect(why).toEqual([]);
         expect(found.get(key)![place]).toBeUndefined();

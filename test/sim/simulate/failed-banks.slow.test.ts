@@ -130,10 +130,10 @@ describeWithExternalData('the ten real copies of the failed-banks list', () => {
       sortedRows(outcome.result!).map(({ values }) => formatKey(schema, values as Value[])),
     );
     for (const { key } of of('divergent')) expect(rows.has(key!)).toBe(true);
-    for (const { key, value, supporters } of outcome.explanations) {
+    for (const { key, values, fields } of outcome.explanations) {
       expect(rows.has(key)).toBe(true);
-      expect(value).not.toBeUndefined();
-      expect(supporters.length).toBeGreaterThan(3);
+      expect(values.filter((value) => value !== undefined)).toHaveLength(fields.length);
+      for (const { supporters } of fields) expect(supporters.length).toBeGreaterThan(3);
     }
   });
 
