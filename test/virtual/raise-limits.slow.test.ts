@@ -72,15 +72,23 @@ describe('a run on one’s own files', () => {
     expect(notCompared).toEqual([{ bank: 'north', keys: 1049, cause: 'withheld' }]);
   });
 
-  it('throws instead of filling the heap', () => {
+  it('throws instead of filling the heap, and completes nearly the largest run that it accepts', () => {
     build();
     const program = `
       import { defineSchema, reconcile } from 'concordat';
-      const table = (price) => Array.from({ length: 20000 }, (_, id) => ({ id, price, note: null }));
-      await reconcile({ schema: defineSchema(${JSON.stringify(schema)}), datasets: { north: table(1), south: table(5) } })
-        .catch(({ detail }) => console.log(detail.limit));`;
-    const args = ['--max-old-space-size=96', '--input-type=module', '--eval', program];
-    expect(execFileSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' })).toBe('heap\n');
+      const table = (length, price) => Array.from({ length }, (_, id) => ({ id, price, note: null }));
+      const run = (keys) =>
+        reconcile({ schema: defineSchema(${JSON.stringify(schema)}), datasets: { north: table(keys, 1), south: table(keys, 5) } });
+      const { limit, needed, available } = await run(30000).catch(({ detail }) => detail);
+      const keys = Math.floor((0.9 * 30000 * available) / needed);
+      gc();
+      const { breaks } = await run(keys);
+      console.log(JSON.stringify({ limit, bytesPerKey: needed / 30000, isComplete: breaks.length === keys }));`;
+    const args = ['--max-old-space-size=80', '--expose-gc', '--input-type=module', '--eval', program];
+    const printed = JSON.parse(execFileSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' }));
+    expect(printed).toMatchObject({ limit: 'heap', isComplete: true });
+    // Such a key takes about 3.2 kB, so a higher estimate would refuse runs that fit.
+    expect(printed.bytesPerKey).toBeLessThan(4500);
   });
 });
 
