@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { PackedEntry } from '../../../src/data/records/packed-entry.js';
+import { PackedEntry } from '../../../src/data/records/entry.js';
 import { MAX_RECORD_BYTES } from '../../../src/data/schema/record.js';
 
 const plainEntry = (length: number, seed: number) => ({
