@@ -95,6 +95,8 @@ describe('slices', () => {
     );
     expect(opened).toHaveLength(6);
     expect(new Set(opened.map(({ keyDigest }) => toHex(keyDigest))).size).toBe(1);
+    // A host may post an output to another thread, which copies the whole buffer of a view.
+    for (const { keyDigest } of opened) expect(keyDigest.buffer.byteLength).toBe(32);
     expectSame(net);
   });
 

@@ -115,7 +115,9 @@ describe('a holder of settled records', () => {
     const ids = idsOf(agreed());
     const net = new Net(fixture, { datasets }).start();
     while (net.output(1, 'agreed').length === 0) net.run(100);
-    expect(net.output(1, 'disclosed').filter(({ to }) => to === 0)).toHaveLength(1);
+    const disclosed = net.output(1, 'disclosed').filter(({ to }) => to === 0);
+    // The digest has a buffer of its own, so a copy of the output contains no record.
+    expect(disclosed.map(({ keyDigest }) => keyDigest.buffer.byteLength)).toEqual([32]);
     expect(ask(net, 0, 1, ids).records).toEqual([]);
   });
 
