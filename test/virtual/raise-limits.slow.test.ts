@@ -72,23 +72,70 @@ describe('a run on one’s own files', () => {
     expect(notCompared).toEqual([{ bank: 'north', keys: 1049, cause: 'withheld' }]);
   });
 
-  it('throws instead of filling the heap, and completes nearly the largest run that it accepts', () => {
+  it('throws instead of filling the heap', () => {
     build();
     const program = `
       import { defineSchema, reconcile } from 'concordat';
-      const table = (length, price) => Array.from({ length }, (_, id) => ({ id, price, note: null }));
-      const run = (keys) =>
-        reconcile({ schema: defineSchema(${JSON.stringify(schema)}), datasets: { north: table(keys, 1), south: table(keys, 5) } });
-      const { limit, needed, available } = await run(30000).catch(({ detail }) => detail);
-      const keys = Math.floor((0.9 * 30000 * available) / needed);
-      gc();
-      const { breaks } = await run(keys);
-      console.log(JSON.stringify({ limit, bytesPerKey: needed / 30000, isComplete: breaks.length === keys }));`;
-    const args = ['--max-old-space-size=80', '--expose-gc', '--input-type=module', '--eval', program];
-    const printed = JSON.parse(execFileSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' }));
-    expect(printed).toMatchObject({ limit: 'heap', isComplete: true });
+      const table = (price) => Array.from({ length: 20000 }, (_, id) => ({ id, price, note: null }));
+      await reconcile({ schema: defineSchema(${JSON.stringify(schema)}), datasets: { north: table(1), south: table(5) } })
+        .catch(({ detail }) => console.log(JSON.stringify(detail)));`;
+    const args = ['--max-old-space-size=96', '--input-type=module', '--eval', program];
+    const { limit, needed } = JSON.parse(
+      execFileSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' }),
+    );
+    expect(limit).toBe('heap');
     // Such a key takes about 3.2 kB, so a higher estimate would refuse runs that fit.
-    expect(printed.bytesPerKey).toBeLessThan(4500);
+    expect(needed / 20000).toBeLessThan(4500);
+  });
+
+  it.each([
+    [
+      'two banks differ in all times under a composite key',
+      { type: 'timestamp', keyFields: 4, fields: 8, banks: 2 },
+    ],
+    ['one of four banks lacks rows of many dates', { type: 'date', keyFields: 0, fields: 30, banks: 4 }],
+  ])('estimates more heap than a run takes, but less than twice as much, if %s', (_, shape) => {
+    build();
+    const program = `
+      import v8 from 'node:v8';
+      import { defineSchema, reconcile } from 'concordat';
+      const { type, keyFields, fields, banks } = ${JSON.stringify(shape)};
+      const names = Array.from({ length: keyFields + fields }, (_, f) => 'f' + f);
+      const byName = (of) => Object.fromEntries(names.map((name, f) => [name, of(f)]));
+      const schema = defineSchema({
+        name: 'shape', version: 1, absence: 'vote', key: ['id', ...names.slice(0, keyFields)],
+        fields: { id: { type: 'integer' }, ...byName(() => ({ type })) },
+      });
+      const valueOf = (n) => (type === 'date' ? '2020-01-01' : new Date(1e12 + n));
+      const rowOf = (bank, id) => ({ id, ...byName((f) => valueOf(f < keyFields ? id : id + bank)) });
+      function* table(bank, keys) {
+        for (let id = 0; id < (bank === 3 ? 1 : keys); id++) yield rowOf(bank, id);
+      }
+      const run = (keys) => {
+        const tables = Array.from({ length: banks }, (_, bank) => ['bank' + bank, table(bank, keys)]);
+        return reconcile({ schema, datasets: Object.fromEntries(tables) });
+      };
+      // The last step of a run adds its receipts, while both the epoch and the result are still in memory.
+      let peak;
+      const { defineProperty } = Object;
+      Object.defineProperty = (object, name, descriptor) => {
+        if (name === 'receipt') {
+          gc();
+          peak = process.memoryUsage().heapUsed;
+        }
+        return defineProperty(object, name, descriptor);
+      };
+      // The difference between two runs leaves out compiled code and other fixed costs.
+      await run(640);
+      const before = peak;
+      await run(640 + 1280);
+      v8.getHeapStatistics = () => ({ heap_size_limit: 0, used_heap_size: 0 });
+      const { needed } = await run(1280).catch(({ detail }) => detail);
+      console.log(needed / (peak - before));`;
+    const args = ['--expose-gc', '--input-type=module', '--eval', program];
+    const ratio = Number(execFileSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' }));
+    expect(ratio).toBeGreaterThan(1);
+    expect(ratio).toBeLessThan(2);
   });
 });
 
