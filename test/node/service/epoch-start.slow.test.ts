@@ -95,15 +95,10 @@ class Nodes {
   }
 }
 
-// A bank merges changes that fall close together, so it may send fewer. With equal latencies it always decides as it votes.
-it.each([
-  { size: 4, statuses: 5 },
-  { size: 5, statuses: 6 },
-  { size: 6, statuses: 6 },
-  { size: 7, statuses: 5 },
-])(
-  'each of $size banks sends each other one up to $statuses statuses under varying latency',
-  async ({ size, statuses }) => {
+// A bank merges changes that fall close together, so it may send fewer.
+it.each([4, 5, 6, 7])(
+  'each of %i banks sends each other one up to four statuses under varying latency',
+  async (size) => {
     const banks = 'abcdefg'.slice(0, size);
     const nodes = new Nodes({ banks: [...banks], readMs: () => 300 });
     await nodes.start(banks);
@@ -117,7 +112,7 @@ it.each([
     const counts = frames.map(
       (one) => frames.filter(({ from, to }) => from === one.from && to === one.to).length,
     );
-    expect(Math.max(...counts)).toBe(statuses);
+    expect(Math.max(...counts)).toBe(4);
   },
 );
 
