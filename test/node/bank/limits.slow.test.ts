@@ -98,10 +98,11 @@ it('a bank whose disputed records are late is named', async () => {
   const disputed = () => toHex(random.bytes(120));
   await request(30, disputed);
   expect(await notCompared(0)).toEqual([]);
-  cluster.network.setRate('d', { up: 1500, down: 1e9 });
+  // Bank d leads this epoch. A leader with such a link would be replaced, and left out.
+  cluster.network.setRate('c', { up: 1500, down: 1e9 });
   await request(30, disputed);
-  expect(await notCompared(1)).toEqual([{ bank: 'd', keys: 30, cause: 'withheld' }]);
-  expect(cluster.lastLine('a', 'not compared')).toMatchObject({ peer: 'd', cause: 'withheld' });
+  expect(await notCompared(1)).toEqual([{ bank: 'c', keys: 30, cause: 'withheld' }]);
+  expect(cluster.lastLine('a', 'not compared')).toMatchObject({ peer: 'c', cause: 'withheld' });
 });
 
 it('an undecided key is followed to its removal across a restart and an empty start under a new OPRF key', async () => {

@@ -90,8 +90,9 @@ it('names the banks that were down, even if they are back before the warning is 
 it('names no bank first on a slow network, although some are ready later than others', async () => {
   const { warnings } = await run({
     gatherMs: 1,
+    delta: 2500,
     disturb({ network }) {
-      network.maxLatencyMs = 1900;
+      network.maxLatencyMs = 2400;
     },
   });
   expect(new Set(causes(warnings))).toEqual(new Set(['an epoch is under way']));
