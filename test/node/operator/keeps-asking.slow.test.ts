@@ -31,10 +31,14 @@ async function afterFirstEpoch(options: { delta?: number } = {}): Promise<Served
   return cluster;
 }
 
-it.each(['base-beggar', 'straggler'])('the alert names only the bank that runs %s', async (strategy) => {
+// A straggler asks for nothing in an epoch that it leads, and bank d leads epoch 3.
+it.each([
+  ['base-beggar', LIMIT],
+  ['straggler', LIMIT + 1],
+])('the alert names only the bank that runs %s', async (strategy, epochs) => {
   const cluster = await afterFirstEpoch();
   cluster.node('d').adversary = resolveAdversary(strategy);
-  for (let epoch = 1; epoch <= LIMIT; epoch++) {
+  for (let epoch = 1; epoch <= epochs; epoch++) {
     await cluster.seal(epoch);
     await cluster.scheduler.advance(1000);
   }

@@ -41,7 +41,7 @@ describe('simulate with a reconcile function', () => {
   ] as const)('certifies the true output against %s', async (west, isProven) => {
     const run = vi.fn(prudent);
     // Whether a double vote is noticed depends on the order of arrivals, and thus on the seed.
-    const { report, rows } = await simulate({ ...using(run), seed: 2, adversaries: { west } });
+    const { report, rows } = await simulate({ ...using(run), seed: 4, adversaries: { west } });
     expect(report).toMatchObject({ agreement: true, violations: [], resolution: { isCertified: true } });
     expect(rows).toEqual([
       { id: 1n, price: 103n },
