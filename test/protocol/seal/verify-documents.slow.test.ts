@@ -25,8 +25,8 @@ it('the root entry has the same verifySeal', () => {
 
 it.for([...(await ordinaryCases()), ...(await onDemandCases())])(
   'judges $name, with an answer that can be written as JSON',
-  async ({ call, manifest, document, expected }) => {
-    const result = await { verifySeal, verifyReceipt }[call](manifest, document).catch(refused);
+  async ({ call, manifest, document, options, expected }) => {
+    const result = await { verifySeal, verifyReceipt }[call](manifest, document, options).catch(refused);
     expect(JSON.parse(JSON.stringify(result))).toMatchObject(expected);
   },
 );
