@@ -48,12 +48,18 @@ async function backUp(archive: string, flags: JsonFlag & { config: string }): Pr
 
 async function restore(archive: string, flags: JsonFlag & { out: string }): Promise<void> {
   const restored = await restoreNode(archive, flags.out);
+  const { consent } = restored;
   printFacts(flags, { ...restored, folder: flags.out }, [
     ['Restored', `${grouped(restored.files)} files in ${flags.out}`],
     ...summaryFacts(restored),
     ...restored.missing.map((path): Fact => ['Missing', path]),
+    ['Consent', consent && `to manifest ${consent.consortiumId}, which ${consent.changes.join(', ')}`],
     ['Next', 'make sure that the old node has stopped, and start this one as usual'],
   ]);
+  if (consent)
+    warn(
+      `the backup brings back this bank’s consent to a change of manifest. If you withdrew it after the backup, delete ${consent.file} before you start the node. Otherwise keep that file.`,
+    );
   warn(
     `the write-ahead log is marked as lost, so this bank abstains at first; if more than f = ${restored.faults} banks are restored at once, the consortium needs a recovery: see docs/guides/runbook.md`,
   );

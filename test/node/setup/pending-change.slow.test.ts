@@ -3,6 +3,14 @@ import { describe, expect, it } from 'vitest';
 import { BANKS, freeAddresses, until } from '../service/world.js';
 import { expectedTable, OperatedWorld } from './operated-world.js';
 
+/** The words in which a restore names each kind of change. */
+const CHANGES: Record<string, RegExp> = {
+  schema: /which changes schema from accounts version 1 \(\w+\) to accounts version 2 /,
+  terms: /which changes maxDifferences from \d+ to 1000 Next/,
+  members: /which removes d, changes faults from 1 to 0 /,
+  keys: /which replaces the keys of a Next/,
+};
+
 it.each([
   ['schema', 'change --schema ./next.json', BANKS],
   ['terms', 'change --max-differences 1000', BANKS],
@@ -54,7 +62,7 @@ it.each([
     await world.halt('a');
     rmSync(world.at('a'), { recursive: true });
     await commands?.ended;
-    await world.command('node restore ./a.tgz --out ./a');
+    expect(await world.command('node restore ./a.tgz --out ./a')).toMatch(CHANGES[kind]!);
     await world.command('verify --manifest ./a/manifest.json ./a/results/000001/seal.json');
     await world.start('a');
     expect(statusOf('a').isStoreLost).toBe(true);
