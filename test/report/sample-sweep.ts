@@ -19,6 +19,8 @@ export function sampleRow(banks: number, records: number, changes: Partial<Sweep
     bytes: 10_000 * banks,
     messages: 10 * banks,
     rounds: 6,
+    simulatedMs: 750,
+    disclosedRecords: 13,
     largestMessageBytes: 500 * banks,
     naiveLargestMessageBytes: 100 * records,
     naiveMessages: 2 * banks * (banks - 1),

@@ -174,7 +174,23 @@ describe('the output of a sweep', () => {
     ]);
     expect(sweepLines(result, plain).join(' ')).toMatch(/These runs failed.*100 records.*<wrong>/);
     expect(sweepPage(result, '')).toMatch(/1 run failed.*&lt;wrong&gt;/);
-    expect(sweepCsv(result)).toMatch(/,none,0,none,1,12000,2000,1000,24,2\n.*,none,1,none,1,120000,.*\n$/);
+    expect(sweepCsv(result)).toMatch(
+      /,none,0,none,1,12000,2000,1000,24,2,750,13\n.*,none,1,none,1,120000,.*\n$/,
+    );
+  });
+
+  it('gives the simulated time and the disclosed records of each row, and adds them up over the epochs', () => {
+    const result = sweepResult(SETTINGS, [
+      sampleRow(4, 10),
+      sampleRow(4, 10, { epoch: 2, simulatedMs: 1650 }),
+    ]);
+    const lines = sweepLines(result, plain).map((line) => line.trim().replaceAll(/ +/g, ' '));
+    expect(lines.join('\n')).toContain(
+      'epoch rounds simulated time disclosed records\n1 6 750 ms 13\n2 6 1.6 s 13\nall 12 2.4 s 26',
+    );
+    expect(sweepLines(sampleSweep(), plain).join('\n')).toMatch(/ 1,000 +6 +750 ms +13$/m);
+    expect(sweepCsv(result)).toMatch(/,simulatedMs,disclosedRecords\n.*,750,13\n.*,1650,13\n$/);
+    expect(sweepPage(result, '')).toMatch(/Simulated time.*Disclosed records.*>750 ms<\/td><td[^>]*>13</s);
   });
 
   it('fits 80 columns when every setting varies', () => {

@@ -11,7 +11,7 @@ import {
 } from '../model/sweep.js';
 import { isSound } from '../text/findings.js';
 import { PAGE_WIDTH, wrapped } from '../text/layout.js';
-import { byteSize } from '../text/numbers.js';
+import { byteSize, duration, grouped } from '../text/numbers.js';
 import type { Paint } from '../text/paint.js';
 import {
   baselineFindings,
@@ -35,16 +35,22 @@ type Column = readonly [title: string, text: (row: SweepRow) => string];
 
 const size = (bytes: number | null): string => (bytes === null ? '' : byteSize(bytes));
 
-const MEASURES: readonly Column[] = [
+const BYTE_COLUMNS: readonly Column[] = [
   ['Concordat', (row) => `${isSound(row) ? '' : '✘ '}${size(row.bytes)}`],
   ['naive', (row) => size(row.naiveBytes)],
   ['compressed', (row) => size(row.naiveCompressedBytes)],
   ['hub', (row) => size(row.hubBytes)],
   ['bound', (row) => size(row.lowerBoundBytes)],
-  ['rounds', (row) => String(row.rounds)],
 ];
 
-/** Formats a sweep for a terminal: the tables of bytes, the break-even points, and any runs that failed. */
+/** These columns form a second table, because one table of all columns would not fit the page. */
+const DELAY_AND_DISCLOSURE_COLUMNS: readonly Column[] = [
+  ['rounds', (row) => String(row.rounds)],
+  ['simulated time', (row) => duration(row.simulatedMs)],
+  ['disclosed records', (row) => grouped(row.disclosedRecords)],
+];
+
+/** Formats a sweep for a terminal: the tables, the break-even points, and any runs that failed. */
 export function sweepLines(result: SweepResult, paint: Paint): string[] {
   const { rows } = result;
   const failed = rows.filter((row) => !isSound(row));
@@ -56,7 +62,7 @@ export function sweepLines(result: SweepResult, paint: Paint): string[] {
   });
   return [
     '',
-    `  ${paint.bold('Bytes sent by all banks together')}`,
+    `  ${paint.bold('Bytes sent by all banks together, delays and disclosed records')}`,
     ...paragraph(gridInWords(result)),
     ...(hasLaterEpochs(rows) ? epochTables(rows, paint) : tables(rows, paint)),
     '',
@@ -89,23 +95,28 @@ function tables(rows: readonly SweepRow[], paint: Paint): string[] {
   const settings = inColumns.map((axis): Column => [axis, (row) => settingValue(row, axis)]);
   return [...groups].flatMap(([heading, own]) => [
     ...headingLines(heading, paint),
-    ...table([...settings, ...MEASURES, ...oprfColumns(own)], own, paint),
+    ...table([...settings, ...BYTE_COLUMNS, ...oprfColumns(own)], own, paint),
+    '',
+    ...table([...settings, ...DELAY_AND_DISCLOSURE_COLUMNS], own, paint),
   ]);
 }
 
-/** Returns a table for each run, with a line for each epoch and their sum, and the run's break-even epochs. */
+/** Returns the tables of each run, with a line for each epoch and their sum, and the run's break-even epochs. */
 function epochTables(rows: readonly SweepRow[], paint: Paint): string[] {
   const varying = varyingAxes(rows);
   return runsOf(rows).flatMap((run) => {
     const total = { ...cumulative(run).at(-1)! };
+    const epoch: Column = ['epoch', (row) => (row === total ? 'all' : String(row.epoch))];
     const columns: Column[] = [
-      ['epoch', (row) => (row === total ? 'all' : String(row.epoch))],
-      ...MEASURES.toSpliced(1, 0, ['changes', (row) => size(row.naiveChangesBytes)]),
+      epoch,
+      ...BYTE_COLUMNS.toSpliced(1, 0, ['changes', (row) => size(row.naiveChangesBytes)]),
       ...oprfColumns(run),
     ];
     return [
       ...headingLines(settingsInWords(total, varying), paint),
       ...table(columns, [...run, total], paint),
+      '',
+      ...table([epoch, ...DELAY_AND_DISCLOSURE_COLUMNS], [...run, total], paint),
       '',
       ...epochFindings(run).flatMap(item),
     ];

@@ -40,7 +40,10 @@ export class PointRunner {
     const rows: SweepRow[] = [];
     let earlierViolations = 0;
     for (const banks of plan.epochs) {
-      const record = consortium.startEpoch(banks)();
+      const requestedAtMs = consortium.consortium.now;
+      const deliverRemainingMessages = consortium.startEpoch(banks);
+      const simulatedMs = Math.round(consortium.consortium.now - requestedAtMs);
+      const record = deliverRemainingMessages();
       const { report } = consortium.finish();
       const honest = [...banks.keys()].filter((bank) => !plan.adversaries.has(bank));
       const lowerBoundBytes = totalBound(lowerBounds(record, honest));
@@ -57,6 +60,8 @@ export class PointRunner {
         bytes: report.bytes.total,
         messages: report.messages.total,
         rounds: report.rounds,
+        simulatedMs,
+        disclosedRecords: report.disclosed.rawRecords,
         largestMessageBytes: consortium.largestBytes,
         oprfBytes: report.bytes.byStep.oprf ?? 0,
         naiveBytes: naive.bytes,

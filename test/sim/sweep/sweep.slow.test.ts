@@ -48,6 +48,7 @@ describe('sweep', () => {
         bytes: report.bytes.total,
         messages: report.messages.total,
         rounds: report.rounds,
+        disclosedRecords: report.disclosed.rawRecords,
         oprfBytes: report.bytes.byStep.oprf ?? 0,
         naiveBytes: report.naive.bytes,
         naiveCompressedBytes: report.naive.compressedBytes,
@@ -69,6 +70,31 @@ describe('sweep', () => {
       network: 'lossy',
       rows: [{ adversary: 'mute', bytes: report.bytes.total, naiveBytes, naiveCompressedBytes }],
     });
+  });
+
+  it('shows the time for which a leader holds its draft back, although the rounds stay the same', async () => {
+    const late = defineAdversary({
+      name: 'late',
+      attack: (outgoing, { decode }) =>
+        outgoing.map((send) => (decode(send.bytes)?.type === 'draft' ? { ...send, after: 900 } : send)),
+    });
+    const { rows } = await sweep({ banks: [4], records: [20], adversaries: ['none', late] });
+    const [honest, delayed] = rows;
+    expect(delayed!.rounds).toBe(honest!.rounds);
+    expect(delayed!.simulatedMs - honest!.simulatedMs).toBeGreaterThan(800);
+  });
+
+  it('times each epoch by itself, and counts every message delay from its request to its seal', async () => {
+    const timesAt = async (latencyMs: number) => {
+      const preset = networkPreset('synchronous', { banks: 4 });
+      const network = { ...preset, latencyMs: { min: latencyMs, max: latencyMs }, jitterMs: 0 };
+      const { rows } = await sweep({ banks: [4], records: [20], network, epochs: 2 });
+      return rows.map(({ simulatedMs }) => simulatedMs);
+    };
+    const { report } = await simulate({ banks: 4, records: 20 });
+    const [firstMs, secondMs] = await timesAt(10);
+    expect(secondMs).toBe(firstMs);
+    expect((await timesAt(11))[0]).toBe(firstMs! + report.roundsToSeal!);
   });
 
   it('runs a list of strategies together', async () => {
