@@ -80,7 +80,8 @@ export async function operatorView(
   ];
   const verdict = status.failure ? 'Failed' : notReadyReasons.length > 0 ? 'Not ready' : 'Ready';
   if (status.pendingChange) callouts.unshift(status.pendingChange);
-  if (notReadyReasons.length > 0) callouts.unshift(`${verdict}: ${notReadyReasons.join('; ')}`);
+  const clauses = notReadyReasons.filter((reason) => reason !== status.halt);
+  if (clauses.length > 0) callouts.unshift(`${verdict}: ${clauses.join('; ')}`);
   const peers = `${linked.length} of ${manifest.size - 1}`;
   const warnings = monitor.notices.filter(({ level }) => level !== 'info').length;
   const tiles = [
@@ -94,7 +95,7 @@ export async function operatorView(
 ${toleranceInWords(manifest.size, manifest.faults)} · ${content.kind} · \
 manifest <code>${toHex(manifest.consortiumId).slice(0, 16)}</code> · times in UTC</p>
 <div>${partitionLines(manifest.schema.partition).map(remark)}</div>
-<div>${callouts.map((text) => html`<p class="callout">${text}.</p>`)}</div>
+<div>${status.halt ? html`<p class="callout">${status.halt}</p>` : ''}${callouts.map((text) => html`<p class="callout">${text}.</p>`)}</div>
 <dl class="tiles">${tiles}</dl>
 <nav aria-label="Sections"><ul>${sections.map(({ id, title }) => html`<li><a href="#${id}">${title}</a></li>`)}</ul></nav>
 ${sections.map(section)}`;

@@ -91,6 +91,11 @@ export function firstFew(texts: readonly string[], most: number, noun?: string):
   return [...texts.slice(0, most), `and ${noun ? counted(rest, `other ${noun}`) : `${grouped(rest)} more`}`];
 }
 
+/** Joins texts into a phrase: `a, b and c`. */
+export function allInWords(texts: readonly string[]): string {
+  return texts.length > 1 ? `${texts.slice(0, -1).join(', ')} and ${texts.at(-1)}` : texts.join('');
+}
+
 /** Joins {@link firstFew} into a phrase: `a, b and 3 more`. */
 export function fewInWords(texts: readonly string[], most: number, noun?: string): string {
   return [texts.slice(0, most).join(', '), ...firstFew(texts, most, noun).slice(most)].join(' ');

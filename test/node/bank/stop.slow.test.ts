@@ -242,7 +242,7 @@ describe('a Byzantine bank', () => {
     cluster.propose('abd', {});
     await cluster.scheduler.advance(10 * DELTA);
     await cluster.ask();
-    expect(await cluster.untilHalt('stopping')).toContain('Remedy: compare the consents that the nodes list');
+    expect(await cluster.untilHalt('stopping')).toContain('Compare the consents on the nodes’ pages');
     expect(cluster.changes.get('a')).toContain('has the consent of a, b, d');
     expect(cluster.changes.get('c')).toContain('has the consent of a, b (');
     cluster.withdraw('b');

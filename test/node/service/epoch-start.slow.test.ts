@@ -202,7 +202,7 @@ it('nodes say that banks without their OPRF shares wait for an evaluation, and b
   await nodes.request();
   for (const { fields } of await nodes.until('epoch not begun', 4))
     expect(fields.reason).toMatch(
-      /^a still waits for OPRF evaluations(; [cd] has lost its OPRF share, [^;]*oprfWaitMs[^;]*){2}/,
+      /^a still waits for OPRF evaluations; c and d have lost their OPRF shares, .*oprfWaitMs/,
     );
   const begun = await nodes.until('epoch begun', 7);
   expect(begun[4]!.at - requestedAt).toBeGreaterThan(oprfWaitMs);

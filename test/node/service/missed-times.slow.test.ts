@@ -84,7 +84,7 @@ it('names the banks that were down, even if they are back before the warning is 
     },
   });
   expect(warnings.length).toBe(2);
-  for (const { reason } of warnings) expect(reason).toMatch(/^([cd] is not linked \(for \d+ s\)[;.] ){2}The/);
+  for (const { reason } of warnings) expect(reason).toMatch(/^c and d are not linked \(for \d+ s\)\. The/);
 });
 
 it('names no bank first on a slow network, although some are ready later than others', async () => {

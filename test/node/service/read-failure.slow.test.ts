@@ -63,8 +63,8 @@ it.each([
   const error = await readRecords(settings, { schema: parseSchema(SCHEMA), proofs: null }, 0).catch(
     (each) => each,
   );
-  expect(describeReadFailure(error, false)).toContain(words);
-  expect(describeReadFailure(error, false)).not.toContain('777');
+  expect(describeReadFailure(error, false).reason).toContain(words);
+  expect(describeReadFailure(error, false).reason).not.toContain('777');
 });
 
 it('a node refuses a cut export after a restart or a restore, until it is complete or the operator allows it', async () => {

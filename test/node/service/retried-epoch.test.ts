@@ -21,7 +21,7 @@ it('a bank is not ready while its epoch begins again and again without being agr
   expect(banks.a.status().problems).toEqual([]);
   await clock.advance(24_000);
   expect(banks.a.status().problems).toEqual([
-    expect.stringMatching(/^epoch 0 is halted: .* not linked \(d\)/),
+    expect.stringMatching(/^Epoch 0 is halted: this node has no link to d\./),
   ]);
 
   await consortium.restart('d');

@@ -94,7 +94,7 @@ it.each(KINDS)('%s is refused below minRows, with the remedy, until it is comple
   for (const rows of [29, 0]) {
     const error = await bank.read(rows).catch((thrown) => thrown);
     expect(error.detail).toEqual({ code: 'RECORDS_TOO_FEW', rows, minRows: 30 });
-    expect(describeReadFailure(error, kind.includes('program'))).toContain('lower "minRows"');
+    expect(describeReadFailure(error, kind.includes('program')).reason).toContain('lower "minRows"');
   }
   await bank.read(30);
   expect(bank.alerts).toEqual([]);

@@ -106,7 +106,7 @@ describe('a recovery lets the banks seal again', () => {
     await cluster.start(victims);
     await cluster.request(2, 'ab');
     await cluster.until('ab', (bank) =>
-      cluster.problems(bank).includes('stop the nodes, and run `concordat node recover`'),
+      cluster.problems(bank).includes('stop their nodes, and run `concordat node recover`'),
     );
     expect(await recover(cluster)).toBe(3);
     await expectSeal(cluster, 3);

@@ -65,7 +65,7 @@ describe('a stall', () => {
     bank.tick({ linked: [1, 2] });
     const later = { elapsed: NOON + 60_000, wall: NOON + 60_000 };
     expect(describeStall(bank.barrier.stalls.current(later)!, (index) => 'abcd'[index]!)).toBe(
-      'b cannot take part, for example because its export is unusable or it is catching up; c is in an earlier epoch; d is not linked. ' +
+      'b cannot offer its records; c is in an earlier epoch; d is not linked. ' +
         'The banks now: a (not ready, asks to start at 2030-01-01T12:00:00.000Z), ' +
         'b (not ready, clock offset +11 s), ' +
         'c (not ready, asks to start at 9007199254740991, clock offset -3 s), d (not linked, no status)',
@@ -123,8 +123,8 @@ it('a bank that announces its wish as its run is said to read only once that run
   const bank = new Driver().at(NOON);
   const textFor = (run: number) =>
     describeStall(bank.hear([statusOf({ run }), null, null]).barrier.stalls.waiting(bank.now)!, String);
-  expect(textFor(NOON - DAY)).not.toContain('still reads');
-  expect(textFor(NOON)).toContain('1 still reads');
+  expect(textFor(NOON - DAY)).not.toContain('still read');
+  expect(textFor(NOON)).toMatch(/1 still read/);
 });
 
 it('a node that was suspended does not blame the banks for which it was waiting', () => {

@@ -1,0 +1,95 @@
+/** Puts a halt into words for an operator: the fact first, and then the action. */
+
+import { allInWords, counted, fewInWords } from '../../report/text/numbers.js';
+
+/** The length that a halt's text never exceeds, so that it fits an alert. */
+const MAX_HALT_LENGTH = 400;
+
+const RUNBOOK = 'docs/guides/runbook.md';
+
+/** The remedy and the fact of each cause. BANKS stands for the banks to which the cause applies. */
+export const HALT_CAUSES = {
+  'logs-lost': ['recover', 'too few banks may sign, because the write-ahead log is lost at BANKS'],
+  'split-results': [
+    'recover',
+    'the banks have signed different results, and the most common one can never get the votes of BANKS',
+  ],
+  'base-lost': ['recover', 'the last sealed table is lost at BANKS, and no other bank supplies it'],
+  'shares-lost': ['recover', 'too few shares of the OPRF key remain without those lost at BANKS'],
+  unreachable: ['start-banks', 'this node has no link to BANKS'],
+  stopped: [
+    'consent',
+    'the banks have stopped for a change of manifest, and cannot resume under the old one',
+  ],
+  stopping: [
+    'compare-consents',
+    'this node sees enough consents to a new manifest, but too few banks stop for it',
+  ],
+  'budget-spent': ['top-up', 'the OPRF budget is used up at BANKS'],
+  'records-unavailable': ['fix-records', 'BANKS cannot offer any records'],
+  'too-different': ['reduce-differences', 'too many keys differ between this bank and BANKS'],
+  'table-full': ['reduce-differences', 'the banks together differ on more keys than the manifest allows'],
+  'not-requested': ['request', 'it has not been requested at BANKS'],
+  'not-switched': ['inspect', 'a new manifest is signed, but this node or its replicated log cannot switch'],
+  unknown: ['inspect', 'this node cannot tell why'],
+} as const;
+
+const ACTIONS = {
+  recover: `All operators must stop their nodes, and run \`concordat node recover\`. See ${RUNBOOK}.`,
+  'start-banks': `Have each such node started, or its link repaired. If a bank is gone for good, see ${RUNBOOK}.`,
+  consent:
+    'All operators must now run the same command for that change, even if it was withdrawn. If they cannot agree, run `concordat node recover`.',
+  'compare-consents':
+    'Compare the consents on the nodes’ pages, and repair any link that is down. If they still differ, the remaining operators must consent too, or the others must withdraw.',
+  'top-up':
+    'Check those exports. If they are right, every operator runs the `concordat node top-up` command that those nodes print.',
+  'fix-records': 'Each named bank must run `concordat node check`, and correct what it reports.',
+  'reduce-differences':
+    'Correct any wrong export. If all are right, every operator runs `concordat node change --max-differences N` with a higher limit.',
+  request: 'Request the epoch there too, or give all banks the same schedule and synchronised clocks.',
+  inspect: `Compare the problems that all nodes report. If that does not help, see ${RUNBOOK}.`,
+};
+
+/** Replaces the advice to raise the limit while the manifest has no seal, and so cannot be changed. */
+const FIRST_EPOCH_ACTION = `Correct any wrong export. If all are right, the limit can rise only after a first seal: see "The first epoch of a manifest is halted" in ${RUNBOOK}.`;
+
+const HEAVY_EPOCH =
+  'If the epoch is only slow, leave the nodes running, and raise --delta once it is sealed.';
+
+/** The findings from which the text of a halt is made. */
+export interface HaltFindings {
+  readonly epoch: number;
+  readonly cause: keyof typeof HALT_CAUSES;
+  readonly banks: readonly string[];
+  /** Whether only the passing of time shows the cause, so that the epoch may merely be heavy. */
+  readonly isGuess: boolean;
+  /** Whether the manifest in force has yet to seal an epoch. */
+  readonly isFirstEpoch: boolean;
+  /** The reason why this bank's last read of its records failed, as a clause, or null. */
+  readonly readFailure: string | null;
+}
+
+/** Returns the text of a halt. If the banks' names make it too long, it counts the last of them instead. */
+export function describeHalt(findings: HaltFindings): string {
+  const { epoch, cause, banks } = findings;
+  const [, fact] = HALT_CAUSES[cause];
+  const advice = adviceOn(findings);
+  const textWith = (names: string) =>
+    `Epoch ${epoch} is halted: ${fact.replace('BANKS', () => names)}. ${advice}`;
+  const whole = textWith(allInWords(banks));
+  if (whole.length <= MAX_HALT_LENGTH) return whole;
+  let named = 0;
+  while (textWith(fewInWords(banks, named + 1)).length <= MAX_HALT_LENGTH && named < banks.length - 1)
+    named++;
+  return textWith(named > 0 ? fewInWords(banks, named) : counted(banks.length, 'bank'));
+}
+
+/** Returns the sentences that follow the cause. */
+function adviceOn({ cause, isGuess, isFirstEpoch, readFailure }: HaltFindings): string {
+  const [remedy] = HALT_CAUSES[cause];
+  const action = remedy === 'reduce-differences' && isFirstEpoch ? FIRST_EPOCH_ACTION : ACTIONS[remedy];
+  // A recovery needs no export, so a failed read would only distract from it.
+  if (!readFailure || remedy === 'recover') return isGuess ? `${action} ${HEAVY_EPOCH}` : action;
+  if (remedy === 'fix-records') return `At this bank, ${readFailure}. ${action}`;
+  return `${action} Also, at this bank ${readFailure}. Fix that first.`;
+}
