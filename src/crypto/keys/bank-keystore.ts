@@ -9,6 +9,7 @@ import {
   decryptKeystore,
   decryptKeystoreWith,
   encryptKeystore,
+  encryptKeystoreWith,
   type Keystore,
   type KeystoreError,
   type KeystoreOptions,
@@ -39,6 +40,25 @@ export function createBankKeystore(
   const entropy = mnemonicToEntropy(mnemonic, wordlist);
   try {
     return encryptKeystore(entropy, { ...options, description: DESCRIPTION, pubkey });
+  } finally {
+    eraseBytes(entropy);
+  }
+}
+
+/**
+ * Like {@link createBankKeystore}, but delegates the key derivation to `derive`, which can run it in another thread.
+ * @throws as {@link createBankKeystore}, and any error of `derive`
+ */
+export async function createBankKeystoreWith(
+  derive: KeyDerivation,
+  mnemonic: string,
+  bls: Bls,
+  options: Pick<KeystoreOptions, 'password' | 'random' | 'cost'>,
+): Promise<Keystore> {
+  const pubkey = publicKeyOfMnemonic(bls, mnemonic);
+  const entropy = mnemonicToEntropy(mnemonic, wordlist);
+  try {
+    return await encryptKeystoreWith(derive, entropy, { ...options, description: DESCRIPTION, pubkey });
   } finally {
     eraseBytes(entropy);
   }

@@ -188,6 +188,31 @@ export interface KeystoreOptions {
  * `pubkey` is not 48 bytes; `ArgumentError`.
  */
 export function encryptKeystore(secret: Uint8Array, options: KeystoreOptions): Keystore {
+  const { request, encrypt } = prepareKeystore(secret, options);
+  const key = deriveKey(request);
+  eraseBytes(request.password);
+  return encrypt(key);
+}
+
+/**
+ * Like {@link encryptKeystore}, but delegates the key derivation to `derive`.
+ * @throws as {@link encryptKeystore}, and any error of `derive`
+ */
+export async function encryptKeystoreWith(
+  derive: KeyDerivation,
+  secret: Uint8Array,
+  options: KeystoreOptions,
+): Promise<Keystore> {
+  const { request, encrypt } = prepareKeystore(secret, options);
+  try {
+    return encrypt(expectBytes(await derive(request), 32, 'derived key'));
+  } finally {
+    eraseBytes(request.password);
+  }
+}
+
+/** Checks the options of a new keystore. Returns its key derivation, and a function that makes it from the key and erases that. */
+function prepareKeystore(secret: Uint8Array, options: KeystoreOptions) {
   const {
     password,
     random,
@@ -219,24 +244,24 @@ export function encryptKeystore(secret: Uint8Array, options: KeystoreOptions): K
     params: { dklen: 32, n: 2 ** cost, p: 1, r: 8, salt: toHex(salt) },
     message: '',
   };
-  const passwordData = passwordBytes(password);
-  const key = deriveKey(requestOf(passwordData, kdf));
-  eraseBytes(passwordData);
-  const message = ctr(key.subarray(0, 16), iv).encrypt(secret);
-  const checksum = checksumOf(key, message);
-  eraseBytes(key);
-  return {
-    crypto: {
-      kdf,
-      checksum: { function: 'sha256', params: {}, message: toHex(checksum) },
-      cipher: { function: 'aes-128-ctr', params: { iv: toHex(iv) }, message: toHex(message) },
-    },
-    description,
-    ...(pubkey === undefined ? {} : { pubkey: toHex(expectBytes(pubkey, 48, 'pubkey')) }),
-    path: '',
-    uuid: uuidOf(uuid),
-    version: 4,
+  const encrypt = (key: Uint8Array): Keystore => {
+    const message = ctr(key.subarray(0, 16), iv).encrypt(secret);
+    const checksum = checksumOf(key, message);
+    eraseBytes(key);
+    return {
+      crypto: {
+        kdf,
+        checksum: { function: 'sha256', params: {}, message: toHex(checksum) },
+        cipher: { function: 'aes-128-ctr', params: { iv: toHex(iv) }, message: toHex(message) },
+      },
+      description,
+      ...(pubkey === undefined ? {} : { pubkey: toHex(expectBytes(pubkey, 48, 'pubkey')) }),
+      path: '',
+      uuid: uuidOf(uuid),
+      version: 4,
+    };
   };
+  return { request: requestOf(passwordBytes(password), kdf), encrypt };
 }
 
 /**

@@ -7,7 +7,7 @@ const SCRYPT_BLOCK_BYTES = 1024;
 
 /**
  * Derives keystore keys in the thread pool of Node.js, so that timers and links keep running meanwhile. Pass
- * it to `openBankKeystoreWith` or `decryptKeystoreWith`.
+ * it to `createBankKeystoreWith` or `openBankKeystoreWith`.
  */
 export const nodeKeyDerivation: KeyDerivation = async (request) => {
   const { password, salt, length } = request;

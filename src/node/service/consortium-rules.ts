@@ -31,8 +31,11 @@ export interface Settings {
 /** The name of a setting. */
 export type SettingName = keyof Settings;
 
-/** Formats a setting, with a value if one is given, as the user has to write it. Error messages use it. */
-export type Spelling = (name: SettingName | 'schema', value?: string) => string;
+/** The options of a setup that are not settings, and that both commands and programs have. */
+export type SetupOptionName = 'schema' | 'dialect' | 'address' | 'bank' | 'listen' | 'rows' | 'lostShare';
+
+/** Formats a setting or an option, with a value if one is given, as the user has to write it. Error messages use it. */
+export type Spelling = (name: SettingName | SetupOptionName, value?: string) => string;
 
 /** The consortium that is being created. */
 export interface NewConsortium {

@@ -10,6 +10,7 @@ import type { PartitionNode } from '../service/partition-nodes.js';
 import { type ConsortiumConfiguration, consentFile } from '../service/reconfiguration.js';
 import { conditionFile, hasConsent } from '../service/standing-consent.js';
 import { writeOnce } from './bank-files.js';
+import { wordingOf } from './wording.js';
 
 /** A bank's only node, or that of partition 0 with the nodes of the `others`. */
 export interface ConsentingNodes {
@@ -28,9 +29,10 @@ export function writeConsent(
   { successors, inForce, others }: ConsentingNodes,
   manifests: readonly Manifest[],
   suite: Suite,
+  withdraw = wordingOf({}).withdraw,
 ): string {
   const file = consentFile(successors, inForce);
-  const conflict = `it is the consent to another manifest: let that come into force, or delete ${file} to withdraw it`;
+  const conflict = `it is the consent to another manifest: let that come into force, or ${withdraw(file)} to withdraw it`;
   const condition = { consortiumId: toHex(manifests[0]!.consortiumId), epoch: inForce.chain.epoch };
   for (const [i, other] of others.entries()) {
     const successor = manifests[i + 1]!;

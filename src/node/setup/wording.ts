@@ -1,0 +1,51 @@
+/** The words in which a setup names options and remedies. An operator and a program have different ones. */
+
+import type { Spelling } from '../service/consortium-rules.js';
+import { REPLACE_ADVICE } from '../service/pending-change.js';
+import { settingMembers } from './setting-shapes.js';
+
+/** Spells an option of a command: `--profile shared`. */
+export const asOption: Spelling = (name, value) =>
+  `--${name.replaceAll(/[A-Z]/g, '-$&').toLowerCase()}${value === undefined ? '' : ` ${value}`}`;
+
+/** Spells a member of consortium.json: `"profile": "shared"`. */
+export const asMember: Spelling = (name, value) => `"${name}"${value === undefined ? '' : `: "${value}"`}`;
+
+/** Spells an option of a function: `terms.profile: 'shared'`. */
+export const asProperty: Spelling = (name, value) => {
+  const owner = name in settingMembers ? 'terms.' : name === 'address' ? 'add.' : '';
+  return `${owner}${name}${value === undefined ? '' : `: '${value}'`}`;
+};
+
+/** The remedies that a setup gives. */
+interface Wording {
+  readonly spell: Spelling;
+  /** How to abandon a setup, and begin another. */
+  readonly startAgain: string;
+  /** How to go on without a member. */
+  readonly replace: string;
+  /** How to start a bank that has lost its write-ahead log. */
+  readonly lostLog: string;
+  /** Returns how to withdraw the consent in a file. */
+  withdraw(file: string): string;
+}
+
+const FOR_OPERATORS: Wording = {
+  spell: asOption,
+  startAgain: 'all banks must start again in empty folders',
+  replace: REPLACE_ADVICE,
+  lostLog: 'start with --log lost',
+  withdraw: (file) => `delete ${file}`,
+};
+
+const FOR_PROGRAMS: Wording = {
+  spell: asProperty,
+  startAgain: 'all banks must start again with a new attempt',
+  replace: 'replace a member that is gone for good with a change that has both add and remove',
+  lostLog: "call openBank with writeAheadLog: 'lost'",
+  withdraw: () => 'call withdrawConsent',
+};
+
+/** Returns the wording for whoever runs a setup. Only a program has a courier. */
+export const wordingOf = ({ courier }: { readonly courier?: object | undefined }): Wording =>
+  courier ? FOR_PROGRAMS : FOR_OPERATORS;
