@@ -19,6 +19,7 @@ import type { Settings } from '../../node/service/consortium-rules.js';
 import { readSetupFiles } from '../../node/setup/bank-files.js';
 import { withComplaintFile } from '../../node/setup/complaint.js';
 import { banksOfOtherProfile, proofTerms, proposedTerms, readTableSchema } from '../../node/setup/terms.js';
+import { asOption } from '../../node/setup/wording.js';
 import { expectNoOtherManifest } from '../../report/files/manifest-file.js';
 import { consortiumLines, proposalLines } from '../../report/text/consortium-lines.js';
 import { type Fact, headlinePage, labelledLines } from '../../report/text/facts.js';
@@ -27,7 +28,7 @@ import { jsonText } from '../../system/json-file.js';
 import { expectFile, writeFile } from '../../system/output.js';
 import { type JsonFlag, printPage, withJsonFailure } from '../output.js';
 import { type Progress, progressOn } from '../progress.js';
-import { asOption, SETTINGS } from '../settings.js';
+import { SETTINGS } from '../settings.js';
 
 interface ManifestFlags extends Settings, JsonFlag {
   readonly schema?: string;

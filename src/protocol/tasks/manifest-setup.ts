@@ -101,10 +101,8 @@ export interface ManifestSetupOptions {
  * Nothing is stored: if a bank stops or refuses, all start again. For proofs of statistics, use
  * `concordat node init`.
  *
- * To run the bank with `openBank` or `concordat node`, write its keystore (`keys.createKeystore`) and the manifest
- * (`manifestDocument`) to files that its configuration names. The keystore must be readable only by its owner.
- * Store the bank's share of the OPRF key with `saveOprfShare` of `concordat/node`, and pass
- * `writeAheadLog: 'new'` at the first start.
+ * It is for a host of your own. A bank that runs with `openBank` or `concordat node` gets its folder from `createConsortium` of
+ * `concordat/node` instead.
  *
  * @example
  * ```ts
@@ -185,17 +183,10 @@ export class ManifestSetup {
 
   /**
    * This bank's secret share of the OPRF key, 32 bytes. It exists after {@link ManifestSetup.sign} under the
-   * `private` profile. Store it before you send the signature, with `saveOprfShare` of `concordat/node`.
+   * `private` profile. Store it before you send the signature.
    */
   get oprfShare(): Uint8Array | undefined {
     return this.#oprfShare;
-  }
-
-  /** @internal Returns the share with everything that storing it needs, or null unless the profile is `private`. */
-  heldShare() {
-    const { bank, secrets } = this.#options;
-    const terms = (this.#signed ?? tooEarly('saveOprfShare', 'sign')).body.oprf;
-    return terms ? { bank, secrets, terms, share: this.#oprfShare!, after: this.#predecessor?.oprf } : null;
   }
 
   /**

@@ -2,7 +2,6 @@
 
 import { basename } from 'node:path';
 import * as v from 'valibot';
-import { asOption } from '../../../src/cli/settings.js';
 import { Manifest, manifestDigest } from '../../../src/consortium/manifest/manifest.js';
 import { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import { sideJobs } from '../../../src/node/jobs/registry.js';
@@ -17,6 +16,7 @@ import {
   type RecoveringNode,
   startingPosition,
 } from '../../../src/node/setup/recovery.js';
+import { asOption } from '../../../src/node/setup/wording.js';
 import { readJson } from '../../../src/system/input.js';
 import { deferSignals } from '../../../src/system/signals.js';
 import { type Cluster, SimulatedNode } from '../../../src/testing/cluster.js';
@@ -53,7 +53,6 @@ export function newcomerOf(
     secrets: cluster.keysOf(bank).secrets,
     machine: machine && 'machine.mjs',
     settingsShape: v.strictObject({}),
-    spell: asOption,
     onTerms() {},
     allowanceFor: async () =>
       cluster.generations.findLast(({ manifest }) => manifest.oprf)!.manifest.oprf!.allowances[0]!,

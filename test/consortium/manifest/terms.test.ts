@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { asOption } from '../../../src/cli/settings.js';
 import { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { DEFAULT_PARAMETERS, type Profile } from '../../../src/consortium/manifest/parameters.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { proposedTerms } from '../../../src/node/setup/terms.js';
+import { asOption } from '../../../src/node/setup/wording.js';
 import { ManifestSetup } from '../../../src/protocol/tasks/manifest-setup.js';
 import { reconcile } from '../../../src/reconcile.js';
 import { simulate } from '../../../src/sim/simulate/simulate.js';

@@ -1,6 +1,5 @@
 // The simulated banks and the assertions of the attacks on a recovery.
 
-import { asOption } from '../../../src/cli/settings.js';
 import { writeRetirement } from '../../../src/node/service/reconfiguration.js';
 import {
   prepareRecovery,
@@ -8,6 +7,7 @@ import {
   type RecoveryChange,
   startingPosition,
 } from '../../../src/node/setup/recovery.js';
+import { asOption } from '../../../src/node/setup/wording.js';
 import { epochFolder } from '../../../src/node/storage/result-folders.js';
 import { makeDirectory } from '../../../src/system/output.js';
 import { Cluster, type SimulatedNode } from '../../../src/testing/cluster.js';

@@ -51,7 +51,7 @@ export const recovery = [
     name: 'setup-replaces-lost-log',
     fault: 'gets an empty log by repeating its setup after it has lost the log',
     file: 'node/setup/node-folder.ts',
-    find: 'expectNoLostLog(each);',
+    find: 'expectNoLostLog(each, lostLog);',
     replace: 'void each;',
     campaign: 'setup',
     attack: 'a setup is repeated without the log and the configuration',

@@ -107,7 +107,7 @@ it('a change is refused for a missing column even in an old export, but not for 
   world.write('next.json', { ...NEXT_SCHEMA, fields });
   for (const step of ['change', 'recover --from 5'])
     expect(await world.command(`node ${step} --schema ./next.json ${AT_A}`, 2)).toMatch(
-      /"constants": { "note": "" }.*--dialect FILE/,
+      /"constants": { "note": "" }.*--dialect/,
     );
   world.write('own.json', { ...DIALECT, constants: { note: '' } });
   expect(await tableAfter(world, `${CHANGE} --dialect ./own.json`)).toContain('1,2.25,1.50,\n');
