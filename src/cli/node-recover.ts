@@ -18,6 +18,7 @@ import {
 } from '../node/setup/recovery.js';
 import { consortiumLines } from '../report/text/consortium-lines.js';
 import { type Fact, labelledLines } from '../report/text/facts.js';
+import { grouped } from '../report/text/numbers.js';
 import { partitionFact } from '../report/text/partition.js';
 import { usageError } from '../system/errors.js';
 import { deferSignals } from '../system/signals.js';
@@ -84,7 +85,9 @@ export function defineRecover(node: Command): void {
 
 async function recover(flags: RecoverFlags): Promise<void> {
   if (flags.from === undefined && Object.keys(flags).some((name) => !GENERAL_OPTIONS.includes(name)))
-    usageError('--end-log and the options for members and terms belong to the second step, with --from');
+    usageError(
+      '--end-log and the options for members and terms belong to the second step. Give them together with --from, or leave them out',
+    );
   const read = await readNode(flags.config);
   const keyring = new Keyring(read.config, read.suite, keystoreTerminal);
   const node = {
@@ -110,7 +113,7 @@ async function printPosition(node: RecoveringNode, flags: RecoverFlags): Promise
   const consortiumId = toHex(consortium.manifest.consortiumId);
   const highestSeal = seal?.epoch ?? null;
   const { partition } = consortium.manifest.schema;
-  const warning = `this bank’s log is lost or missing, so it cannot know the last epoch; it proposes a gap of ${MAX_RECOVERY_GAP} epochs, which is the limit; ask all banks and auditors for their highest seal, because a seal from the first epoch on stops being valid`;
+  const warning = `This bank’s log is lost or missing, so it proposes to skip ${grouped(MAX_RECOVERY_GAP)} epochs, the most that is allowed. The recovery invalidates every seal of the epoch that you give as --from, or of a later one. Ask all banks and auditors for their latest seal, and choose an epoch at least two higher.`;
   printFacts(
     flags,
     { bank: config.bank, consortiumId, highestSeal, from: proposed, leastFrom: least, isLogLost, partition },

@@ -36,7 +36,7 @@ export type LogError =
 
 /** The advice that error messages give if a log may lack something that the bank has signed. */
 export const RECOVERY_ADVICE =
-  "start once with --log lost (openBank's option is writeAheadLog), never with an older copy";
+  "Never put back an older copy, but start once with --log lost (openBank's option is writeAheadLog)";
 
 /** Throws a {@link LogError}. */
 export function throwLogError(detail: LogError, message: string, cause?: unknown): never {
@@ -64,7 +64,7 @@ export async function fileOperation<T>(
 
 /** Throws `LOG_CORRUPT` with a description of the damage, followed by the advice on how to recover. */
 export function throwDamagedLog(path: string, offset: number, reason: string, damage: string): never {
-  throwLogError({ code: 'LOG_CORRUPT', path, offset, reason }, `${damage}; ${RECOVERY_ADVICE}`);
+  throwLogError({ code: 'LOG_CORRUPT', path, offset, reason }, `${damage}. ${RECOVERY_ADVICE}`);
 }
 
 /** Throws `LOG_FAILED` for an operation that failed without an error of the system. */

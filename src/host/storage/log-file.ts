@@ -121,7 +121,7 @@ export class LogFile {
     if (!(await fileOperation(path, 'look', () => fs.exists(path))))
       throwLogError(
         { code: 'LOG_MISSING', path },
-        `there is no ${identity.kind}; a bank that never signed under this manifest starts once with --log new, any other with --log lost (openBank's option is writeAheadLog)`,
+        `there is no ${identity.kind}. If this bank has never signed under this manifest, start once with --log new. Otherwise start once with --log lost (openBank's option is writeAheadLog)`,
       );
     const file = await fileOperation(path, 'open', () => fs.open(path, 'existing'));
     try {
@@ -312,7 +312,10 @@ class LogReader {
   async readHeader(identity: LogIdentity): Promise<void> {
     const { path, file, size } = this;
     const foreign = (what: string): never =>
-      throwLogError({ code: 'LOG_FOREIGN', path, what }, `this is not the log of ${identity.bank}: ${what}`);
+      throwLogError(
+        { code: 'LOG_FOREIGN', path, what },
+        `this is not the log of ${identity.bank}: ${what}. Check that the right state folder is mounted`,
+      );
     const magic = new Uint8Array(MAGIC.length);
     await fileOperation(path, 'read', () => file.read(magic, 0));
     // A failed copy or a full disk can leave an empty file, whose owner is then unknown.

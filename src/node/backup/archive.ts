@@ -21,6 +21,7 @@ export const SUMMARY_FILE = 'backup.json';
 
 /** The limit of that entry, which is the only one that is held in memory. */
 const MAX_SUMMARY_BYTES = 1 << 24;
+const OTHER_BACKUP = 'The archive is damaged or was altered, so use another backup';
 
 const PATH_SEPARATORS = process.platform === 'win32' ? /[/\\:]/ : '/';
 
@@ -113,11 +114,11 @@ export async function readArchive(
     for await (const { header, body } of entries) {
       const { name, type } = header;
       if (type !== 'file' || !staysInside(name))
-        inputError(archive, `its entry ${name} is not a regular file inside the folder`);
-      if (names.has(name)) inputError(archive, `it has ${name} twice`);
+        inputError(archive, `its entry ${name} is not a regular file inside the folder. ${OTHER_BACKUP}`);
+      if (names.has(name)) inputError(archive, `it has ${name} twice. ${OTHER_BACKUP}`);
       names.add(name);
       if (name === SUMMARY_FILE && header.size > MAX_SUMMARY_BYTES)
-        inputError(archive, `its ${SUMMARY_FILE} has more than ${MAX_SUMMARY_BYTES} bytes`);
+        inputError(archive, `its ${SUMMARY_FILE} has more than ${MAX_SUMMARY_BYTES} bytes. ${OTHER_BACKUP}`);
       if (name === SUMMARY_FILE) summary = parseJsonAs(summaryShape, await text(body), archive);
       else await (onFile ? onFile(name, body) : body.pipeTo(new WritableStream()));
     }
@@ -133,9 +134,9 @@ export async function readArchive(
   if (!summary)
     inputError(
       archive,
-      `it has no ${SUMMARY_FILE}, so \`concordat node backup\` did not write it: if it is a backup, unpack it with tar, and start once with --log lost`,
+      `it has no ${SUMMARY_FILE}, so \`concordat node backup\` did not write it. If it is a backup, unpack it with tar, and start the node once with --log lost`,
     );
   if (names.size !== summary.files)
-    inputError(archive, `it has ${names.size} files, but was written with ${summary.files}`);
+    inputError(archive, `it has ${names.size} files, but was written with ${summary.files}. ${OTHER_BACKUP}`);
   return { summary, names };
 }

@@ -35,7 +35,7 @@ function* chunksOf(path: string, descriptor: number, size: number): Generator<Ui
   for (let at = 0; at < size; at += CHUNK_BYTES) {
     const chunk = new Uint8Array(Math.min(CHUNK_BYTES, size - at));
     if (!reading(path, () => readFully(descriptor, chunk, at)))
-      inputError(path, 'it shrank during the backup: run the command again');
+      inputError(path, 'it shrank during the backup. Run the command again');
     yield chunk;
   }
 }
@@ -86,7 +86,8 @@ export class FileCollector {
       for (const { path, name, descriptor } of opened) {
         const other = this.sources.get(name);
         if (other === path) continue;
-        if (other) usageError(`${other} and ${path} would both be restored as ${name}: rename one`);
+        if (other)
+          usageError(`${other} and ${path} would both be restored as ${name}. Rename one, also in node.json`);
         this.sources.set(name, path);
         const { size } = fstatSync(descriptor);
         yield { name, size, chunks: chunksOf(path, descriptor, size) };

@@ -25,9 +25,12 @@ export function readToken(file: string): string {
     );
   const token = new TextDecoder().decode(readInput(file, 1024)).trim();
   if (process.platform !== 'win32' && statSync(file).mode & 0o007)
-    inputError(file, 'other users have access to the token: chmod 600');
+    inputError(file, 'other users have access to the token. Run chmod 600 on it');
   if (!/^[\w.~+/=-]{32,}$/.test(token))
-    inputError(file, 'a token has 32 or more characters of hex or base64; remove the file, and one is made');
+    inputError(
+      file,
+      'a token has 32 or more characters of hex or base64, and this file does not. Remove it, and the node makes a new token',
+    );
   return token;
 }
 

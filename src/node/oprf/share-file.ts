@@ -92,12 +92,16 @@ export function readSecret(path: string, secrets: BankSecrets): Uint8Array {
   expectPermissions(dirname(path), 'trusted');
   expectPermissions(path, 'secret');
   const parsed = v.safeParse(shape, readJson(path));
-  if (!parsed.success) inputError(path, 'it is damaged, or is not a share file');
+  if (!parsed.success)
+    inputError(path, 'it is damaged, or is not a share file. Move it away, and run `concordat node check`');
   const cipher = cipherOf(secrets, parsed.output.salt, parsed.output.after);
   try {
     return cipher.decrypt(parsed.output.encrypted);
   } catch {
-    return inputError(path, 'it was altered, or belongs to another keystore');
+    return inputError(
+      path,
+      'it was altered, or belongs to another keystore. Put the right keystore back, or move this file away. Then run `concordat node check`',
+    );
   }
 }
 
@@ -156,7 +160,11 @@ export function readShare(
     );
   const share = readSecret(path, secrets);
   const index = banks.findIndex(({ id }) => id === bank);
-  if (!isShareOf(oprf, index, share)) inputError(path, `it is not the share of ${bank} under this manifest`);
+  if (!isShareOf(oprf, index, share))
+    inputError(
+      path,
+      `it is not the share of ${bank} under this manifest. Move it away, and run \`concordat node check\``,
+    );
   return share;
 }
 

@@ -64,7 +64,10 @@ export async function expectFunction(
   if (!terms) return;
   if (closures) return void findFunction(closures, terms);
   if (!existsSync(module))
-    inputError(module, `it is not there, but the manifest names the function ${functionLabel(terms)}`);
+    inputError(
+      module,
+      `it is not there, but the manifest names the function ${functionLabel(terms)}. Put the agreed module there`,
+    );
   const [error] = (await askChild({ module, terms }, AbortSignal.timeout(LOAD_MS))).errors;
   if (error) inputError(module, (error as Error).message, {}, { cause: error });
 }

@@ -16,14 +16,14 @@ const POLL_MS = 1000;
 const REREAD_MS = 5000;
 
 /** Says what helps a bank that is short of `tokens`. All servers charge alike, although only some may have refused yet. */
-export const topUpAdvice = (bank: string, tokens: number | 'TOKENS'): string =>
-  `check that the export is right; then wait for the refill, or ask the operator of every bank to run \`concordat node top-up ${bank} ${tokens} --reason TEXT\`. A lasting change takes a manifest with higher "oprfAllowances"`;
+export const topUpAdvice = (bank: string, tokens: number): string =>
+  `Check that the export is right. Then wait for the refill, or ask the operator of every bank to run \`concordat node top-up ${bank} ${tokens} --reason TEXT\`. A lasting change takes a manifest with higher "oprfAllowances"`;
 
 /** Describes for the operator of `bank` how many OPRF outputs are missing, and what to do. */
 export function describeWait({ lacking, shortfall, isOver }: OprfWait, bank: string): string {
   const missing = `${isOver ? 'in its last epoch it lacked' : 'it lacks'} ${counted(lacking, 'OPRF output')}`;
   if (shortfall === 0) return `${missing}, which too few banks grant; it will ask again`;
-  return `${missing}, and has too few tokens: ${topUpAdvice(bank, shortfall)}`;
+  return `${missing}, and has too few tokens. ${topUpAdvice(bank, shortfall)}`;
 }
 
 /** Prefetches the OPRF outputs for a node's records, and reports progress, budgets and faulty servers under one manifest. */

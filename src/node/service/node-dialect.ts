@@ -87,7 +87,7 @@ function storedIn(file: string): DeclaredDialect {
   if (existsSync(file)) return declaredIn(file);
   return inputError(
     file,
-    'it is missing, and the old dialect predates the schema: write the dialect for the new schema into this file ({} for plain CSV), remove "data.dialect" from node.json, and restart the node',
+    'it is missing, and the old dialect predates the schema. Write the dialect for the new schema into this file ({} for plain CSV), remove "data.dialect" from node.json, and restart the node',
   );
 }
 
@@ -113,7 +113,7 @@ function readStoredDialect(stored: string, others: readonly DeclaredDialect[], s
   if (edited)
     inputError(
       stored,
-      `it has replaced ${edited.file}, which differs: write the right dialect into this file, remove the other, and restart the node`,
+      `it has replaced ${edited.file}, which differs. Write the right dialect into this file, remove the other, and restart the node`,
     );
   return parseDialect(schema, stored, '', json);
 }
@@ -133,13 +133,13 @@ export function dialectInForce(data: DataSettings, schema: Schema, epoch: number
   }
   const { file, json } = declaredDialect(data, epoch);
   if (!setting && file && files.length === 0)
-    inputError(file, `epoch ${epoch} has no such file: write its dialect into node.json, as "data.dialect"`);
+    inputError(file, `epoch ${epoch} has no such file. Write its dialect into node.json, as "data.dialect"`);
   const dialect = parseDialect(schema, file ?? source, setting ? 'data.dialect: ' : '', json);
   for (const other of files)
     if (!isDeepStrictEqual(parseDialect(schema, other, '', readJson(other)), dialect))
       inputError(
         other,
-        `it differs from the dialect in ${file}: write the right one into node.json as "data.dialect", remove this file, and restart the node`,
+        `it differs from the dialect in ${file}. Write the right one into node.json as "data.dialect", remove this file, and restart the node`,
       );
   return { dialect, declaredIn: file };
 }
@@ -163,11 +163,11 @@ export function chooseDialect(
   const beside = latestDialectFile(first).file ?? dialectFileOf(data);
   const chosen = declaredIn(dialect ?? beside);
   if (beside && !isDeepStrictEqual(chosen.json, readJson(beside)))
-    usageError(`--dialect differs from ${beside}: remove the one that is wrong`);
+    usageError(`--dialect differs from ${beside}. Remove the one that is wrong`);
   if (chosen.file || !schemaFile || Object.keys(schemaFile.dialects).length === 0) return chosen;
   const json = entryOfBank(schemaFile, bank, first);
   if (json !== undefined) return { file: schemaFile.file, json };
   return usageError(
-    `${schemaFile.file}: "dialects" has no entry for ${bank}: give --dialect a file with yours, which is {} for plain CSV`,
+    `${schemaFile.file}: "dialects" has no entry for ${bank}. Write yours into a file, {} for plain CSV, and give it as --dialect FILE`,
   );
 }

@@ -5,7 +5,7 @@ import { shortId } from './config.js';
 
 /** Tells operators what to do about a member that never answers. */
 export const REPLACE_ADVICE =
-  'replace a member that is gone for good with `concordat node add-bank NAME --replaces OLD`';
+  'If a member is gone for good, replace it with `concordat node add-bank NAME --replaces OLD`';
 
 /**
  * Says which banks consent to which successor, which banks it waits for, and what holds the change up. Returns null if there is neither.
@@ -27,7 +27,7 @@ export function describePendingChange(
     const wait = awaited.length > 0 ? `, but not of ${awaited.join(', ')}` : '';
     return `manifest ${successor} has the consent of ${ids.join(', ')} (${quorum} are needed)${wait}`;
   });
-  if (consents.size > 0 && consents.size < banks.length) clauses.push(REPLACE_ADVICE);
   if (obstacle) clauses.push(obstacle);
-  return clauses.length > 0 ? `A change of manifest is pending: ${clauses.join('; ')}` : null;
+  const advice = consents.size > 0 && consents.size < banks.length ? `. ${REPLACE_ADVICE}` : '';
+  return clauses.length > 0 ? `A change of manifest is pending: ${clauses.join('; ')}${advice}` : null;
 }

@@ -30,8 +30,12 @@ export async function ceremonyKeys(
     { folder, progress: (text) => progress?.show(text) },
     banks,
   ).finally(() => progress?.clear());
-  if (practice) usageError(`--ceremony: ${folder} is one for practice, whose keys prove no statistics`);
-  if (!key) usageError(`--ceremony: ${folder} is not finished`);
+  if (practice)
+    usageError(
+      `--ceremony: ${folder} is one for practice, whose keys prove no statistics. Give the folder of the consortium’s own ceremony`,
+    );
+  if (!key)
+    usageError(`--ceremony: ${folder} is not finished. Finish it first: see \`concordat ceremony --help\``);
   const contributors = phases.map((phase) => [...phase.contributors].sort());
   return { circuit: fromHex(circuit), key: key.bytes, transcript: fromHex(head), contributors };
 }
@@ -47,12 +51,14 @@ export async function expectCeremony(
 ): Promise<void> {
   const { proofs, banks } = proposal;
   if (!proofs) {
-    if (folder !== undefined) usageError('--ceremony: the proposal requires no proofs');
+    if (folder !== undefined) usageError('--ceremony: the proposal requires no proofs. Leave the option out');
     return;
   }
   if (folder === undefined)
-    usageError('the proposal requires proofs: --ceremony is needed, to check their keys');
+    usageError('the proposal requires proofs. Give --ceremony, so that their keys can be checked');
   const shown = { ...proposal, proofs: { ...proofs, ...(await ceremonyKeys(folder, banks, progress)) } };
   if (!equalBytes(proposalDigest(shown), proposalDigest(proposal)))
-    usageError(`--ceremony: the proposal has other keys or contributors than ${folder}`);
+    usageError(
+      `--ceremony: the proposal has other keys or contributors than ${folder}. Compare the ceremony with the proposing bank before you sign`,
+    );
 }

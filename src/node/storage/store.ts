@@ -272,7 +272,7 @@ async function create(fs: FileSystem, directory: string, options: StoreOptions):
   if (await exists(fs, path))
     throwLogError(
       { code: 'LOG_EXISTS', path },
-      "there is a log already: start without --log new (openBank's option is writeAheadLog)",
+      "there is a log already. Start without --log new (openBank's option is writeAheadLog)",
     );
   const history = join(directory, 'history');
   if (await exists(fs, history)) await removeEmpty(fs, history, identityOf(options, 'history'));
@@ -297,7 +297,7 @@ async function removeEmpty(fs: FileSystem, path: string, identity: LogIdentity):
   if (records > 0)
     throwLogError(
       { code: 'LOG_EXISTS', path },
-      `it has ${records} records of a bank whose log is gone: ${RECOVERY_ADVICE}`,
+      `it has ${records} records of a bank whose log is gone. ${RECOVERY_ADVICE}`,
     );
   await fileOperation(path, 'remove', () => fs.remove(path));
 }

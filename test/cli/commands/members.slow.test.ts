@@ -61,10 +61,10 @@ describe('the guide to changing members and terms, under the private profile', (
   it('refuses changes that cannot work, before it writes anything', async () => {
     const add = `node add-bank central --config north/node.json --fingerprint ${'0'.repeat(64)}`;
     const before = folder.text('north/node.json');
-    expect(await refusal('node change --config north/node.json')).toContain('name what is to change');
+    expect(await refusal('node change --config north/node.json')).toContain('Name what is to change');
     expect(await refusal(removeLine)).toContain('the private profile needs four banks');
     expect(await refusal(removeLine.replace('west', 'nobody'))).toContain('nobody is not a member');
-    expect(await refusal(`${add} --address $ADDRESS --role payer`)).toContain('it has no roles');
+    expect(await refusal(`${add} --address $ADDRESS --role payer`)).toContain('It has no roles');
     expect(await refusal(`${add.replace('central', 'west')} --address $ADDRESS`)).toContain(
       'already a member',
     );

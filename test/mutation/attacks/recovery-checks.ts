@@ -90,7 +90,7 @@ function prepareWithPosition(cluster: RecoveryCluster, members: object): Promise
 export const RECOVERY_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
   'the node still runs': among('a', async (cluster) => {
     await cluster.a.start();
-    await expectRefusal(cluster.position(), 'stop this bank’s node');
+    await expectRefusal(cluster.position(), 'Stop this bank’s node');
   }),
   'the consortium has no table': among('a', async (cluster) => {
     await expectRefusal(
@@ -107,7 +107,7 @@ export const RECOVERY_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
   }),
   'the store is missing in the first step': among('a', async (cluster) => {
     loseFiles(cluster.a, /^state\/from-0/);
-    await expectRefusal(cluster.position(), 'has no log: mount it');
+    await expectRefusal(cluster.position(), 'has no log. If its volume');
   }),
   'a retired bank begins another recovery': among('a', async (cluster) => {
     await cluster.retire();
@@ -160,7 +160,7 @@ export const RECOVERY_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
       cluster.a.write('partitions/0/node.json', cluster.a.read('node.json')!);
       await expectRefusal(cluster.prepare({ add: { e: OTHER_HASH } }), 'neither add a bank');
       await expectRefusal(cluster.prepare({ schema: SECOND_PARTITION }), 'nor change the schema');
-      await expectRefusal(cluster.prepare(), 'first run this command');
+      await expectRefusal(cluster.prepare(), 'First run this command');
     },
     SECOND_PARTITION,
   ),
@@ -234,7 +234,7 @@ export const RECOVERY_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
       !cluster.a.read('successors/after-0.retired.json'),
       'a forged file lures a bank into retiring',
     );
-    expectThat(outcome?.includes('which is indispensable'), `the refusal is: ${outcome}`);
+    expectThat(outcome?.includes('which must confirm first'), `the refusal is: ${outcome}`);
     cluster.a.write(file, genuine);
     await cluster.confirm(code);
   }),
@@ -256,7 +256,7 @@ export const RECOVERY_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
   'the prepared file redirects a member': among('a', async (cluster) => {
     const { code, file } = await cluster.prepare();
     cluster.alter(file, { addresses: { a: 'elsewhere:1' } });
-    await expectRefusal(cluster.confirm(code), 'remove that address');
+    await expectRefusal(cluster.confirm(code), 'Remove that address');
   }),
   'the prepared file has a forged seal': among('a', async (cluster) => {
     await cluster.seal(0);
@@ -278,12 +278,12 @@ export const RECOVERY_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
   'the store is missing in the third step': among('a', async (cluster) => {
     const { code } = await cluster.prepare();
     loseFiles(cluster.a, /^state\/from-0/);
-    await expectRefusal(cluster.confirm(code), 'has no log: mount it');
+    await expectRefusal(cluster.confirm(code), 'has no log. If its volume');
   }),
   'the exchange folder is missing in the third step': among('a', async (cluster) => {
     const { code } = await cluster.prepare();
     loseFiles(cluster.a, /^exchange/);
-    await expectRefusal(cluster.confirm(code), 'give the --exchange');
+    await expectRefusal(cluster.confirm(code), 'Give the --exchange');
   }),
   'a bank confirms alone, and then confirms another code': among('abcd', async (cluster) => {
     const first = await cluster.prepare();
@@ -355,7 +355,7 @@ export const RECOVERY_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
     const verifying = cluster.atA(({ consortium, config, suite }) =>
       followFiles(consortium, reconfigurationsAfter(config.successors, 0), suite),
     );
-    await expectRefusal(verifying, 'get the signed file');
+    await expectRefusal(verifying, 'Get the signed file');
   }),
   'a peer forwards a recovery': among('a', async (cluster) => {
     const link = utf8(await missedRecovery(cluster));
@@ -371,7 +371,7 @@ export const RECOVERY_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
     await cluster.a.start();
     cluster.a.write(LINK, link);
     await cluster.scheduler.advance(10_000);
-    expectThat(cluster.lines.join().includes('start the node again'), 'a running node follows a recovery');
+    expectThat(cluster.lines.join().includes('Start the node again'), 'a running node follows a recovery');
   }),
   'retired keys replace the seal before a recovery': among('a', async (cluster) => {
     const unused = cluster.a.backUp();

@@ -50,7 +50,7 @@ export const SETUP_ATTACKS: Readonly<Record<string, (cluster: Cluster) => Promis
     const unasked = attempt.prepare('a', { from: 1, endLog: false });
     await expectRefusal(
       unasked,
-      'give --end-log',
+      'Give --end-log',
       'durability: a recovery that ends the log is prepared without consent',
     );
     await attempt.prepare('a', { from: 1, endLog: true });

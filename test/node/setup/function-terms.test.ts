@@ -33,7 +33,7 @@ describe('the settings of the reconcile function', () => {
   });
 
   it.each<[Settings, string]>([
-    [{ reconcileFunction: 'prices' }, 'is written as prices@1'],
+    [{ reconcileFunction: 'prices' }, 'such as prices@1'],
     [{ reconcileFunction: 'my prices@1' }, 'needs a name'],
     [{ reconcileFunction: 'prices@0' }, 'needs a whole version'],
     [{ reconcileFunction: 'prices@4294967296' }, 'needs a whole version'],

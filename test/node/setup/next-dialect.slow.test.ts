@@ -134,7 +134,7 @@ it('the schema’s entry does not replace a dialect with which the bank has over
   ]) {
     setData(world, { dialect });
     world.write('next.json', { ...SCHEMA, version: 2, dialects: { '*': entry } });
-    expect(await world.command(`node ${CHANGE} ${AT_A}`, 2)).toContain('choose with --dialect');
+    expect(await world.command(`node ${CHANGE} ${AT_A}`, 2)).toContain('with --dialect');
   }
 });
 
@@ -146,9 +146,9 @@ it('a change is refused while a condition would fail or select other rows, until
   for (const [data, change, reason] of [
     [{}, ownChange, 'neither a field nor one column'],
     [{ asOf: 0 }, CHANGE, 'must name a date field'],
-    [{ where: ['fee = 1.50'] }, ownChange, 'may select other rows'],
-    [{ where: ['tax = 75'] }, CHANGE, 'may select other rows'],
-    [{ dialect: { ...DIALECT, where: ['FEE = 1.50'] } }, CHANGE, 'may select other rows'],
+    [{ where: ['fee = 1.50'] }, ownChange, 'could select different rows'],
+    [{ where: ['tax = 75'] }, CHANGE, 'could select different rows'],
+    [{ dialect: { ...DIALECT, where: ['FEE = 1.50'] } }, CHANGE, 'could select different rows'],
   ] as const) {
     setData(world, { dialect: DIALECT, ...data });
     expect(await world.command(`node ${change} ${AT_A}`, 2)).toContain(reason);

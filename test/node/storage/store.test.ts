@@ -107,7 +107,7 @@ describe('a store', () => {
         for (const log of ['existing', 'init'] as const) {
           const refused = open(disk, { log });
           await expect(refused).rejects.toMatchObject({ detail: { code: 'LOG_CORRUPT', reason: 'empty' } });
-          await expect(refused).rejects.toThrow(/--log lost .* never with an older copy/);
+          await expect(refused).rejects.toThrow(/Never put back an older copy, .* --log lost/);
         }
         await (await open(disk, { log: 'lost' })).close();
       }

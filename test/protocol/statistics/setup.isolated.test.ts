@@ -34,7 +34,7 @@ it('a bank accepts only proof keys from a finished ceremony among the proposalâ€
   expect(proofKeyFacts(proposal.proofs).join()).toMatch(/phase 1 by bank-0.*phase 2 by bank-2/);
   await expectCeremony(proposal, 'c');
   expect(verifyCeremony).toHaveBeenLastCalledWith(expect.anything(), proposal.banks);
-  await expect(expectCeremony(proposal, undefined)).rejects.toThrow(/--ceremony is needed/);
+  await expect(expectCeremony(proposal, undefined)).rejects.toThrow(/Give --ceremony/);
   for (const other of [
     { key: null },
     { key: developmentKey() },
