@@ -3,7 +3,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { loadSuite } from '../../src/consortium/manifest/load-suite.js';
 import { Manifest } from '../../src/consortium/manifest/manifest.js';
-import { KeyRotation, rotationRequest } from '../../src/consortium/reconfiguration/key-rotation.js';
 import { proposeManifest } from '../../src/consortium/setup/setup.js';
 import { parseSchema } from '../../src/data/definition/schema-json.js';
 import { inputOf, resultOf } from '../../src/data/outcome/function-call.js';
@@ -11,6 +10,7 @@ import { sortedRows } from '../../src/data/outcome/result.js';
 import { Dataset } from '../../src/data/records/dataset.js';
 import { allPartitions, partition } from '../../src/data/schema/partition.js';
 import type { Schema } from '../../src/data/schema/schema.js';
+import { successorTerms } from '../../src/node/setup/membership.js';
 import { Bank } from '../../src/protocol/bank.js';
 import { checkReceipt } from '../../src/protocol/seal/receipts/check-receipt.js';
 import { ReceiptIssuer } from '../../src/protocol/seal/receipts/issuer.js';
@@ -18,7 +18,7 @@ import type { Output } from '../../src/protocol/wire/effects.js';
 import type { SimulatedConsortiumOptions } from '../../src/sim/hosts/consortium-options.js';
 import { SimulatedConsortium } from '../../src/sim/hosts/simulated-consortium.js';
 import { defineAdversary, networkPreset } from '../../src/sim/index.js';
-import { type ConsortiumOptions, createConsortium, drawKeys } from '../../src/virtual/consortium.js';
+import { type ConsortiumOptions, createConsortium } from '../../src/virtual/consortium.js';
 import { Random } from '../../src/virtual/random.js';
 
 /** Older tables find this text normalised. Unicode 17 assigns its first mark, and orders it after the second. */
@@ -185,8 +185,11 @@ describe('a manifest', () => {
     const read = Manifest.decode(manifest.encode(), suite);
     expect(read.consortiumId).toEqual(manifest.consortiumId);
     expect(() => allPartitions(read.schema)).not.toThrow();
-    const request = rotationRequest(read, 'a', drawKeys(suite.bls, new Random(2)).secrets, null, suite);
-    expect(() => new KeyRotation(read, request, suite)).not.toThrow();
+    const rotate = { bank: 'a', fingerprint: '' };
+    const change = { add: {}, remove: [], roles: [], settings: {}, spell: String, rotate };
+    const { agreed } = successorTerms(read, change);
+    const next = { ...agreed, oprf: undefined, banks: read.banks };
+    expect(() => proposeManifest(next, suite.bls, read.body)).not.toThrow();
     expect(() => propose(read)).toThrow('form C');
   });
 });
