@@ -104,6 +104,8 @@ describe('help', () => {
     [['node', 'run']],
     [['node', 'check']],
     [['node', 'init']],
+    [['node', 'change']],
+    [['node', 'next-keys']],
     [['node', 'backup']],
     [['node', 'restore']],
     [['reveal']],

@@ -26,6 +26,8 @@ interface Wording {
   readonly replace: string;
   /** How to start a bank that has lost its write-ahead log. */
   readonly lostLog: string;
+  /** How to make the keys for a rotation. */
+  readonly makeNextKeys: string;
   /** Returns how to withdraw the consent in a file. */
   withdraw(file: string): string;
 }
@@ -35,6 +37,7 @@ const FOR_OPERATORS: Wording = {
   startAgain: 'all banks must start again in empty folders',
   replace: REPLACE_ADVICE,
   lostLog: 'start with --log lost',
+  makeNextKeys: 'run `concordat node next-keys`',
   withdraw: (file) => `delete ${file}`,
 };
 
@@ -43,6 +46,7 @@ const FOR_PROGRAMS: Wording = {
   startAgain: 'all banks must start again with a new attempt',
   replace: 'replace a member that is gone for good with a change that has both add and remove',
   lostLog: "call openBank with writeAheadLog: 'lost'",
+  makeNextKeys: 'call createNextKeys',
   withdraw: () => 'call withdrawConsent',
 };
 

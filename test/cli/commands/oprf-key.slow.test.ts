@@ -1,7 +1,6 @@
 import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { openKeystore } from '../../../src/cli/keystore.js';
-import { expectCompatibleSuccessor } from '../../../src/consortium/reconfiguration/reconfiguration.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
@@ -18,9 +17,9 @@ const guide = textOf('docs/guides/oprf-key.md');
 /** Returns the arguments of the `concordat` commands in a guide, as one list for each block that has any. */
 const commandsIn = (text: string): string[][] =>
   blocksOf(text)
-    .map(({ code }) => code.replaceAll('../', '').match(/(?<=^concordat ).*/gm))
+    .map(({ code }) => code.match(/(?<=^concordat ).*/gm))
     .filter((commands) => commands !== null);
-const [SETUP = [], REFRESH = [], VERIFY = []] = commandsIn(guide);
+const [SETUP = [], VERIFY = []] = commandsIn(guide);
 const created = new Folder();
 const folders = [created];
 let folder = created;
@@ -45,7 +44,7 @@ function run(line: string | undefined, bank = 'bank-a') {
 /** Runs a command at each of these banks, and returns the last bank's output on one line. */
 async function all(line: string | undefined, among = banks): Promise<string> {
   let told = '';
-  for (const bank of /^manifest|install/.test(line!) ? among.slice(0, 1) : among) {
+  for (const bank of /^manifest/.test(line!) ? among.slice(0, 1) : among) {
     const { code, stdout, stderr } = await run(line, bank);
     expect(code, `${line}: ${stderr}`).toBe(0);
     told = stdout;
@@ -54,16 +53,7 @@ async function all(line: string | undefined, among = banks): Promise<string> {
 }
 
 const secretsOf = (bank: string) => openKeystore(folder.at(`${bank}.keystore.json`), { password }, suite.bls);
-const manifestAt = (file = 'manifest.json') => readManifestFile(folder.at(file), suite);
-
-/** The version of the key under a successor that nodes would take; it is 1 only with the public key of the genesis manifest. */
-function versionOf(file: string): number {
-  const [old, next] = [manifestAt(), manifestAt(file)];
-  expectCompatibleSuccessor(old, next);
-  expect(next.oprf!.commitments[1]).not.toEqual(old.oprf!.commitments[1]);
-  expect(named('one-time.json', 'shares')).toEqual([]);
-  return next.oprf!.version;
-}
+const manifestAt = () => readManifestFile(folder.at('manifest.json'), suite);
 
 function moveAway(): void {
   for (const kind of ['pub', 'reveal', 'signature'])
@@ -151,6 +141,16 @@ describe('the setup in the guide', () => {
     expect(await all(SETUP[1])).toContain('1 Byzantine bank can test 408,000 guesses in 30 days');
   });
 
+  it('gets no second dealing after the last bank has changed its offer', async () => {
+    folder = copyOf(revealed);
+    for (const name of ['bank-a.reveal', 'bank-d.pub', 'manifest.proposal'])
+      rmSync(folder.at(`${name}.json`));
+    await all('keygen --keystore $BANK.keystore.json', ['bank-d']);
+    await all(SETUP[1]);
+    expect(refusal(await run(SETUP[2]), 2)).toContain('has dealt for other');
+    expect(named('bank-a.reveal.json')).toEqual([]);
+  });
+
   it('stops with evidence at a signed invalid dealing, and without evidence at a damaged one', async () => {
     folder = copyOf(revealed);
     const [reveal, complaint] = ['bank-d.reveal.json', 'against-bank-d.complaint.json'];
@@ -173,46 +173,6 @@ describe('the setup in the guide', () => {
 });
 
 describe('a successor', { timeout: 240_000 }, () => {
-  const NEXT = 'successors/after-0.manifest.json';
-
-  it('by a refresh keeps the key, and replaces a share that was lost', async () => {
-    rmSync(shareFile(folder.at('shares'), manifestAt().oprf!, 'bank-a'));
-    expect(refusal(await run(REFRESH[0]), 2)).toContain('--lost-share');
-    await all(`${REFRESH[0]} --lost-share`, ['bank-a']);
-    expect(refusal(await run(REFRESH[0]), 2)).toContain('approved already');
-    expect(refusal(await run(`${REFRESH[0]} --new-key`, 'bank-b'), 2)).toContain('or none');
-    expect(await all(REFRESH[0], banks.slice(1))).toContain('all OPRF outputs stay valid');
-    expect(refusal(await run(REFRESH[2]), 2)).toContain('no dealing yet');
-    await all(REFRESH[1]);
-    expect((await run(REFRESH[2])).stderr).toContain(
-      'what other members can learn under the private profile',
-    );
-    for (const line of REFRESH.slice(2)) await all(line);
-    expect(versionOf(NEXT)).toBe(1);
-    expect(named('', 'shares')).toHaveLength(3 + 4);
-  });
-
-  it('with a new key gets no second dealing after the last bank has changed its approval', async () => {
-    const ask = `${REFRESH[0]} --new-key`;
-    expect(await all(ask)).toContain('version 2, a new one (on demand)');
-    await all(REFRESH[1], ['bank-a']);
-    for (const name of ['bank-a.dealing', 'bank-d.approval']) rmSync(folder.at(`refresh/${name}.json`));
-    await all(ask, ['bank-d']);
-    expect(refusal(await run(REFRESH[1]), 2)).toContain('has dealt for other');
-    expect(named('dealing.json', 'refresh')).toEqual([]);
-  });
-
-  it('by a rotation keeps the key, although keystore and share are lost', async () => {
-    moveAway();
-    rmSync(folder.at('bank-a.keystore.json'));
-    await all('keygen --id $BANK', ['bank-a']);
-    const rest = 'refresh --keystore $BANK.keystore.json --lost';
-    const { fingerprint } = JSON.parse(await all(`rotate start ${rest} --bank $BANK --json`, ['bank-a']));
-    await all(`rotate approve ${rest} --fingerprint ${fingerprint}`, banks.slice(1));
-    for (const line of REFRESH.slice(1)) await all(line);
-    expect(versionOf(NEXT)).toBe(1);
-  });
-
   it('in force erases old and abandoned shares, and keeps current and future ones', async () => {
     const [old, shares, secrets] = [manifestAt().oprf!, folder.at('shares'), await secretsOf('bank-a')];
     const signed = (before: typeof old, mark: number) => {

@@ -1,4 +1,3 @@
-import { statSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import {
   KeyRotation,
@@ -7,8 +6,6 @@ import {
 } from '../../../src/consortium/reconfiguration/key-rotation.js';
 import { codeOf } from '../../code-of.js';
 import { KEYS, MANIFEST, newKeys, suite } from '../../node/service/world.js';
-import { refusal } from '../built.js';
-import { APPROVE, SIGN, useRotatingNodes, VERIFY, verify } from './rotate-fixture.js';
 
 describe('a rotation', () => {
   const { secrets } = newKeys('a');
@@ -48,49 +45,5 @@ describe('a rotation', () => {
     expect(() => late.successor(approvals.with(0, late.approve(secrets)))).toThrow('b has not approved');
     for (const given of [approvals.slice(0, 3), approvals.with(3, approvals[2]!)])
       expect(() => rotation.successor(given)).toThrow('d has not approved');
-  });
-});
-
-describe('the commands of the guide, beside nodes that run', { timeout: 240_000 }, () => {
-  const { world, run, must, finishFirstRotation } = useRotatingNodes();
-
-  /** Why bank c refuses a command while a file is altered. */
-  async function refusedWith(file: string, change: object, line: string, code: number): Promise<string> {
-    const text = world.text(file);
-    world.alter(file, change);
-    return refusal(await run('c', line).finally(() => world.write(file, text)), code);
-  }
-
-  it('approve nothing that the operator was not told', async () => {
-    const file = 'rotation/request.json';
-    const swapped = { endorsement: null, vrf: world.json(file).identity };
-    expect(await refusedWith(file, swapped, `${APPROVE} --lost`, 2)).toMatch(/another fingerprint/);
-    expect(await refusedWith(file, { endorsement: null }, APPROVE, 2)).toMatch(/give --lost/);
-    expect(refusal(await run('c', SIGN), 2)).toMatch(/no approval yet from b, c, d/);
-  });
-
-  it('give a bank new keys without a stop, in one chain', async () => {
-    await finishFirstRotation();
-    const { next, consortiumId } = await must('c', verify(0));
-    expect(await must('a', VERIFY)).toMatchObject({
-      parent: next,
-      genesis: consortiumId,
-      reconfigurations: [1],
-    });
-    expect(world.text('c/successors/after-0.manifest.json')).toContain(world.json('a/new.pub.json').identity);
-    const successor = world.json('c/successors/after-0.manifest.json').consortiumId!.slice(0, 16);
-    expect(statSync(world.at(`a/successors/${successor}.keystore.json`)).mode & 0o777).toBe(0o600);
-    expect(await world.metricsOf('c')).toMatch(/received_bytes_total\{peer="a"\} [1-9]/);
-  });
-
-  it('refuse a forged reconfiguration, and verify a seal against the manifest of its epoch', async () => {
-    const file = 'c/successors/1.succession.json';
-    const succession = `${world.json(file).succession!.slice(0, -16)}${'0'.repeat(16)}`;
-    expect(await refusedWith(file, { succession }, VERIFY, 1)).toMatch(
-      /signature of bank \d does not verify/,
-    );
-    expect(await refusedWith('c/results/000000/seal.json', { epoch: 1 }, verify(0), 1)).toMatch(
-      /another manifest/,
-    );
   });
 });

@@ -4,7 +4,6 @@ import { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { bucketCapacity } from '../../../src/consortium/manifest/oprf-terms.js';
 import { privacyNotice } from '../../../src/consortium/manifest/profile.js';
 import { emptyStartReason } from '../../../src/consortium/reconfiguration/inheritance.js';
-import { KeyRotation, rotationRequest } from '../../../src/consortium/reconfiguration/key-rotation.js';
 import type { ManifestProposalOptions } from '../../../src/consortium/setup/manifest-proposal.js';
 import {
   buildManifestBody,
@@ -197,14 +196,6 @@ describe('the guarded profile', () => {
       'needs OPRF terms',
     );
     expect(() => createConsortium({ ...terms, profile: 'private' })).toThrow('needs OPRF terms');
-  });
-
-  it('is kept by a rotation of keys', () => {
-    const renewed = dryRunSecrets(filled(9));
-    const request = rotationRequest(manifest, 'a', renewed, secrets[0]!, suite);
-    const rotation = new KeyRotation(manifest, request, suite);
-    const approvals = secrets.with(0, renewed).map((own) => rotation.approve(own));
-    expect(rotation.successor(approvals).profile).toBe('guarded');
   });
 
   it('starts from an empty table after shared, or if f grows', () => {

@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, renameSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, rmSync, statSync } from 'node:fs';
+import { relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { build, concordat, refusal } from '../../cli/built.js';
 import { freeAddresses, PASSWORD, World } from '../../node/service/world.js';
@@ -111,36 +112,22 @@ it.skipIf(!hasSoftHsm)('a script that repeats an enrolment tries a wrong PIN onl
     expect(refusal(await concordat(world.path, ...words), 2)).toContain(reason);
 });
 
-it.skipIf(!hasSoftHsm)(
-  'the steps of a setup take a token keystore, and a rotation keeps its kind',
-  async () => {
-    mkdirSync(world.at('steps'));
-    const step = (line: string, bank = '') => must(line, bank, 'steps');
-    const unlock = '--keystore $BANK.keystore.json --pin-file ../pin';
-    await step(
-      `token enrol --new a.keystore.json --module $MODULE --label steps --pin-file ../pin --backup a.backup.json --kdf-cost 10`,
-    );
-    await step(`keygen --profile shared ${unlock}`, 'a');
-    await step('keygen --profile shared --id b --kdf-cost 10');
-    await step('manifest --profile shared --schema ../schema.json a.pub.json b.pub.json');
-    const reveals = 'manifest.proposal.json a.reveal.json b.reveal.json';
-    for (const bank of 'ab') await step(`reveal ${unlock} manifest.proposal.json`, bank);
-    for (const bank of 'ab') await step(`sign ${unlock} ${reveals}`, bank);
-    await step(`manifest ${reveals} a.signature.json b.signature.json`);
-    expect(world.json('steps/manifest.json').banks).toHaveLength(2);
-
-    for (const [bank, other, reason] of [
-      ['a', 'b', 'only the current keys are in a token'],
-      ['b', 'a', 'only the new keys are in a token'],
-    ]) {
-      const words = wordsOf(
-        `rotate start rotation --bank ${bank} --old ${bank}.keystore.json ${unlock}`,
-        other,
-      );
-      expect(refusal(await concordat(world.at('steps'), ...words), 2)).toContain(reason);
-    }
-  },
-);
+it.skipIf(!hasSoftHsm)('the steps of a setup take a token keystore', async () => {
+  mkdirSync(world.at('steps'));
+  const step = (line: string, bank = '') => must(line, bank, 'steps');
+  const unlock = '--keystore $BANK.keystore.json --pin-file ../pin';
+  await step(
+    `token enrol --new a.keystore.json --module $MODULE --label steps --pin-file ../pin --backup a.backup.json --kdf-cost 10`,
+  );
+  await step(`keygen --profile shared ${unlock}`, 'a');
+  await step('keygen --profile shared --id b --kdf-cost 10');
+  await step('manifest --profile shared --schema ../schema.json a.pub.json b.pub.json');
+  const reveals = 'manifest.proposal.json a.reveal.json b.reveal.json';
+  for (const bank of 'ab') await step(`reveal ${unlock} manifest.proposal.json`, bank);
+  for (const bank of 'ab') await step(`sign ${unlock} ${reveals}`, bank);
+  await step(`manifest ${reveals} a.signature.json b.signature.json`);
+  expect(world.json('steps/manifest.json').banks).toHaveLength(2);
+});
 
 describe.skipIf(!hasSoftHsm)('a private consortium in which north has a token', { timeout: 400_000 }, () => {
   const OTHERS = ['south', 'east', 'west'];
@@ -202,20 +189,29 @@ describe.skipIf(!hasSoftHsm)('a private consortium in which north has a token', 
   });
 
   it('rotates the keys inside the token, after a restart', async () => {
-    const rotate = (line: string, bank: string) => {
-      const keystore = bank === 'north' ? 'new.keystore.json --pin-file ../pin' : '$BANK.keystore.json';
-      return must(`rotate ${line} --keystore ${keystore} --json`, bank, bank);
-    };
+    const nextKeys = (bank: string) => `node next-keys --config ${bank}/node.json --json`;
+    const refusalAt = async (bank: string) =>
+      refusal(await concordat(world.path, ...wordsOf(nextKeys(bank))), 2);
+    const enrol = /`concordat (token enrol --new (\S+))`/.exec(await refusalAt('north'))!;
+    const next = relative(world.path, enrol[2]!);
+    world.secret(next, world.text('south/south.keystore.json'));
+    expect(await refusalAt('north')).toContain('only the current keys are in a token');
+    rmSync(world.at(next));
     await must(
-      'token enrol --new north/new.keystore.json --module $MODULE --label north --pin-file pin --backup new.backup.json --kdf-cost 10',
+      `${enrol[1]} --module $MODULE --label north --pin-file pin --backup new.backup.json --kdf-cost 10`,
     );
-    const { fingerprint } = JSON.parse(
-      await rotate('start ../rotation --bank north --old north.keystore.json', 'north'),
-    );
-    for (const bank of OTHERS) await rotate(`approve ../rotation --fingerprint ${fingerprint}`, bank);
-    for (const line of ['deal ../rotation', 'sign ../rotation', 'install ../rotation'])
-      for (const bank of FOUNDERS) await rotate(line, bank);
+    world.secret(next.replace('north', 'south'), world.text(next));
+    expect(await refusalAt('south')).toContain('only the new keys are in a token');
+    rmSync(world.at(next.replace('north', 'south')));
+
+    const { fingerprint } = JSON.parse(await must(nextKeys('north')));
+    const change = `node change --rotate north --fingerprint ${fingerprint} --config $BANK/node.json`;
+    const changing = FOUNDERS.map((bank) => start(change, bank));
+    for (const run of changing) await said(run, 'for the node to switch');
     await seal(FOUNDERS, 2);
+    await expectDone(changing);
+    expect(existsSync(world.at('north/north.keystore.json'))).toBe(false);
+    await must(CHECK);
     expect(existsSync(world.at('north/successors/2.succession.json'))).toBe(true);
   });
 

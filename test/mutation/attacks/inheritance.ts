@@ -2,7 +2,6 @@
 
 import { genesisChain } from '../../../src/consortium/manifest/chain.js';
 import { Manifest } from '../../../src/consortium/manifest/manifest.js';
-import { KeyRotation } from '../../../src/consortium/reconfiguration/key-rotation.js';
 import {
   assembleReconfiguration,
   encodeReconfiguration,
@@ -10,6 +9,7 @@ import {
 } from '../../../src/consortium/reconfiguration/reconfiguration.js';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { refusalOf } from '../../../src/crypto/encoding/error.js';
+import { successorTerms } from '../../../src/node/setup/membership.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { sealDocument } from '../../../src/protocol/seal/documents.js';
 import { followReconfiguration } from '../../../src/protocol/seal/reconfiguration-document.js';
@@ -104,10 +104,10 @@ export async function inheritanceAttacks(): Promise<Attacks> {
         )
       )
         violations.push('the manifest keeps its signatures');
-      const request = { predecessor: empty.manifest.consortiumId, id: null };
-      const rotation = new KeyRotation(empty.manifest, request, suite);
-      const approvals = secrets.map((own) => rotation.approve(own));
-      if (rotation.successor(approvals).emptyStart) violations.push('a rotation repeats the empty start');
+      const rotate = { bank: empty.manifest.banks[0]!.id, fingerprint: '' };
+      const change = { add: {}, remove: [], roles: [], settings: {}, spell: String, rotate };
+      if (successorTerms(empty.manifest, change).agreed.emptyStart)
+        violations.push('a rotation repeats the empty start');
       return violations;
     },
   };

@@ -92,21 +92,15 @@ export class OperatedWorld extends World {
     return { ended };
   }
 
+  /** Makes a node's next keys, and returns their fingerprint. */
+  async nextKeys(node: string, ...options: string[]): Promise<string> {
+    const line = [`node next-keys --config ./${node}/node.json --kdf-cost 10 --json`, ...options].join(' ');
+    return /"fingerprint": "(\w+)"/.exec(await this.command(line))![1]!;
+  }
+
   /** Gives bank a new keys, up to the consent of all these nodes. The first is a's own. */
-  async proposeRotation(nodes: readonly string[]): Promise<void> {
-    const rotate = (node: string, step: string) => {
-      const [bank] = node;
-      const keystore = `./${bank}/${bank === 'a' ? 'new' : bank}.keystore.json`;
-      return this.command(
-        `rotate ${step} ./rotation --keystore ${keystore} --manifest ./${node}/manifest.json --successors ./${node}/successors`,
-      );
-    };
-    await this.command('keygen --id a --out ./a/new.keystore.json --profile shared --kdf-cost 10');
-    const { fingerprint } = JSON.parse(
-      await rotate(nodes[0]!, 'start --json --bank a --old ./a/a.keystore.json'),
-    );
-    for (const node of nodes.slice(1)) await rotate(node, `approve --fingerprint ${fingerprint}`);
-    for (const step of ['sign', 'install']) for (const node of nodes) await rotate(node, step);
+  async proposeRotation(nodes: readonly string[]): Promise<{ ended: Promise<number[]> }> {
+    return this.propose(nodes, `change --rotate a --fingerprint ${await this.nextKeys(nodes[0]!)}`);
   }
 
   /** Deletes the file that the last command of a bank named for a withdrawal. Returns a function that puts it back. */

@@ -61,7 +61,7 @@ it.each([
     await world.command('node backup ./a.tgz --config ./a/node.json');
     await world.halt('a');
     rmSync(world.at('a'), { recursive: true });
-    await commands?.ended;
+    await commands.ended;
     expect(await world.command('node restore ./a.tgz --out ./a')).toMatch(CHANGES[kind]!);
     await world.command('verify --manifest ./a/manifest.json ./a/results/000001/seal.json');
     await world.start('a');
@@ -119,8 +119,9 @@ describe('a bank with two partitions', () => {
     world.secret('elsewhere.json', world.text('a/a.keystore.json'));
     for (const node of NODES)
       world.alter(`${node}/node.json`, { keys: { keystore: world.at('elsewhere.json') } });
-    await world.proposeRotation([FIRST]);
+    const { ended } = await world.proposeRotation([FIRST]);
     const renew = world.withdraw('a');
+    await ended;
     await world.runOnce(NODES, 1);
     expect(switches(world, 1)).toEqual([false, false]);
     renew();

@@ -276,17 +276,10 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
       'node remove-bank west --schema ../schema.json --exchange ../exchange --config partitions/0/node.json';
     await Promise.all([...live.map((bank) => at(bank, removal)), expectSealUnderSuccessor(3, 0)]);
 
-    const unlock = '--password-file ../password';
-    const rotate = (bank: string, step: string) =>
-      at(
-        bank,
-        `rotate ${step} ../rotation ${pathsOf(0)} ${unlock} --keystore ${bank === 'east' ? 'new' : bank}.keystore.json`,
-      );
-    await at('east', `keygen --id east --out new.keystore.json --profile shared --kdf-cost 10 ${unlock}`);
-    const { fingerprint } = await rotate('east', 'start --bank east --old east.keystore.json');
-    for (const bank of ['north', 'south']) await rotate(bank, `approve --fingerprint ${fingerprint}`);
-    for (const step of ['sign', 'install']) for (const bank of live) await rotate(bank, step);
-    await expectSealUnderSuccessor(4, 3);
+    const config = '--config partitions/0/node.json';
+    const { fingerprint } = await at('east', `node next-keys --kdf-cost 10 ${config}`);
+    const rotation = `node change --rotate east --fingerprint ${fingerprint} --exchange ../exchange ${config}`;
+    await Promise.all([...live.map((bank) => at(bank, rotation)), expectSealUnderSuccessor(4, 3)]);
   });
 
   it('the command finishes all partitions, and then fails if its bank was left out of one', {

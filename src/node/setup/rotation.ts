@@ -1,0 +1,150 @@
+/**
+ * The parts of a key rotation that other changes of manifest lack. A rotation is a change in which one member has another
+ * fingerprint, and signs the successor with its next keys. The old keys take no part in that, so they may be lost or stolen.
+ */
+
+import { dirname } from 'node:path';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { SetupKeys } from '../../consortium/setup/setup.js';
+import type { Suite } from '../../consortium/signing/suite.js';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { createBankKeystoreWith } from '../../crypto/keys/bank-keystore.js';
+import { type BankSecrets, generateMnemonic, unprovenPublicKeys } from '../../crypto/keys/keys.js';
+import { DEFAULT_KEYSTORE_COST } from '../../crypto/keys/keystore.js';
+import { nodeKeyDerivation } from '../../host/keys/key-derivation.js';
+import { findPassword, type KeystoreTerminal } from '../../host/keys/keystore.js';
+import { readTokenKeystore } from '../../host/pkcs11/token-keystore.js';
+import { configurationsUpTo } from '../../protocol/seal/reconfiguration-document.js';
+import { asOutput, usageError } from '../../system/errors.js';
+import { existsSync } from '../../system/files.js';
+import { readInput } from '../../system/input.js';
+import { jsonText } from '../../system/json-file.js';
+import { createFiles, makeDirectory, replaceFile, SECRET_FILE, SECRET_FOLDER } from '../../system/output.js';
+import { randomBytes } from '../../system/random.js';
+import { readNode } from '../jobs/read-node.js';
+import { nextKeystore } from '../service/bank-keystores.js';
+import { keystoreFile, type NodeConfig, successorKeystore } from '../service/config.js';
+import type { Spelling } from '../service/consortium-rules.js';
+import { Keyring, withoutAbsentFiles } from '../service/keyring.js';
+import { expectFirstPartition } from '../service/partition-nodes.js';
+import { type ConsortiumConfiguration, expectNotRetired } from '../service/reconfiguration.js';
+import { fingerprintOf } from './membership.js';
+
+/** A member's node, with the means to open its keystores. */
+interface RotatingNode {
+  readonly config: NodeConfig;
+  readonly consortium: ConsortiumConfiguration;
+  readonly suite: Suite;
+  readonly keyring: Pick<Keyring, 'secretsOf' | 'nextSecrets'>;
+}
+
+/** The options with which a bank makes its next keys. */
+export interface NextKeysOptions {
+  /** The path of `node.json`. */
+  readonly config: string;
+  readonly password?: string | undefined;
+  readonly pin?: string | undefined;
+  readonly kdfCost?: number | undefined;
+  /** Whether the keys in force are lost, so that the new ones cannot be checked against them. */
+  readonly lostKeys?: boolean | undefined;
+}
+
+/**
+ * Makes a bank's next keys, unless it has some, and returns their fingerprint. The mnemonic is null if they existed.
+ * @throws `USAGE_INVALID`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`, `TokenError`
+ */
+export async function makeNextKeys(
+  { config: file, password: given, pin, kdfCost = DEFAULT_KEYSTORE_COST, lostKeys }: NextKeysOptions,
+  spell: Spelling,
+  terminal?: KeystoreTerminal,
+): Promise<{ bank: string; fingerprint: string; keystore: string; mnemonic: string | null }> {
+  const node = await readNode(file);
+  const { config, consortium, suite } = node;
+  const { bank, keys, successors } = config;
+  expectFirstPartition(consortium.manifest);
+  expectNotRetired(consortium, successors);
+  const keystore = nextKeystore(successors, consortium);
+  const current = keystoreFile(config, consortium);
+  const advice = `if the keys are lost, give ${spell('lostKeys')}`;
+  if (!lostKeys && !existsSync(current)) usageError(`${current} is not there: ${advice}`);
+  const mnemonic = existsSync(keystore) ? null : generateMnemonic(randomBytes(32));
+  if (mnemonic && (lostKeys ? keys.pinFile && !keys.passwordFile : readTokenKeystore(current)))
+    usageError(
+      `this bank uses a token: first put new keys into it, with \`concordat token enrol --new ${keystore}\``,
+    );
+  const { passwordFile } = terminal ? withoutAbsentFiles(keys) : keys;
+  const password = given ?? (mnemonic ? await findPassword(passwordFile, terminal) : undefined);
+  const keyring = new Keyring(config, suite, terminal, { password, pin });
+  try {
+    if (mnemonic) {
+      // The running node opens the next keys with the password that it has, so a mistyped one must not encrypt them.
+      if (!lostKeys) await keyring.secretsOf(consortium);
+      const options = { password: password!, random: randomBytes, cost: kdfCost };
+      const text = jsonText(await createBankKeystoreWith(nodeKeyDerivation, mnemonic, suite.bls, options));
+      asOutput(keystore, () => makeDirectory(dirname(keystore), SECRET_FOLDER));
+      createFiles([{ path: keystore, text, mode: SECRET_FILE }]);
+    }
+    const secrets = await openNextKeys({ ...node, keyring }, lostKeys);
+    return {
+      bank,
+      fingerprint: fingerprintOf(bank, unprovenPublicKeys(suite.bls, secrets)),
+      keystore,
+      mnemonic,
+    };
+  } catch (error) {
+    if (!isConcordatError(error, 'NODE_KEYS_MISMATCH')) throw error;
+    return usageError(`${current} does not have the keys of the manifest in force: ${advice}`);
+  } finally {
+    keyring.erase();
+  }
+}
+
+/**
+ * Opens a bank's next keys, and checks that its running node could open them too.
+ * @throws `USAGE_INVALID`, or as `Keyring.secretsOf`
+ */
+export async function openNextKeys(
+  { config, consortium, keyring }: RotatingNode,
+  lostKeys = false,
+): Promise<BankSecrets> {
+  const file = nextKeystore(config.successors, consortium);
+  // A running node has either a password or a PIN.
+  if (!lostKeys && (await keyring.secretsOf(consortium)).hasTokenKey !== Boolean(readTokenKeystore(file)))
+    usageError(
+      readTokenKeystore(file)
+        ? 'only the new keys are in a token, so the node could not open them: first put the current ones there with `concordat token enrol`, and restart the node with keys.pinFile'
+        : `only the current keys are in a token, so the node could not open the new ones: put ${file} there with \`concordat token enrol\`; or, to leave the token, first copy the backup over the current keystore, and restart the node with keys.passwordFile`,
+    );
+  return keyring.nextSecrets(file);
+}
+
+/** Copies a bank's next keys to where one of its nodes looks for the keys of the successor with this id. */
+export function copyNextKeys(next: string, successors: string, consortiumId: Uint8Array): void {
+  asOutput(successors, () => makeDirectory(successors, SECRET_FOLDER));
+  replaceFile(successorKeystore(successors, consortiumId), readInput(next), { mode: SECRET_FILE });
+}
+
+const formerBanks = (consortium: ConsortiumConfiguration): Manifest['banks'] =>
+  configurationsUpTo(consortium).flatMap(({ manifest }) => manifest.banks);
+
+/**
+ * Refuses a fingerprint that an earlier manifest lists. Its keys may have been replaced because they were stolen, and an operator
+ * who repeats an old command would hand the bank's seat back to the thief.
+ */
+export function expectNewFingerprint(consortium: ConsortiumConfiguration, fingerprint: string): void {
+  const former = formerBanks(consortium).find((bank) => fingerprintOf(bank.id, bank) === fingerprint);
+  if (former)
+    usageError(
+      `this fingerprint is of keys that ${former.id} has used already: ask for that of its next keys`,
+    );
+}
+
+/** Returns why a bank's next keys are refused if one of them has been in a manifest, or null. */
+export function reusedKeyProblem(consortium: ConsortiumConfiguration, keys: SetupKeys): string | null {
+  const banks = formerBanks(consortium);
+  const reused = (['bls', 'identity', 'vrf', 'x25519'] as const).find((key) =>
+    banks.some((bank) => equalBytes(bank[key], keys[key])),
+  );
+  return reused ? `the key "${reused}" is not new: ${keys.id} must make other keys` : null;
+}

@@ -1,0 +1,365 @@
+import { existsSync, linkSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { expectCompatibleSuccessor } from '../../../src/consortium/reconfiguration/reconfiguration.js';
+import { setupKeys } from '../../../src/consortium/setup/setup.js';
+import { keysDocument } from '../../../src/consortium/setup/setup-documents.js';
+import { keystoreOpener } from '../../../src/host/keys/keystore.js';
+import { readNode } from '../../../src/node/jobs/read-node.js';
+import { changeConsortium, createNextKeys } from '../../../src/node/lifecycle/lifecycle.js';
+import { bankKeystores, isRotationPending } from '../../../src/node/service/bank-keystores.js';
+import { bankNodes } from '../../../src/node/service/partition-nodes.js';
+import { fingerprintOf } from '../../../src/node/setup/membership.js';
+import { reusedKeyProblem } from '../../../src/node/setup/rotation.js';
+import { build } from '../../cli/built.js';
+import { textOf } from '../../package/documents.js';
+import { BANKS, freeAddresses, newKeys, PASSWORD, suite, until } from '../service/world.js';
+import { expectedTable, OperatedWorld } from './operated-world.js';
+
+/** Returns the commands of a guide, for the folders of an {@link OperatedWorld} in which `north` is bank a. */
+const commandsOf = (guide: string): string[] =>
+  textOf(`docs/guides/${guide}.md`)
+    .match(/(?<=^npx concordat ).*/gm)!
+    .map((line) => line.replace(/north(?=[/.])/g, './a').replace('north', 'a'));
+const [NEXT_KEYS = '', ROTATE = '', BACKUP = '', VERIFY = ''] = commandsOf('rotate-keys');
+const [REFRESH = ''] = commandsOf('oprf-key');
+
+/** Returns a guide's command without the words that `OperatedWorld.propose` adds. */
+const changeIn = (line: string): string => line.replace(/^node | --config \S+/g, '');
+const rotation = (fingerprint: string): string => changeIn(ROTATE).replace('$FINGERPRINT', fingerprint);
+const commandAt = (node: string, change: string): string =>
+  `node ${change} --exchange ./exchange --config ./${node}/node.json`;
+
+async function inForceAt(world: OperatedWorld, node: string) {
+  return (await readNode(world.at(`${node}/node.json`))).consortium;
+}
+
+/** Returns a bank's keystores, with `ID` for the id of a manifest, and whether a rotation is pending. */
+async function keysAt(world: OperatedWorld, node: string) {
+  const { config, consortium } = await readNode(world.at(`${node}/node.json`));
+  const nodes = bankNodes({ config, inForce: consortium }, suite);
+  const files = bankKeystores(nodes).map((file) =>
+    file.slice(world.path.length + 1).replace(/[\da-f]{16}/, 'ID'),
+  );
+  return { files: files.sort(), isPending: isRotationPending(nodes) };
+}
+
+const ROTATED = { files: ['a/successors/ID.keystore.json'], isPending: false };
+
+describe('a rotation among four banks', { timeout: 300_000 }, () => {
+  it('follows the guide beside running nodes, and changes only one bank’s keys and the seed', async () => {
+    const world = await OperatedWorld.create('abcd', { profile: 'guarded' });
+    await world.start(BANKS);
+    world.request(BANKS);
+    await world.sealed(BANKS, 0);
+    const fingerprint = /Fingerprint (\w{64})/.exec(await world.command(`${NEXT_KEYS} --kdf-cost 10`))![1]!;
+    expect(await world.command(NEXT_KEYS)).toMatch(new RegExp(`made earlier.*${fingerprint}`));
+    expect(await (await world.propose(BANKS, rotation(fingerprint))).ended).toEqual([0, 0, 0, 0]);
+    expect(world.printed.match(/make a new backup/g)).toHaveLength(1);
+
+    const { manifest, previous } = await inForceAt(world, 'c');
+    expect({ ...manifest.body, banks: [] }).toEqual({ ...previous!.manifest.body, banks: [] });
+    const kept = manifest.banks.map((bank, i) =>
+      Object.entries(previous!.manifest.banks[i]!)
+        .flatMap(([name, old]) => (`${old}` === `${bank[name as 'id']}` ? [name] : []))
+        .sort()
+        .join(),
+    );
+    expect(kept).toEqual(['id', ...Array(3).fill('bls,id,identity,possession,vrf,x25519')]);
+    expect(fingerprintOf('a', manifest.banks[0]!)).toBe(fingerprint);
+
+    // A recovery could still void the successor, and would then need the old keys.
+    await until(() => world.lines.filter(({ msg }) => msg === 'in service').length === 8);
+    expect(existsSync(world.at('a/a.keystore.json'))).toBe(true);
+    world.request(BANKS);
+    await world.sealed(BANKS, 1);
+    await world.said('a', 'old keystore erased');
+    expect(await keysAt(world, 'a')).toEqual(ROTATED);
+    expect((await keysAt(world, 'b')).files).toEqual(['b/b.keystore.json']);
+    const keystore = readdirSync(world.at('a/successors')).find((name) => name.endsWith('.keystore.json'));
+    expect(statSync(world.at(`a/successors/${keystore}`)).mode & 0o777).toBe(0o600);
+
+    await world.command(BACKUP);
+    expect(JSON.parse(await world.command(`${VERIFY} --json`))).toMatchObject({ reconfigurations: [1] });
+    for (const bank of 'ab') await world.command(commandAt(bank, rotation(fingerprint)));
+
+    const link = 'a/successors/1.succession.json';
+    const genuine = world.text(link);
+    world.alter(link, { succession: `${world.json(link).succession!.slice(0, -16)}${'0'.repeat(16)}` });
+    expect(await world.command(VERIFY, 1)).toMatch(/signature of bank \d does not verify/);
+    world.write(link, genuine);
+    world.alter('a/results/000000/seal.json', { epoch: 1 });
+    expect(await world.command(VERIFY.replace('000001', '000000'), 1)).toContain('another manifest');
+  });
+
+  it('takes no keys from a thief of the old ones, and never goes back to them', async () => {
+    const world = await OperatedWorld.create('abcd');
+    await world.runOnce(BANKS, 0);
+    const stolen = await keystoreOpener({ password: PASSWORD }, suite.bls)(world.at('a/a.keystore.json'));
+    const stolenKeys = setupKeys(suite.bls, stolen, 'a', new Uint8Array(32));
+    const thief = newKeys('a', 'theft').published;
+    const change = rotation(await world.nextKeys('a'));
+    const others = BANKS.slice(1).map((bank) => world.spawn(commandAt(bank, change)));
+    await until(() => world.printed.includes('b.pub.json to all; waiting for a'));
+    const folder = readdirSync(world.at('exchange')).find((name) => name.startsWith('rotate-'));
+    const planted = world.write(`exchange/${folder}/a.pub.json`, keysDocument(thief));
+    await until(() => world.printed.split('do not have the fingerprint that was given').length > 3);
+    expect(readdirSync(world.at(`exchange/${folder}`)).filter((name) => name.includes('reveal'))).toEqual([]);
+    expect(await world.command(commandAt('a', rotation(fingerprintOf('a', thief))), 2)).toContain(
+      'another fingerprint',
+    );
+
+    rmSync(planted);
+    const own = world.spawn(commandAt('a', change));
+    await until(() =>
+      BANKS.every((bank) => existsSync(world.at(`${bank}/successors/after-0.manifest.json`))),
+    );
+    await world.runOnce(BANKS, 1);
+    expect(await Promise.all([own, ...others])).toEqual([0, 0, 0, 0]);
+    const back = rotation(fingerprintOf('a', stolenKeys));
+    expect(await world.command(commandAt('b', back), 2)).toContain('has used already');
+    const inForce = await inForceAt(world, 'b');
+    expect(reusedKeyProblem(inForce, thief)).toBeNull();
+    for (const key of ['bls', 'identity', 'vrf', 'x25519'] as const)
+      for (const owner of [stolenKeys, inForce.manifest.banks[1]!])
+        expect(reusedKeyProblem(inForce, { ...thief, [key]: owner[key] })).toContain(`"${key}" is not new`);
+  });
+
+  it('readmits a bank whose only backup predates its last rotation', async () => {
+    const world = await OperatedWorld.create('abcd');
+    await world.runOnce(BANKS, 0);
+    await world.command(BACKUP);
+    const first = await world.proposeRotation(BANKS);
+    await world.runOnce(BANKS, 1);
+    await first.ended;
+    rmSync(world.at('a'), { recursive: true });
+    await world.command('node restore ./a.tar.gz --out ./a');
+    world.copyReconfiguration('b', 'a', 1);
+    expect(await world.command(NEXT_KEYS, 2)).toContain('--lost-keys');
+
+    const change = rotation(await world.nextKeys('a', '--lost-keys'));
+    expect(await world.command(commandAt('b', `${change} --lost-keys`), 2)).toContain('only for the bank');
+    const own = world.spawn(commandAt('a', `${change} --lost-keys`));
+    const { ended } = await world.propose(BANKS.slice(1), change);
+    await until(() =>
+      ['b', 'c', 'd'].every((bank) => existsSync(world.at(`${bank}/successors/after-1.manifest.json`))),
+    );
+    await world.start('bcd');
+    expect([await own, ...(await ended)]).toEqual([0, 0, 0, 0]);
+    await world.start('a');
+    world.request('bcd');
+    await world.sealed(BANKS, 2);
+    await world.said(
+      'a',
+      'old keystore erased',
+      world.lines.findLastIndex(({ msg }) => msg === 'in service'),
+    );
+    expect(await keysAt(world, 'a')).toEqual(ROTATED);
+  });
+});
+
+describe('a rotation of a single bank', { timeout: 120_000 }, () => {
+  async function create(terms = {}): Promise<OperatedWorld> {
+    const world = await OperatedWorld.create('a', terms);
+    await world.runOnce(['a'], 0);
+    return world;
+  }
+
+  async function rotate(world: OperatedWorld, epoch: number): Promise<void> {
+    const { ended } = await world.proposeRotation(['a']);
+    await world.runOnce(['a'], epoch);
+    expect(await ended).toEqual([0]);
+  }
+
+  it.each([
+    ['--rotate a', 'require each other'],
+    [`--rotate z --fingerprint ${'0'.repeat(64)}`, 'z is not a member'],
+    [`--rotate a --fingerprint ${'0'.repeat(64)}`, 'node next-keys'],
+    [`--rotate a --fingerprint ${'0'.repeat(64)} --delta 400`, 'make two changes'],
+    [`--rotate a --fingerprint ${'0'.repeat(64)} --lost-keys`, 'restore a backup'],
+    ['--refresh-shares', 'no OPRF key'],
+    ['--new-key', 'no OPRF key'],
+  ])('refuses %s, and writes nothing', async (options, reason) => {
+    const world = await OperatedWorld.create('a');
+    expect(await world.command(commandAt('a', `change ${options}`), 2)).toContain(reason);
+    expect(readdirSync(world.at('a/successors'))).toEqual([]);
+  });
+
+  it('makes no keys under a password that the node does not have', async () => {
+    const world = await OperatedWorld.create('a');
+    const options = { config: world.at('a/node.json'), password: 'another password', kdfCost: 10 };
+    await expect(createNextKeys(options)).rejects.toThrow('a.keystore.json');
+    expect(await keysAt(world, 'a')).toEqual({ files: ['a/a.keystore.json'], isPending: false });
+  });
+
+  it('keeps the old keys if it is withdrawn, and drops the next ones after another change', async () => {
+    const world = await create();
+    const withdrawn = await world.proposeRotation(['a']);
+    world.withdraw('a');
+    await withdrawn.ended;
+    expect(world.printed).toContain('withdrawn');
+    await world.runOnce(['a'], 1);
+    expect(await keysAt(world, 'a')).toMatchObject({ files: { length: 3 }, isPending: true });
+    const { ended } = await world.propose(['a'], 'change --delta 400');
+    await world.runOnce(['a'], 2);
+    await ended;
+    expect(await keysAt(world, 'a')).toEqual({ files: ['a/a.keystore.json'], isPending: false });
+  });
+
+  it('keeps the old keys through a recovery that overtakes it', async () => {
+    const world = await create();
+    const { ended } = await world.proposeRotation(['a']);
+    world.withdraw('a');
+    await ended;
+    const prepared = await world.command(commandAt('a', 'recover --from 5 --json'));
+    await world.command(commandAt('a', `recover --confirm ${/"code": "(\w+)"/.exec(prepared)![1]}`));
+    await world.runOnce(['a'], 5);
+    expect(await keysAt(world, 'a')).toEqual({ files: ['a/a.keystore.json'], isPending: false });
+    await rotate(world, 6);
+    expect(await keysAt(world, 'a')).toEqual(ROTATED);
+  });
+
+  it('finishes an interrupted erasure, and keeps the keys of a second rotation meanwhile', async () => {
+    const world = await create();
+    await rotate(world, 1);
+    const { ended } = await world.proposeRotation(['a']);
+    const renew = world.withdraw('a');
+    await ended;
+    writeFileSync(world.at('a/a.keystore.json'), new Uint8Array(100), { mode: 0o600 });
+    await world.runOnce(['a'], 2);
+    expect((await keysAt(world, 'a')).files).toEqual(
+      ['ID', 'ID', 'after-1'].map((name) => `a/successors/${name}.keystore.json`),
+    );
+    renew();
+    await world.runOnce(['a'], 3);
+    expect(world.hasSwitched('a', 3)).toBe(true);
+    expect(await keysAt(world, 'a')).toEqual(ROTATED);
+    await world.runOnce(['a'], 4);
+  });
+
+  it.each([
+    ['hard', linkSync],
+    ['symbolic', symlinkSync],
+  ])('keeps the keys in force if the old path is made a %s link to them', async (_, link) => {
+    const world = await create();
+    await rotate(world, 1);
+    const keystore = readdirSync(world.at('a/successors')).find((name) => name.endsWith('.keystore.json'));
+    link(world.at(`a/successors/${keystore}`), world.at('a/a.keystore.json'));
+    await world.runOnce(['a'], 2);
+    await world.command('node check --config ./a/node.json');
+  });
+
+  it('leaves a keystore outside the bank’s folder to the operator', async () => {
+    const world = await create();
+    world.secret('elsewhere.json', world.text('a/a.keystore.json'));
+    world.alter('a/node.json', { keys: { keystore: '../elsewhere.json' } });
+    await rotate(world, 1);
+    await world.said('a', 'old keystore not erased');
+    expect((await keysAt(world, 'a')).files).toEqual([...ROTATED.files, 'elsewhere.json']);
+  });
+
+  it('erases the old keystore only when the last partition has sealed with the new keys', async () => {
+    const [first, second] = ['a/partitions/0', 'a/partitions/1'] as const;
+    const world = await OperatedWorld.create('a', { partitions: ['2'] });
+    world.alter(`${second}/node.json`, { listen: (await freeAddresses(1))[0] });
+    await world.runOnce([first, second], 0);
+    expect(await world.command(`node next-keys --config ./${second}/node.json`, 2)).toContain('partition 0');
+    const { ended } = await world.proposeRotation([first]);
+    await world.runOnce([first], 1);
+    await ended;
+    await world.runOnce([first], 2);
+    expect(await keysAt(world, first)).toMatchObject({
+      files: expect.arrayContaining(['a/a.keystore.json']),
+      isPending: true,
+    });
+    await world.runOnce([second], 1);
+    expect(await keysAt(world, first)).toEqual({
+      files: [first, second].map((node) => `${node}/successors/ID.keystore.json`),
+      isPending: false,
+    });
+    await world.runOnce([first], 3);
+  });
+});
+
+describe('under the private profile', { timeout: 400_000 }, () => {
+  // The nodes evaluate the OPRF in threads, which run the built files.
+  beforeAll(() => build(), 120_000);
+
+  const sharesOf = (world: OperatedWorld, bank: string): string[] =>
+    readdirSync(world.at(`${bank}/shares`)).map((name) => world.at(`${bank}/shares/${name}`));
+
+  async function create(): Promise<OperatedWorld> {
+    const world = await OperatedWorld.create('abcd', { profile: 'private', delta: 1000 });
+    await world.runOnce(BANKS, 0);
+    return world;
+  }
+
+  /** Seals an epoch under the new manifest, and returns the version of its key. Each bank must have only its new share. */
+  async function versionAfter(world: OperatedWorld, epoch: number): Promise<number> {
+    await world.runOnce(BANKS, epoch);
+    const { manifest, previous, chain } = await inForceAt(world, 'a');
+    expect(chain.epoch).toBe(epoch);
+    expectCompatibleSuccessor(previous!.manifest, manifest);
+    expect(manifest.oprf!.commitments[1]).not.toEqual(previous!.manifest.oprf!.commitments[1]);
+    expect(BANKS.map((bank) => sharesOf(world, bank).length)).toEqual([1, 1, 1, 1]);
+    expect(world.json(`a/results/00000${epoch}/seal.json`).inputs).toHaveLength(4);
+    expect(await world.sealedTable('a', epoch)).toBe(expectedTable(epoch));
+    return manifest.oprf!.version;
+  }
+
+  it('a refresh keeps the key and replaces a lost share, and a new key needs no shares', async () => {
+    const world = await create();
+    const refresh = changeIn(REFRESH);
+    rmSync(sharesOf(world, 'a')[0]!);
+    expect(await world.command(commandAt('a', refresh), 2)).toContain('--lost-share');
+    const own = world.spawn(commandAt('a', `${refresh} --lost-share`));
+    const { ended } = await world.propose(BANKS.slice(1), refresh);
+    await until(() =>
+      BANKS.every((bank) => existsSync(world.at(`${bank}/successors/after-0.manifest.json`))),
+    );
+    expect(await versionAfter(world, 1)).toBe(1);
+    expect([await own, ...(await ended)]).toEqual([0, 0, 0, 0]);
+
+    for (const bank of 'ab') rmSync(sharesOf(world, bank)[0]!);
+    const refusals = BANKS.map((bank) =>
+      world.spawn(commandAt(bank, `${refresh}${bank < 'c' ? ' --lost-share' : ''}`)),
+    );
+    expect(await Promise.all(refusals)).not.toContain(0);
+    expect(world.printed).toContain('the OPRF key must be a new one');
+    const replacing = await world.propose(BANKS, 'change --new-key');
+    expect(await versionAfter(world, 2)).toBe(2);
+    await replacing.ended;
+  });
+
+  it('programs rotate lost keys and refresh the shares, and a repeated call changes nothing', async () => {
+    const world = await create();
+    const documents = new Map<string, string>();
+    const exchange = { put: documents.set.bind(documents), get: documents.get.bind(documents) };
+    const configOf = (bank: string) => world.at(`${bank}/node.json`);
+    rmSync(world.at('a/a.keystore.json'));
+    const fingerprint = await createNextKeys({ config: configOf('a'), lostKeys: true, kdfCost: 10 });
+    const rotate = { bank: 'a', fingerprint };
+    await world.start('bcd');
+    await Promise.all(
+      BANKS.map((bank) =>
+        changeConsortium({
+          config: configOf(bank),
+          exchange,
+          attempt: 'one',
+          rotate,
+          lostKeys: bank === 'a',
+        }),
+      ),
+    );
+    await world.halt('bcd');
+    expect(await versionAfter(world, 1)).toBe(1);
+
+    const refresh = (bank: string) =>
+      changeConsortium({ config: configOf(bank), exchange, attempt: 'two', refreshShares: true });
+    const refreshing = Promise.all(BANKS.map(refresh));
+    await until(() =>
+      BANKS.every((bank) => existsSync(world.at(`${bank}/successors/after-1.manifest.json`))),
+    );
+    expect(await versionAfter(world, 2)).toBe(1);
+    expect(await refresh('a')).toEqual((await refreshing)[0]);
+  });
+});
