@@ -180,10 +180,12 @@ export function eraseShare(folder: string, old: OprfTerms, bank: string, inForce
   const kept = sharingId(inForce);
   if (gone === kept || !existsSync(folder)) return;
   const files = readdirSync(folder).flatMap((file) => {
-    const name = /\.([0-9a-f]{32})\.share\.json$/.exec(file)?.[1];
     const path = join(folder, file);
+    // A crash may have left a secret under its temporary name.
+    const target = path.replace(/\.tmp-[0-9a-f]+$/, '');
+    const name = /\.([0-9a-f]{32})\.share\.json$/.exec(target)?.[1];
     const own = name ? fileOfBank(folder, bank, `${name}.share`) : oneTimeFile(folder, bank);
-    if (name === kept || path !== own) return [];
+    if (name === kept || target !== own) return [];
     const parsed = v.safeParse(
       shape,
       unlessRefused(() => readJson(path)),
