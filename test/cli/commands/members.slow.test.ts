@@ -32,9 +32,17 @@ async function seal(banks: readonly string[], epoch: number): Promise<string[]> 
   return lines.findLast(({ msg }) => msg === 'epoch sealed').inputs.sort();
 }
 
-const [joinLine, addLine, , removeLine, , changeLine] = blocksOf(textOf('docs/guides/members.md')).map(
-  ({ code }) => code.trim().replace('npx concordat ', ''),
-) as [string, string, string, string, string, string];
+const [keygenLine, addLine, joinLine, , removeLine, , changeLine] = blocksOf(
+  textOf('docs/guides/members.md'),
+).map(({ code }) => code.trim().replace('npx concordat ', '')) as [
+  string,
+  string,
+  string,
+  string,
+  string,
+  string,
+  string,
+];
 
 beforeAll(async () => {
   build();
@@ -82,17 +90,22 @@ describe('the guide to changing members and terms, under the private profile', (
   it('adds a bank with one command at each bank, and only under its own keys', {
     timeout: 300_000,
   }, async () => {
-    const joining = start(`${joinLine} --kdf-cost 10`);
-    await said([joining], 'waiting for');
+    const { fingerprint } = JSON.parse(
+      await outputOf(start(`${keygenLine} --kdf-cost 10 --json 2>/dev/null`)),
+    );
     variables.FINGERPRINT = '0'.repeat(64);
     const misled = start(addLine, 'north');
+    await said([misled], 'waiting for');
+    const [, consortiumId, genesisId] = /--consortium-id\s+(\w+)\s+--genesis-id\s+(\w+)/.exec(misled.output)!;
+    Object.assign(variables, { CONSORTIUM_ID: consortiumId, GENESIS_ID: genesisId });
+    const joining = start(joinLine);
     await said([misled], 'do not have the fingerprint');
     expect(misled.output).toContain('the sealed table is kept: central will fetch every row');
     misled.child.kill();
     await misled.ended;
     expect(existsSync(folder.at('exchange/add-central/north.reveal.json'))).toBe(false);
 
-    variables.FINGERPRINT = /fingerprint of central: (\w+)/.exec(joining.output)![1]!;
+    variables.FINGERPRINT = fingerprint;
     const adding = FOUNDERS.map((bank) => start(addLine, bank));
     await said(adding, 'for the node to switch');
     const nodes = FOUNDERS.map((bank) => start('node --config $BANK/node.json --until 1', bank));

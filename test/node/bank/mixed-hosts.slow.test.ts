@@ -1,11 +1,15 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, it, vi } from 'vitest';
+import { parseSchema } from '../../../src/index.js';
+import { createConsortium, createKeys } from '../../../src/node/lifecycle/lifecycle.js';
+import { replaceFile } from '../../../src/system/output.js';
 import { build, ROOT } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
+import { blocksOf, textOf } from '../../package/documents.js';
 import { BUNDLED_CLI } from '../../runner/bundled-cli.js';
 import { freeAddresses, PASSWORD } from '../service/world.js';
 
@@ -18,7 +22,7 @@ const ROWS = [
 ];
 const EXAMPLE = join(ROOT, 'examples/embedded');
 
-it('two embedded banks and two nodes seal three epochs under the private profile, and refuse no message', {
+it('two programs and two commands create a consortium, seal three epochs under the private profile, and refuse no message', {
   timeout: 300_000,
 }, async ({ onTestFinished }) => {
   build();
@@ -38,23 +42,63 @@ it('two embedded banks and two nodes seal three epochs under the private profile
     return run;
   };
 
-  cpSync(EXAMPLE, folder.path, { recursive: true });
   const addresses = await freeAddresses(8);
   const pageOf = (bank: string): string => addresses[4 + BANKS.indexOf(bank)]!;
-  folder.alter('consortium.json', {
-    banks: Object.fromEntries(BANKS.map((bank, i) => [bank, addresses[i]])),
-    // The long wait keeps every bank in every epoch, however slow the machine is.
-    epochs: { cron: '*/2 * * * * *', gatherMs: 120_000 },
-  });
+  const schemaText = readFileSync(join(EXAMPLE, 'schema.json'), 'utf8');
+  folder.write('schema.json', schemaText);
   folder.write('east.csv', 'id,balance\n1,12.50\n2,7.00\n');
   folder.write('west.csv', 'id,balance\n1,12.50\n2,7.10\n');
-  const setups = BANKS.map((bank) => {
-    const data = COMMANDS.includes(bank) ? ['--data', `${bank}.csv`] : [];
-    const options = ['--bank', bank, '--http', pageOf(bank), '--kdf-cost', '10', ...data];
-    return start(BUNDLED_CLI, 'node', 'init', 'consortium.json', ...options);
+  replaceFile(folder.at('password'), PASSWORD, { mode: 0o600 });
+  // The operators follow the guide to production, with their own names and paths.
+  const [keygenLine, initLine] = blocksOf(textOf('docs/guides/run-a-node.md'));
+  const follow = async (line: string, bank: string, ...more: string[]) => {
+    const words = line
+      .replace('north', bank)
+      .replace('/exports/accounts', bank)
+      .replace('/etc/concordat/', '');
+    const run = start(BUNDLED_CLI, ...words.trim().split(' ').slice(2), ...more);
+    expect((await run.closed)[0], run.stderr).toBe(0);
+    return run.lines.join('');
+  };
+  const own = (bank: string) => ({ bank, folder: folder.at(bank), password: PASSWORD });
+  const fingerprintOf = async (bank: string) =>
+    EMBEDDED.includes(bank)
+      ? createKeys({ ...own(bank), kdfCost: 10 })
+      : /Fingerprint\s+(\w{64})/.exec(await follow(keygenLine!.code, bank, '--kdf-cost', '10'))![1]!;
+  const banks = await Promise.all(
+    BANKS.map(async (bank, i) => ({ bank, address: addresses[i]!, fingerprint: await fingerprintOf(bank) })),
+  );
+  const terms = { profile: 'private', delta: 1000 } as const;
+  // The long wait keeps every bank in every epoch, however slow the machine is.
+  const epochs = { cron: '*/2 * * * * *', gatherMs: 120_000 };
+  folder.write('consortium.json', {
+    ...terms,
+    epochs,
+    schema: 'schema.json',
+    banks: Object.fromEntries(banks.map(({ bank, address }) => [bank, address])),
+    fingerprints: Object.fromEntries(banks.map(({ bank, fingerprint }) => [bank, fingerprint])),
   });
-  for (const setup of setups) expect((await setup.closed)[0], setup.stderr).toBe(0);
-  expect(setups[0]!.lines.join(' ').replace(/\s+/g, ' ')).toContain("openBank({ config: 'north/node.json'");
+  mkdirSync(folder.at('exchange'));
+  const fileOf = (name: string) => folder.at(name.replace('first/', 'exchange/'));
+  const exchange = {
+    put: (name: string, text: string) => replaceFile(fileOf(name), text),
+    get: (name: string) => (existsSync(fileOf(name)) ? readFileSync(fileOf(name), 'utf8') : null),
+  };
+  const agreed = {
+    exchange,
+    attempt: 'first',
+    banks,
+    schema: parseSchema(JSON.parse(schemaText)),
+    terms,
+    epochs,
+  };
+  const [created, printed] = await Promise.all([
+    Promise.all(EMBEDDED.map((bank) => createConsortium({ ...agreed, ...own(bank) }))),
+    Promise.all(COMMANDS.map((bank) => follow(initLine!.code, bank, '--http', pageOf(bank)))),
+  ]);
+  for (const output of printed) expect(output).toContain(created[0]!.consortiumId);
+  for (const bank of EMBEDDED)
+    folder.alter(`${bank}/node.json`, { http: { listen: pageOf(bank), tokenFile: 'token' } });
   expect(folder.json('north/manifest.json').profile).toBe('private');
 
   const programs = EMBEDDED.map((bank) => start(join(EXAMPLE, 'bank.mjs'), `${bank}/node.json`));

@@ -1,0 +1,35 @@
+// Creates a consortium of four banks. This program plays them all, whereas in production each bank makes only its own calls.
+// docs/tutorials/embedding.md explains it. Run it with: node setup.mjs
+import { readFileSync } from 'node:fs';
+import { parseSchema } from 'concordat';
+import { createConsortium, createKeys } from 'concordat/node';
+
+const schema = parseSchema(JSON.parse(readFileSync(new URL('schema.json', import.meta.url), 'utf8')));
+const password = process.env.CONCORDAT_PASSWORD;
+const own = (bank) => ({ bank, folder: bank, password });
+
+// Each bank makes its keys. The fingerprints travel over a channel that authenticates the banks, such as their contract.
+const banks = await Promise.all(
+  ['north', 'south', 'east', 'west'].map(async (bank, i) => ({
+    bank,
+    address: `127.0.0.1:${7401 + i}`,
+    fingerprint: await createKeys(own(bank)),
+  })),
+);
+
+// The public documents travel through any store that all banks can reach. It need not be trusted.
+const documents = new Map();
+const exchange = { put: (name, text) => documents.set(name, text), get: (name) => documents.get(name) };
+
+const agreed = {
+  exchange,
+  attempt: 'first',
+  banks,
+  schema,
+  terms: { profile: 'private', delta: 1000 },
+  epochs: { cron: '*/10 * * * * *' },
+};
+const results = await Promise.all(
+  banks.map(({ bank }) => createConsortium({ ...agreed, ...own(bank), rows: 2 })),
+);
+console.log(`created the consortium ${results[0].consortiumId}`);
