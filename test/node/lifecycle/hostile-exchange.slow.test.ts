@@ -1,0 +1,106 @@
+import { cpSync, existsSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { createKeys } from '../../../src/node/lifecycle/lifecycle.js';
+import { Programs } from './programs.js';
+
+const idsIn = (results: readonly { consortiumId: string }[]) =>
+  new Set(results.map((each) => each.consortiumId));
+
+it('swapped, replayed, damaged and withheld documents only delay a setup', async () => {
+  const programs = new Programs();
+  const banks = await programs.introduce('abcd');
+  // Copies of the folders make the documents of another attempt, with the same keys.
+  for (const { bank } of banks) cpSync(programs.at(bank), programs.at(`old-${bank}`), { recursive: true });
+  const old = await Promise.all(
+    banks.map(({ bank }) =>
+      programs.create(bank, banks, { folder: programs.at(`old-${bank}`), attempt: 'old' }),
+    ),
+  );
+  const { documents } = programs;
+  const forgeries = (name: string) => [
+    documents.get(name.replace(/\/./, name.includes('/a.') ? '/b' : '/a')),
+    name.endsWith('.pub.json') ? '{' : documents.get(name.replace('first', 'old')),
+    undefined,
+  ];
+  const results = await Promise.all(
+    banks.map(({ bank }) => {
+      const asked = new Map<string, number>();
+      const get = (name: string) => {
+        const count = asked.get(name) ?? 0;
+        asked.set(name, count + 1);
+        return [...forgeries(name), documents.get(name)][Math.min(count, 3)];
+      };
+      return programs.create(bank, banks, { exchange: { ...programs.exchange, get } });
+    }),
+  );
+  expect(idsIn([...results, ...old]).size).toBe(2);
+  expect(programs.rewritten).toEqual([]);
+  for (const kind of ['reveal', 'signature'])
+    expect(programs.lines.join()).toContain(`(first/b.${kind}.json: it does not fit the earlier rounds`);
+  expect(programs.lines.filter((line) => line.includes(programs.path) || line.includes(' --'))).toEqual([]);
+});
+
+it('a bank reveals nothing to keys without the agreed fingerprint, and goes on when the right ones arrive', async () => {
+  const programs = new Programs();
+  const banks = await programs.introduce('ab');
+  const impostor = { ...programs.own('b'), folder: programs.at('impostor') };
+  const forged = [banks[0]!, { bank: 'b', fingerprint: await createKeys({ ...impostor, kdfCost: 10 }) }];
+  await programs.stopAt(/waiting for a/, (stop) => programs.create('b', forged, { ...impostor, ...stop }));
+  await programs.stopAt(/do not have the fingerprint/, (stop) => programs.create('a', banks, stop));
+  expect([...programs.documents.keys()]).toEqual(['first/b.pub.json', 'first/a.pub.json']);
+  expect(idsIn(await Promise.all(banks.map(({ bank }) => programs.create(bank, banks)))).size).toBe(1);
+});
+
+it.each<[string, (fresh: string, old: string) => string]>([
+  ['replayed', (_, old) => old],
+  ['altered', (fresh) => JSON.stringify({ ...JSON.parse(fresh), allowance: 1234 })],
+])('a first document that is %s gets no signature, and a new attempt succeeds', async (_, forge) => {
+  const programs = new Programs();
+  const banks = await programs.introduce('abcd');
+  await programs.stopAt(/waiting for/, (stop) => programs.create('b', banks, { attempt: 'old', ...stop }));
+  const { documents } = programs;
+  const get = (name: string) => {
+    const text = documents.get(name);
+    return text && name === 'first/b.pub.json' ? forge(text, documents.get('old/b.pub.json')!) : text;
+  };
+  const stop = new AbortController();
+  const calls = banks.map(({ bank }) =>
+    programs.create(bank, banks, { exchange: { ...programs.exchange, get }, signal: stop.signal }),
+  );
+  const ended = Promise.allSettled(calls);
+  await expect(calls[1]).rejects.toMatchObject({ code: 'SETUP_OTHER_PROPOSAL' });
+  stop.abort();
+  await ended;
+  expect([...documents.keys()].filter((name) => name.includes('signature'))).toEqual([]);
+  const results = await Promise.all(
+    banks.map(({ bank }) => programs.create(bank, banks, { attempt: 'second' })),
+  );
+  expect(idsIn(results).size).toBe(1);
+});
+
+it('a bank that is denied the last signature finishes later, whatever is said about the first round meanwhile', async () => {
+  const programs = new Programs();
+  const banks = await programs.introduce('ab');
+  const showing = (pattern: RegExp, otherwise?: string) => ({
+    ...programs.exchange,
+    get: (name: string) => (pattern.test(name) ? programs.documents.get(name) : otherwise),
+  });
+  const [first] = await Promise.all([
+    programs.create('a', banks),
+    programs.stopAt(/waiting for a .*signature/, (stop) =>
+      programs.create('b', banks, { ...stop, exchange: showing(/pub|reveal/) }),
+    ),
+  ]);
+  expect(existsSync(programs.node('b').config)).toBe(false);
+  const second = await programs.create('b', banks, { exchange: showing(/reveal|signature/, '{}') });
+  expect(second.consortiumId).toBe(first.consortiumId);
+});
+
+it('the signal ends a call whose exchange never answers', async () => {
+  const programs = new Programs();
+  const banks = await programs.introduce('ab');
+  const stop = new AbortController();
+  const get = () => new Promise<null>(() => setImmediate(() => stop.abort('enough')));
+  const call = programs.create('a', banks, { exchange: { ...programs.exchange, get }, signal: stop.signal });
+  await expect(call).rejects.toBe('enough');
+});

@@ -1,0 +1,142 @@
+// Kills a bank's calls at one write after another, and repeats them. The file replaces functions of node:fs, so it runs alone.
+import fs from 'node:fs';
+import { sep } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { openBank } from '../../../src/node/bank/open-bank.js';
+import type { BankHandle } from '../../../src/node/bank/types.js';
+import {
+  backUpBank,
+  changeConsortium,
+  createKeys,
+  joinConsortium,
+  restoreBank,
+} from '../../../src/node/lifecycle/lifecycle.js';
+import { isErased, oneTimeFile } from '../../../src/node/oprf/share-file.js';
+import { readLostLogs } from '../../../src/node/storage/lost-logs.js';
+import { freeAddresses, until } from '../service/world.js';
+import { Programs, SCHEMA } from './programs.js';
+
+/** The calls that change what a folder holds. A temporary file has no effect until one of them gives it its name. */
+const WRITES = ['linkSync', 'renameSync', 'mkdirSync', 'rmSync', 'writeFileSync'] as const;
+
+/**
+ * Repeats a call until it succeeds, and kills it at each write below `folder` at which it has not been killed before. A killed
+ * call can write nothing more, not even to clean up.
+ * @returns the call's result, and the writes at which it was killed
+ */
+async function survive<T>(folder: string, call: () => Promise<T>): Promise<{ result: T; kills: string[] }> {
+  const kills = new Set<string>();
+  let isDead = false;
+  const intercept = (name: string, path: unknown): void => {
+    if (typeof path !== 'string' || !(path + sep).startsWith(folder + sep)) return;
+    const write = `${name} ${path.slice(folder.length).replace(/\.tmp-\w+/, '.tmp')}`;
+    if (!isDead && kills.has(write)) return;
+    if (!isDead) kills.add(write);
+    isDead = true;
+    throw new Error('killed');
+  };
+  for (const name of WRITES) wrap(fs, name, intercept);
+  wrap(fs.promises, 'open', (name, path, flags) => flags === 'wx' && intercept(name, path));
+  for (; ; isDead = false)
+    try {
+      const result = await call();
+      if (isDead) continue;
+      folder = '\0';
+      return { result, kills: [...kills] };
+    } catch (error) {
+      if (!isDead) throw error;
+    }
+}
+
+/** Calls `before` ahead of each call of a function, until the test ends. */
+function wrap(owner: object, name: string, before: (name: string, ...args: unknown[]) => unknown): void {
+  const functions = owner as Record<string, (...args: unknown[]) => unknown>;
+  const real = functions[name]!;
+  functions[name] = (...args) => {
+    before(name, ...args);
+    return real(...args);
+  };
+  onTestFinished(() => {
+    functions[name] = real;
+  });
+}
+
+async function open(programs: Programs, bank: string): Promise<BankHandle> {
+  const handle = await openBank({ ...programs.node(bank), schema: SCHEMA, records: () => [{ id: 7 }] });
+  onTestFinished(() => handle.close({ force: true }));
+  return handle;
+}
+
+/** Seals an epoch, and checks that it has the records of all these banks. */
+async function seal(handles: readonly BankHandle[]): Promise<void> {
+  await until(() => handles.every((handle) => handle.status().linked.length === handles.length - 1));
+  const epoch = Math.max(...(await Promise.all(handles.map((handle) => handle.requestEpoch()))));
+  for (const handle of handles)
+    expect(await handle.result(epoch)).toMatchObject({
+      state: 'complete',
+      seal: { inputs: { length: handles.length } },
+    });
+}
+
+it('a bank that is killed at every write creates a private consortium, and publishes each document once', async () => {
+  const programs = new Programs();
+  const keys = await survive(programs.at('a'), () => createKeys({ ...programs.own('a'), kdfCost: 10 }));
+  const banks = await programs.introduce('abcd');
+  expect(banks[0]!.fingerprint).toBe(keys.result);
+  const [{ result, kills }, ...others] = await Promise.all([
+    survive(programs.at('a'), () => programs.create('a', banks)),
+    ...[...'bcd'].map((bank) => programs.create(bank, banks)),
+  ]);
+  for (const other of others) expect(other.consortiumId).toBe(result.consortiumId);
+  expect(programs.rewritten).toEqual([]);
+  for (const write of ['one-time', 'share.json', 'signature', 'manifest', 'rmSync /node.json'])
+    expect(kills.join()).toContain(write);
+  // A temporary file may hold a one-time secret that was never offered, but the one that was must be erased.
+  expect(isErased(oneTimeFile(programs.at('a/shares'), 'a'))).toBe(true);
+  // A change checks the configuration, the log and the share before it publishes anything.
+  await programs.stopAt(/waiting for b/, (stop) =>
+    changeConsortium({ ...programs.node('a'), ...programs.setup('next'), terms: { delta: 9 }, ...stop }),
+  );
+});
+
+it('a member and a joining bank that are killed at every write finish the change, and seal together', async () => {
+  const programs = new Programs();
+  const addresses = await freeAddresses(2);
+  const [a, b] = (await programs.introduce('ab')).map((member, i) => ({ ...member, address: addresses[i]! }));
+  const { consortiumId, genesisId } = await programs.create('a', [a!]);
+  const running = await open(programs, 'a');
+  await seal([running]);
+  await running.close();
+  const setup = programs.setup('add');
+  const joining = survive(programs.at('b'), () =>
+    joinConsortium({ ...setup, ...programs.own('b'), consortiumId, genesisId }),
+  );
+  // The node shares the folder, so it runs only once the call has been killed at all writes up to the consent.
+  const add = () => changeConsortium({ ...setup, ...programs.node('a'), add: b });
+  await survive(programs.at('a'), () =>
+    programs.stopAt(/waiting for a quorum/, (stop) =>
+      changeConsortium({ ...setup, ...programs.node('a'), add: b, ...stop }),
+    ),
+  );
+  const first = await open(programs, 'a');
+  const admitted = await survive(programs.at('a/exchange'), add);
+  await expect(
+    changeConsortium({ ...setup, ...programs.node('a'), add: { ...b!, fingerprint: a!.fingerprint } }),
+  ).rejects.toThrow('b is already a member');
+  expect((await joining).result.consortiumId).toBe(admitted.result.consortiumId);
+  expect(programs.rewritten).toEqual([]);
+  await seal([first, await open(programs, 'b')]);
+});
+
+it('a restore that is killed at every write continues, and marks the log as lost', async () => {
+  const programs = new Programs();
+  const { config } = await programs.create('a', await programs.introduce('a'));
+  const archive = programs.at('a.tar.gz');
+  await backUpBank({ config, archive });
+  const folder = programs.at('restored');
+  const { kills } = await survive(folder, () => restoreBank({ archive, folder }));
+  expect(kills).toContain('open /a.keystore.json');
+  expect(programs.text('restored/a.keystore.json')).toBe(programs.text('a/a.keystore.json'));
+  expect(readLostLogs(programs.at('restored/state'))).toContain(0);
+  await expect(restoreBank({ archive, folder })).rejects.toThrow('it has a node’s state');
+});
