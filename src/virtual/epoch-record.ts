@@ -31,6 +31,8 @@ interface EpochObservations {
   views: number;
   /** The key digests (hex) of the records that each bank disclosed, whether to one other bank or to all. */
   readonly disclosed: Set<string>[];
+  /** True if a bank disclosed records that it had dealt as slices. */
+  hasOpenedSlices: boolean;
   /** The banks from which any honest bank received a message. */
   readonly senders: Set<number>;
   /** The same with those that only Byzantine banks heard. Among many banks, most send only to the leader. */
@@ -198,6 +200,7 @@ export function beginRecord(
     views: 0,
     proposals: new Set(),
     disclosed: datasets.map(() => new Set<string>()),
+    hasOpenedSlices: false,
     senders: new Set(),
     allSenders: new Set(),
     lateSenders: new Set(),
@@ -242,6 +245,7 @@ export function recordOutput(
   if (output.type === 'too-different' && isHonest)
     running.tooDifferent.push({ by: bank, bank: output.bank, keys: output.keys, limit: output.limit });
   if (output.type === 'disclosed') running.disclosed[bank]!.add(toHex(output.keyDigest));
+  if (output.type === 'disclosed' && output.to === null) running.hasOpenedSlices = true;
 }
 
 /** Completes the record of an epoch with the totals at its end. */

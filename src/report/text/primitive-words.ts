@@ -23,7 +23,7 @@ export function primitiveFacts({ consortium, last, adversaries }: FinishedDryRun
       `roots fix the data of ${inputs}, and the result’s ${counted(countRows(sealed.outcome), 'row')}`,
     ],
     ['Pedersen', commitmentsInWords(consortium.manifest, report)],
-    ['Shamir', slicesInWords(consortium.manifest, sealed.seal, report)],
+    ['Shamir', slicesInWords(consortium.manifest, sealed.seal, report, last.hasOpenedSlices)],
     ['BLS', `one signature of ${commit.signature.length} bytes certifies the decision, with ${votes}`],
     ['VRF', leaderInWords(consortium.manifest, sealed.seal)],
   ];
@@ -35,10 +35,16 @@ function commitmentsInWords({ parameters }: Manifest, { statistics }: Report): s
   return `the totals match the summed commitments of ${counted(statistics.banks.length, 'bank')}`;
 }
 
-function slicesInWords({ size, faults, totalsRoute }: Manifest, { agreed }: Seal, report: Report): string {
+function slicesInWords(
+  { size, faults, totalsRoute }: Manifest,
+  { agreed }: Seal,
+  report: Report,
+  hasOpenedSlices: boolean,
+): string {
   if (agreed.holdings.length === 0) return 'no slice was needed, because no disputed record was opened';
   // If statistics are secret-shared, every input deals its figures, and the seal does not say who also dealt slices.
-  const what = totalsRoute === 'sharing' ? 'their figures' : 'slices';
+  const withFigures = hasOpenedSlices ? 'slices and figures' : 'their figures';
+  const what = totalsRoute === 'sharing' ? withFigures : 'slices';
   const dealt = `${counted(agreed.holdings.length, 'bank')} dealt ${what} with ${faults + 1}-of-${size} shares`;
   return `${dealt}; ${counted(report.rebuiltDealers.length, 'dealing')} rebuilt`;
 }

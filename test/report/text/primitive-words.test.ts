@@ -54,6 +54,11 @@ describe('the lines on the primitives', () => {
     expect(facts.Shamir).toBe('4 banks dealt their figures with 2-of-4 shares; 0 dealings rebuilt');
   });
 
+  it('name both slices and figures if the banks share their statistics and dispute records', async () => {
+    const { facts } = await run({ profile: 'guarded', statistics: 'on', disputed: 0.5 });
+    expect(facts.Shamir).toBe('4 banks dealt slices and figures with 2-of-4 shares; 0 dealings rebuilt');
+  });
+
   it.each(['withdraw', 'open-selectively', 'wrong-key'])('count the rebuilt dealing of %s', async (name) => {
     const { facts, report } = await run({ adversaries: [name], disputed: 0.5 });
     expect(facts.Shamir).toContain('; 1 dealing rebuilt');
