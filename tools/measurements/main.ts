@@ -54,6 +54,12 @@ const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
       'The table of [bad days](#bad-days) stops counting at the seal. Here *f* banks run a strategy in a first epoch with 1,000 records, under the same settings. For 1,030Δ more, in which no epoch is due, they ask every honest bank for the draft, the slices, the records and the table whenever the rate limits allow it. Only the bytes of honest banks count, and after the seal only their answers to the attackers. This is a measurement and no upper bound: a longer wait, a larger table or another strategy may draw more.',
     program: 'tools/run.mjs tools/measurements/after-seal.ts 31 dispute-storm',
   },
+  'hidden-decision': {
+    title: 'A hidden decision',
+    legend:
+      'One of 100 keys is disputed. The *f* Byzantine banks, one of which leads, withhold the commit certificate and the seal from some honest banks, and otherwise follow the protocol. The time runs from the request for the epoch.',
+    program: 'tools/run.mjs tools/measurements/hidden-decision.ts',
+  },
   'slow-links': {
     title: 'Slow links',
     legend:
