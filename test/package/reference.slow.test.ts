@@ -159,7 +159,7 @@ describe('the pages of a sample package', () => {
       alwaysCreateEntryPointModule: true,
       readme: write(
         'shop/README.md',
-        '# Shop\n\nIt sells `things`.\n\nIt has a history.\n\n```\ninstall\n```\n\n```ts\nusage\n```\n',
+        '# Shop\n\nIt sells `things`.\n\n```\ninstall\n```\n\n```ts\nusage\n```\n\nIt works.\n\n## History\n\nIt is old.\n',
       ),
       tsconfig: write('shop/tsconfig.json', '{ "compilerOptions": { "noLib": true, "types": [] } }'),
       plugin: [plugin('landing-page.mjs')],
@@ -179,9 +179,9 @@ describe('the pages of a sample package', () => {
     await app.generateDocs((await app.convert())!, join(folder, 'shop/site'));
   });
 
-  it('begin with the first paragraph of the README, the entry points with their stability, and the example', () => {
+  it('begin with the commands and the example of the README, and then list the entry points with their stability', () => {
     expect(textOfPage('index.html')).toContain(
-      'It sells things . Start here import from what it is for shop Opens shops. open trial experimental Tries things. usage Copy About shop It has a history.',
+      'It sells things . install Copy usage Copy It works. Main entry points import from what it is for shop Opens shops. open trial experimental Tries things. History It is old.',
     );
   });
 

@@ -1,30 +1,145 @@
 // Opens a built site in Chromium, and checks its navigation, search, examples and style as a reader sees them.
 // Usage, after `npm run docs`: node tools/site/check-pages.mjs [FOLDER]
 import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { after, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { launchChromium } from '../chromium.mjs';
 import { importTypeScript } from '../import-typescript.mjs';
+import { readAuditTables } from './contents.mjs';
+import { QUESTIONS } from './questions.mjs';
 
 const { STYLE } = await importTypeScript(resolve(import.meta.dirname, '../../src/report/html/style.ts'));
 const browser = await launchChromium();
 after(() => browser.close());
 const page = await browser.newPage();
-const open = (path) => page.goto(pathToFileURL(resolve(process.argv[2] ?? 'docs/api', path)).href);
+const errors = [];
+page.on('pageerror', ({ message }) => errors.push(message));
+const SITE = resolve(process.argv[2] ?? 'docs/api');
+const SITE_URL = `${pathToFileURL(SITE).href}/`;
+const open = (path) => page.goto(SITE_URL + path);
+const pageOf = (url) => url.slice(SITE_URL.length).split('#')[0];
+
+async function openSearch(path = 'index.html') {
+  await open(path);
+  await page.click('#tsd-search-trigger');
+}
+
+/** Types a query into the open search, and returns the pages that it lists. */
+async function search(query) {
+  await page.fill('#tsd-search-input', query);
+  await page.waitForFunction(
+    (text) => document.querySelector('#tsd-search-results').dataset.query === text,
+    query,
+  );
+  return (await page.$$eval('#tsd-search-results a', (links) => links.map(({ href }) => href))).map(pageOf);
+}
+
+/** Returns the documents of the open page's navigation, each with its title there and the heading above it. */
+async function navigatedDocuments() {
+  await page.waitForSelector('#tsd-nav-container summary');
+  const links = await page.$$eval('#tsd-nav-container a[href*="documents/"]', (all) =>
+    all.map((link) => ({
+      url: link.href,
+      title: link.textContent.trim(),
+      section: link.closest('details')?.querySelector('summary').textContent.trim(),
+    })),
+  );
+  return links.map((link) => ({ ...link, url: pageOf(link.url) }));
+}
 
 test('the navigation begins with "Start here"', async () => {
   await open('index.html');
   assert.equal((await page.locator('#tsd-nav-container summary').first().innerText()).trim(), 'Start here');
 });
 
-test('a search for "naive broadcast" lists the tutorial first', async () => {
+test('the home page has the problem and the commands before the table of entry points', async () => {
   await open('index.html');
-  await page.click('#tsd-search-trigger');
-  // The search ignores input until its index has loaded.
-  await page.waitForFunction(() => document.querySelector('#tsd-search-status').textContent === '');
-  await page.fill('#tsd-search-input', 'naive broadcast');
-  assert.match(await page.locator('#tsd-search-results a').first().getAttribute('href'), /message-sizes/);
+  const text = await page.innerText('.col-content');
+  const positions = ['Several banks keep', 'npm start', 'concordat simulate', 'import from'].map((words) =>
+    text.indexOf(words),
+  );
+  assert.ok(positions[0] >= 0);
+  assert.deepEqual(
+    positions,
+    positions.toSorted((a, b) => a - b),
+  );
+});
+
+test('the navigation lacks only the tables for auditors, which their page links and no search lists', async () => {
+  await open('documents/docs_auditors.html');
+  const listed = (await navigatedDocuments()).map(({ url }) => url);
+  const built = readdirSync(resolve(SITE, 'documents')).map((name) => `documents/${name}`);
+  const tables = readAuditTables();
+  assert.deepEqual(built.filter((url) => !listed.includes(url)).sort(), tables.map(({ url }) => url).sort());
+  const linked = await page.$$eval('.col-content a', (links) => links.map(({ href }) => href));
+  await openSearch();
+  for (const { title, url } of tables) {
+    assert.ok(linked.map(pageOf).includes(url), title);
+    assert.ok(!(await search(title)).includes(url), title);
+  }
+});
+
+test('the pages on replication are under one heading, which says "experimental"', async () => {
+  await open('index.html');
+  const own = (await navigatedDocuments()).filter(({ url }) => /replicat|_decide/.test(url));
+  assert.deepEqual(
+    own.map(({ section }) => section),
+    Array(4).fill('Replication (experimental)'),
+  );
+});
+
+test('the search finds every page first by its title in the navigation, and among three by its heading', async () => {
+  await open('index.html');
+  const documents = await navigatedDocuments();
+  assert.ok(documents.length > 60);
+  const headingOf = (url) =>
+    /<h1[^>]*>(.*?)<(a |\/h1>)/.exec(readFileSync(resolve(SITE, url), 'utf8'))[1].replaceAll(/<.*?>/g, '');
+  await openSearch();
+  const missed = [];
+  for (const { title, url } of documents) {
+    if ((await search(title))[0] !== url) missed.push(title);
+    if (!(await search(headingOf(url))).slice(0, 3).includes(url)) missed.push(headingOf(url));
+  }
+  assert.deepEqual(missed, []);
+});
+
+test('the search has the right page among the first three for the questions of a new reader', async () => {
+  await openSearch();
+  const missed = [];
+  for (const [question, url] of QUESTIONS) {
+    const found = (await search(question)).slice(0, 3);
+    if (!found.includes(url)) missed.push({ question, found });
+  }
+  assert.deepEqual(missed, []);
+});
+
+test('the search finds technologies, names of the API and error codes, also while they are typed', async () => {
+  await openSearch();
+  for (const word of ['docker', 'kafka', 'websocket'])
+    assert.match((await search(word))[0] ?? word, /docs_guides/);
+  assert.match((await search('naive broadcast'))[0], /message-sizes/);
+  for (const name of ['verifySeal', 'verifySe']) assert.match((await search(name))[0], /\.verifySeal\.html/);
+  assert.ok((await search('LOG_LOCKED')).slice(0, 3).includes('documents/docs_generated_errors.html'));
+});
+
+test('no single character and no operator of lunr makes the search throw', async () => {
+  await openSearch();
+  for (const query of [...'abcdef0123456789*:^~+-"<', 'test:browser', 'constructor', '__proto__'])
+    await search(query);
+  assert.deepEqual(await search('qqqq'), []);
+  assert.match(await page.innerText('#tsd-search-status'), /Nothing was found/);
+  assert.deepEqual(errors, []);
+});
+
+test('the keyboard opens the section that a result names, also on the open page', async () => {
+  await openSearch('documents/docs_guides_runbook.html');
+  await search('a disk is lost');
+  await page.keyboard.press('ArrowDown');
+  await page.keyboard.press('Enter');
+  await page.waitForURL(/docs_guides_runbook\.html#a-disk-is-lost$/);
+  await page.waitForSelector('#tsd-search', { state: 'hidden' });
 });
 
 test('no example is clipped on a wide or a narrow screen', async () => {

@@ -1,5 +1,5 @@
-// A TypeDoc plugin that puts usage first on the landing page. That page is the README, and the main entry points, a
-// copy of its TypeScript example and the other entry points are inserted after its opening paragraph.
+// A TypeDoc plugin that adds the tables of entry points to the landing page. That page is the README, which opens with
+// the problem and the commands. The tables follow the section that has its TypeScript example.
 import { Converter, ReflectionKind } from 'typedoc';
 import { commentsOf, hasExample, targetOf, UNEXPORTED } from './modules.mjs';
 import { firstSentence } from './reference-context.mjs';
@@ -18,17 +18,14 @@ export function load(app) {
   app.converter.on(
     Converter.EVENT_RESOLVE_END,
     ({ project }) => {
-      const [opening, rest] = splitAfterOpening(project.readme);
+      const [usage, rest] = splitAfterExample(project.readme);
       const modules = project
         .getChildrenByKind(ReflectionKind.Module)
         .filter(({ name }) => name !== UNEXPORTED);
       project.readme = [
-        ...opening,
-        ...section('Start here', modules.slice(0, MAIN_ENTRY_POINTS)),
-        exampleIn(rest),
-        text('\n\n'),
+        ...usage,
+        ...section('Main entry points', modules.slice(0, MAIN_ENTRY_POINTS)),
         ...section('Other entry points', modules.slice(MAIN_ENTRY_POINTS)),
-        text(`## About ${project.name}\n\n`),
         ...rest,
       ];
     },
@@ -36,28 +33,19 @@ export function load(app) {
   );
 }
 
-/** Splits the parts of a README after its title and first paragraph, that is, at the second empty line. */
-function splitAfterOpening(parts) {
-  let emptyLines = 0;
-  for (const [i, part] of parts.entries()) {
-    if (part.kind !== 'text') continue;
-    for (const { index } of part.text.matchAll(/\n\n/g)) {
-      if (++emptyLines < 2) continue;
-      const [before, after] = [part.text.slice(0, index + 2), part.text.slice(index + 2)];
-      return [
-        [...parts.slice(0, i), text(before)],
-        [text(after), ...parts.slice(i + 1)],
-      ];
-    }
-  }
-  throw new Error('The README must begin with a title and a paragraph, and have more text after them.');
-}
-
-/** Returns the first block of TypeScript among the parts of a README. */
-function exampleIn(parts) {
-  const example = parts.find((part) => part.kind === 'code' && part.text.startsWith('```ts\n'));
-  if (!example) throw new Error('The README must have an example in a `ts` block.');
-  return example;
+/** Splits the parts of a README before the first heading that follows its first block of TypeScript. */
+function splitAfterExample(parts) {
+  const example = parts.findIndex((part) => part.kind === 'code' && part.text.startsWith('```ts\n'));
+  const next = parts.findIndex(
+    (part, i) => i > example && part.kind === 'text' && part.text.includes('\n## '),
+  );
+  if (example < 0 || next < 0)
+    throw new Error('The README must have an example in a `ts` block, and another section after it.');
+  const heading = parts[next].text.indexOf('\n## ') + 1;
+  return [
+    [...parts.slice(0, next), text(parts[next].text.slice(0, heading))],
+    [text(parts[next].text.slice(heading)), ...parts.slice(next + 1)],
+  ];
 }
 
 /** Returns a table of entry points under a heading, or nothing if there are none. */

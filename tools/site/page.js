@@ -46,13 +46,3 @@
     trigger.focus();
   });
 }
-
-// The search treats these characters as operators, so "test:browser" would find nothing. Replace them with
-// spaces.
-document.querySelector('#tsd-search-input').addEventListener('input', ({ target }) => {
-  const { value, selectionStart, selectionEnd } = target;
-  const words = value.replaceAll(/[:^~]/g, ' ');
-  if (words === value) return;
-  target.value = words;
-  target.setSelectionRange(selectionStart, selectionEnd);
-});

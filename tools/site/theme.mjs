@@ -1,9 +1,10 @@
 // A TypeDoc plugin that combines the guides, the API reference and the playground into one site. The titles and the
 // order of the documents come from docs/contents.md.
-import { cpSync, readFileSync } from 'node:fs';
+import { cpSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join, posix, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { DefaultTheme, JSX, ReflectionKind, Renderer } from 'typedoc';
+import { readAuditTables, readContents } from './contents.mjs';
 import { targetOf } from './modules.mjs';
 import { ReferenceContext } from './reference-context.mjs';
 
@@ -11,33 +12,21 @@ const ROOT = resolve(import.meta.dirname, '../..');
 const PLAYGROUND = 'playground/index.html';
 const element = JSX.createElement;
 
-/** Reads the sections and their documents. A document's `name` is the one that TypeDoc gives it: its path without `.md`. */
-const readContents = () =>
-  readFileSync(join(ROOT, 'docs/contents.md'), 'utf8')
-    .split(/^## /m)
-    .slice(1)
-    .map((section) => ({
-      text: section.split('\n')[0].trim(),
-      entries: [...section.matchAll(/^- \[(.+)\]\((.+)\.md\)/gm)].map(([, title, path]) => ({
-        title,
-        name: posix.join('docs', path),
-      })),
-    }));
-
 export function load(app) {
   const { renderer, logger } = app;
   const sections = readContents();
   const order = [{ title: 'Contents', name: 'docs/contents' }, ...sections.flatMap(({ entries }) => entries)];
+  const listed = [...order, ...readAuditTables()];
 
   renderer.on(
     Renderer.EVENT_BEGIN,
     ({ project, outputDirectory }) => {
       for (const document of project.documents) {
-        const entry = order.find(({ name }) => name === document.name);
-        if (entry) entry.document = Object.assign(document, { name: entry.title, relevanceBoost: 5 });
-        else logger.warn(`${document.name}.md is not in docs/contents.md`);
+        const entry = listed.find(({ name }) => name === document.name);
+        if (entry) entry.document = Object.assign(document, { name: entry.title });
+        else logger.warn(`${document.name}.md is in neither docs/contents.md nor docs/auditors.md`);
       }
-      for (const { name, document } of order)
+      for (const { name, document } of listed)
         if (!document) logger.warn(`${name}.md is not among the projectDocuments of typedoc.json`);
       // The project's own page lists only the entry points, because the documents have their contents.
       project.groups = project.groups.filter(({ children }) => !children[0].isDocument());
