@@ -139,7 +139,6 @@ async function sealEpoch(folder, step) {
       listen: peers[id],
       peers,
       data: { source: `${id}.csv` },
-      epochs: { gatherMs: 120_000 },
       proofKeys: '../setup/proving.zkey',
     });
     const log = existsSync(join(folder, id, 'state', 'from-0')) ? [] : ['--log', 'new'];

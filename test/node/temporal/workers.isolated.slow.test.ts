@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { chmodSync, cpSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { LogFields } from '../../../src/node/service/logger.js';
@@ -22,6 +23,7 @@ import { BUNDLED_CLI, concurrently, startBundledPrograms } from '../../runner/bu
 const { TEMPORAL_BIN } = process.env;
 const BANKS = ['north', 'south', 'east', 'west'];
 const PARTITIONS = 2;
+const DELTA_MS = 1500;
 const TIMEOUT_MS = 600_000;
 const run = promisify(execFile);
 const until = <T>(find: () => T) => vi.waitUntil(find, { timeout: TIMEOUT_MS, interval: 20 });
@@ -125,7 +127,7 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
     }
     folder.write('schema.json', textOf('examples/partitions/schema.json'));
     const terms = JSON.parse(textOf('examples/partitions/consortium.json'));
-    folder.write('consortium.json', { ...terms, banks, partitions: ['100'], delta: 1500 });
+    folder.write('consortium.json', { ...terms, banks, partitions: ['100'], delta: DELTA_MS });
     chmodSync(folder.write('password', 'correct horse battery'), 0o600);
     const init = 'node init consortium.json --password-file password --kdf-cost 10'.split(' ');
     await Promise.all(
@@ -148,7 +150,7 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
     folder.remove();
   }, TIMEOUT_MS);
 
-  it('partitions on two workers a bank give one verified seal, although a worker hangs and is killed', async () => {
+  it('partitions on two workers a bank give one verified seal, although a bank is late and a worker hangs', async () => {
     const create = vi.spyOn((await import('@temporalio/worker')).Worker, 'create');
     northWorkers.push(startWorkerCommand('north'), startWorkerCommand('north'));
     for (const bank of ['south', 'south', 'east', 'east']) startWorker(bank);
@@ -156,14 +158,14 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
     // With the SDK's default, a pause of a fifth of the heartbeat timeout could move a partition.
     expect(create.mock.lastCall![0]).toHaveProperty('maxHeartbeatThrottleInterval', '1s');
     const cut = newCut();
-    const example = start(
-      process.execPath,
-      join(ROOT, 'examples/partitions/bank.mjs'),
-      'west',
-      '0',
-      cut.toJSON(),
-      address,
-    );
+    /** Starts west after the time for which a quorum of long-running nodes would wait. */
+    async function runWestLate() {
+      await until(() => logged('in service').length >= 3 * PARTITIONS);
+      await delay(3 * DELTA_MS);
+      expect(logged('epoch begun')).toEqual([]);
+      const example = join(ROOT, 'examples/partitions/bank.mjs');
+      return start(process.execPath, example, 'west', '0', cut.toJSON(), address).stdout!.toArray();
+    }
     const epochs = Promise.all([
       runEpoch({ folder: folder.at('north'), address, epoch: 0, cut, heartbeatTimeoutMs: 5000 }),
       runEpoch({ folder: folder.at('south'), address, epoch: 0, cut }),
@@ -174,7 +176,7 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
         ),
         // The command exits with 1 if east was too slow for a partition.
       ).catch((failure: { stdout: string }) => failure),
-      example.stdout!.toArray(),
+      runWestLate(),
     ]);
 
     // The worker hangs in the middle of an epoch. Temporal takes it for dead, but its nodes still hold their locks.
