@@ -19,8 +19,8 @@ const MAX_GUARDS = 16;
  * and be proven faulty.
  *
  * The file is created atomically with its content, by a hard link. The lock of a dead process is removed
- * automatically. If its death cannot be established, for example on another machine, the operator has to
- * remove the lock. The lock prevents mistakes; it is no substitute for running each bank in one place.
+ * automatically. If `processesOf` cannot establish its death, as on a volume that machines share, the operator
+ * has to remove the lock. The lock prevents mistakes; it is no substitute for running each bank in one place.
  */
 export class FileLock {
   private constructor(

@@ -38,6 +38,8 @@ export interface OperatingSystem {
   readonly pid: number;
   /** A file descriptor that the launcher opened for this process alone, and tried to `flock`. */
   readonly flockFd?: string | undefined;
+  /** Whether the operator declares that the volume of that file is attached to one machine at a time. */
+  readonly isVolumeExclusive?: boolean;
   /** Returns the trimmed content of a system file, or an empty string if it is missing. */
   read(path: string): string;
   /** Returns the target of a symbolic link, or an empty string if it is missing. */
@@ -59,6 +61,10 @@ const ROOT_PID_NAMESPACE = 'pid:[4026531836]';
  * exclusive `flock` that the other one held. The kernel grants that lock to one process at a time, across
  * containers, and never takes it from a live process, even a paused one. Whether the lock is held is read
  * from `proc_pid_fdinfo(5)`.
+ *
+ * That argument needs one kernel: on a network volume, two machines may both be granted the `flock`, and both
+ * would sign. An owner from another boot or machine is therefore declared dead only if the volume is exclusive.
+ * An owner without the `flock`, such as a node under systemd, is never declared dead in either way.
  */
 export function processesOf(system: OperatingSystem): Processes {
   const { platform, host, pid } = system;
@@ -89,15 +95,20 @@ export function processesOf(system: OperatingSystem): Processes {
     const now = startOf(name.pid);
     return now === '' || name.started === '' || now === name.started;
   };
+  const holdsFlockOf = (name: ProcessIdentity): boolean => {
+    if (!flock || !name.flock || name.started === started) return false;
+    if (bootOf(name.flock) === bootOf(flock)) return name.flock === flock;
+    // Each attachment of a volume may get another device number, so only the inode identifies the file.
+    return Boolean(system.isVolumeExclusive) && inodeOf(name.flock) === inodeOf(flock);
+  };
   return {
     self: { host, pid, started, machine, namespace, ...(flock && { flock }) },
-    isRunning: (name) =>
-      isSeenRunning(name) ??
-      (flock !== '' && name.flock === flock && name.started !== started ? false : null),
+    isRunning: (name) => isSeenRunning(name) ?? (holdsFlockOf(name) ? false : null),
   };
 }
 
 const bootOf = (started: string): string => started.split('/')[0]!;
+const inodeOf = (flock: string): string => flock.split(':').at(-1)!;
 
 /** The processes of the node's computer. */
 export const nodeProcesses = facility(
@@ -106,6 +117,7 @@ export const nodeProcesses = facility(
     host: hostname(),
     pid: process.pid,
     flockFd: process.env.CONCORDAT_FLOCK_FD,
+    isVolumeExclusive: process.env.CONCORDAT_EXCLUSIVE_VOLUME === 'true',
     read: (path) => orEmpty(() => readFileSync(path, 'utf8').trim()),
     link: (path) => orEmpty(() => readlinkSync(path)),
     probe: (pid) => process.kill(pid, 0),

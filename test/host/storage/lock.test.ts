@@ -138,12 +138,20 @@ describe('processes', () => {
   /** A Linux with processes by number and start. */
   const linux = (
     processes: Record<number, number>,
-    { namespace = MACHINE, machine = 'm', boot = 'boot-1', host = 'here', lock = '' } = {},
+    {
+      namespace = MACHINE,
+      machine = 'm',
+      boot = 'boot-1',
+      host = 'here',
+      lock = '',
+      isVolumeExclusive = false,
+    } = {},
   ): OperatingSystem => ({
     platform: 'linux',
     host,
     pid: 1,
     flockFd: '9',
+    isVolumeExclusive,
     read: (path) => {
       if (path === '/proc/self/fdinfo/9') return `pos:\t0\n${lock && `lock:\t1: ${lock} 0 EOF`}`;
       if (path === BOOT) return boot;
@@ -189,15 +197,38 @@ describe('processes', () => {
     expect(container.isRunning(nameIn(linux({ 1: 11 }, inside)))).toBe(false);
   });
 
+  const lock = 'FLOCK  ADVISORY  WRITE 0 fe:00:77';
+  const none = { lock: '' };
+  const shared = { lock: lock.replace('WRITE', 'READ') };
+  /** Lets one container take the lock and never release it, and returns how another one fares. */
+  const following = async (old: object, next: object) => {
+    const disk = new Disk();
+    await take(disk, processesOf(linux({ 1: 10 }, { namespace: 'pid:[1]', host: 'old', lock, ...old })));
+    return take(disk, processesOf(linux({ 1: 20 }, { namespace: 'pid:[2]', lock, ...next })));
+  };
+
+  it('of another boot or machine count as ended only on an exclusive volume, and if both held the flock', async () => {
+    const reboot = { boot: 'boot-2', isVolumeExclusive: true };
+    const moved = { ...reboot, machine: 'other', lock: lock.replace('fe:00', '103:02') };
+    expect(await following({}, reboot)).toBe('taken');
+    expect(await following({}, moved)).toBe('taken');
+    for (const [old, next] of [
+      [{ isVolumeExclusive: true }, { ...moved, isVolumeExclusive: false }],
+      [none, moved],
+      [{ ...none, namespace: MACHINE }, moved],
+      [shared, moved],
+      [{}, { ...moved, ...none }],
+      [none, { ...moved, ...none }],
+      [{ lock: `${lock}8` }, moved],
+      // On one kernel, the owner may still hold the flock of another file.
+      [{}, { ...moved, boot: 'boot-1' }],
+      [none, { isVolumeExclusive: true }],
+    ] as const)
+      expect(await following(old, next), JSON.stringify([old, next])).toBe('LOG_LOCKED');
+  });
+
   it('of another container count as ended only if this one holds their exclusive flock on the same kernel', async () => {
-    const lock = 'FLOCK  ADVISORY  WRITE 0 fe:00:77';
-    const following = async (old: object, next: object) => {
-      const disk = new Disk();
-      await take(disk, processesOf(linux({ 1: 10 }, { namespace: 'pid:[1]', host: 'old', lock, ...old })));
-      return take(disk, processesOf(linux({ 1: 20 }, { namespace: 'pid:[2]', lock, ...next })));
-    };
     expect(await following({}, {})).toBe('taken');
-    const [none, shared] = [{ lock: '' }, { lock: lock.replace('WRITE', 'READ') }];
     for (const [old, next] of [
       [none, {}],
       [{}, none],
