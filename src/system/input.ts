@@ -129,9 +129,20 @@ export function expectPermissions(path: string, kind: 'secret' | 'trusted'): voi
   const isProvidedByRoot = stats.uid === 0 && process.geteuid!() !== 0;
   const forbidden = kind === 'trusted' ? 0o002 : isProvidedByRoot ? 0o027 : 0o077;
   if ((stats.mode & forbidden) === 0) return;
-  const advice =
-    kind === 'secret' ? 'others have access to it: chmod go=' : 'anybody may change it: chmod o-w';
-  inputError(path, `its mode is ${(stats.mode & 0o777).toString(8)}, so ${advice}`);
+  const mode = (stats.mode & 0o777).toString(8);
+  if (kind === 'trusted') inputError(path, `its mode is ${mode}, so anybody may change it: chmod o-w`);
+  inputError(
+    path,
+    `its mode is ${mode}, so others have access to it: chmod go=${podAdvice(isProvidedByRoot)}`,
+  );
+}
+
+/** Returns the setting that decides a secret's mode in a Kubernetes pod, or nothing outside one. */
+function podAdvice(isProvidedByRoot: boolean): string {
+  if (!process.env.KUBERNETES_SERVICE_HOST) return '';
+  return isProvidedByRoot
+    ? '. For a Secret, set "defaultMode: 0440" on its volume instead'
+    : '. Run that in a maintenance pod, and set "fsGroupChangePolicy: OnRootMismatch" in all pods that mount the volume';
 }
 
 /** Runs a call on a file, and throws a system error as `INPUT_UNREADABLE`. */
