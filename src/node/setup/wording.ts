@@ -36,7 +36,7 @@ const FOR_OPERATORS: Wording = {
   spell: asOption,
   startAgain: 'all banks must start again in empty folders',
   replace: REPLACE_ADVICE,
-  lostLog: 'start with --log lost',
+  lostLog: 'start the node once with --log lost',
   makeNextKeys: 'run `concordat node next-keys`',
   withdraw: (file) => `delete ${file}`,
 };
@@ -44,7 +44,7 @@ const FOR_OPERATORS: Wording = {
 const FOR_PROGRAMS: Wording = {
   spell: asProperty,
   startAgain: 'all banks must start again with a new attempt',
-  replace: 'replace a member that is gone for good with a change that has both add and remove',
+  replace: 'If a member is gone for good, replace it with a change that has both add and remove',
   lostLog: "call openBank with writeAheadLog: 'lost'",
   makeNextKeys: 'call createNextKeys',
   withdraw: () => 'call withdrawConsent',

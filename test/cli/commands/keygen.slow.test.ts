@@ -47,7 +47,7 @@ describe('the built `concordat keygen`', () => {
     vi.stubEnv('CONCORDAT_PASSWORD', '');
     const none = spawned(folder.path, 'keygen', '--id', 'bank-a');
     expect(none).toMatchObject({ code: 2, stdout: '' });
-    expect(none.stderr).toMatch(/^concordat: no password: .*CONCORDAT_PASSWORD\n$/);
+    expect(none.stderr).toMatch(/^concordat: no password\. .*CONCORDAT_PASSWORD\n$/);
     expect((await concordat('keygen', '--password', 'x')).code).toBe(2);
     expect(readdirSync(folder.path)).toEqual([]);
   });

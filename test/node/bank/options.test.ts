@@ -70,7 +70,7 @@ describe('openBank refuses', () => {
     );
     vi.stubEnv('CONCORDAT_PASSWORD', '');
     world.alter('a/node.json', { keys: { keystore: 'keystore.json' } });
-    await expect(world.open('a')).rejects.toThrow(/no password: give the option password/);
+    await expect(world.open('a')).rejects.toThrow(/no password\. Give the option password/);
   });
 
   it('a custom transport that is not given, which only `node check --embedded` accepts', async () => {
