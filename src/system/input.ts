@@ -130,10 +130,11 @@ export function expectPermissions(path: string, kind: 'secret' | 'trusted'): voi
   const forbidden = kind === 'trusted' ? 0o002 : isProvidedByRoot ? 0o027 : 0o077;
   if ((stats.mode & forbidden) === 0) return;
   const mode = (stats.mode & 0o777).toString(8);
-  if (kind === 'trusted') inputError(path, `its mode is ${mode}, so anybody may change it: chmod o-w`);
+  if (kind === 'trusted')
+    inputError(path, `its mode is ${mode}, so anybody may change it. Run chmod o-w on it`);
   inputError(
     path,
-    `its mode is ${mode}, so others have access to it: chmod go=${podAdvice(isProvidedByRoot)}`,
+    `its mode is ${mode}, so others have access to it. Run chmod go= on it${podAdvice(isProvidedByRoot)}`,
   );
 }
 

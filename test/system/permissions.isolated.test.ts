@@ -24,6 +24,6 @@ describe.skipIf(process.platform === 'win32')('a secret of a node that is not ro
 
   it('is refused elsewhere without a word about pods', () => {
     vi.stubEnv('KUBERNETES_SERVICE_HOST', '');
-    expect(checkOf(1000, 0o660)).toThrow(/chmod go=$/);
+    expect(checkOf(1000, 0o660)).toThrow(/chmod go= on it$/);
   });
 });

@@ -125,7 +125,9 @@ export async function readArchive(
   } catch (cause) {
     if (isConcordatError(cause)) throw cause;
     const { syscall, message } = cause as NodeJS.ErrnoException;
-    const reason = syscall ? systemReason(cause) : `it is damaged, or not a gzipped tar archive: ${message}`;
+    const reason = syscall
+      ? systemReason(cause)
+      : `it is damaged, or not a gzipped tar archive (${message}). Use another backup`;
     inputError(archive, reason, {}, { cause });
   } finally {
     bytes.destroy();

@@ -27,7 +27,7 @@ export const HALT_CAUSES = {
   ],
   'budget-spent': ['top-up', 'the OPRF budget is used up at BANKS'],
   'records-unavailable': ['fix-records', 'BANKS cannot offer any records'],
-  'too-different': ['reduce-differences', 'too many keys differ between this bank and BANKS'],
+  'too-different': ['reduce-differences', 'this bank differs on too many keys from BANKS'],
   'table-full': ['reduce-differences', 'the banks together differ on more keys than the manifest allows'],
   'not-requested': ['request', 'it has not been requested at BANKS'],
   'not-switched': ['inspect', 'a new manifest is signed, but this node or its replicated log cannot switch'],

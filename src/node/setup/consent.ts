@@ -32,7 +32,7 @@ export function writeConsent(
   withdraw = wordingOf({}).withdraw,
 ): string {
   const file = consentFile(successors, inForce);
-  const conflict = `it is the consent to another manifest: let that come into force, or ${withdraw(file)} to withdraw it`;
+  const conflict = `it is the consent to another manifest. Let that come into force, or ${withdraw(file)} to withdraw it`;
   const condition = { consortiumId: toHex(manifests[0]!.consortiumId), epoch: inForce.chain.epoch };
   for (const [i, other] of others.entries()) {
     const successor = manifests[i + 1]!;

@@ -71,7 +71,7 @@ export async function makeNextKeys(
   const mnemonic = existsSync(keystore) ? null : generateMnemonic(randomBytes(32));
   if (mnemonic && (lostKeys ? keys.pinFile && !keys.passwordFile : readTokenKeystore(current)))
     usageError(
-      `this bank uses a token: first put new keys into it, with \`concordat token enrol --new ${keystore}\``,
+      `this bank uses a token. First put new keys into it, with \`concordat token enrol --new ${keystore}\``,
     );
   const { passwordFile } = terminal ? withoutAbsentFiles(keys) : keys;
   const password = given ?? (mnemonic ? await findPassword(passwordFile, terminal) : undefined);
@@ -113,7 +113,7 @@ export async function openNextKeys(
   if (!lostKeys && (await keyring.secretsOf(consortium)).hasTokenKey !== Boolean(readTokenKeystore(file)))
     usageError(
       readTokenKeystore(file)
-        ? 'only the new keys are in a token, so the node could not open them: first put the current ones there with `concordat token enrol`, and restart the node with keys.pinFile'
+        ? 'only the new keys are in a token, so the node could not open them. First put the current ones there with `concordat token enrol`, and restart the node with keys.pinFile'
         : `only the current keys are in a token, so the node could not open the new ones: put ${file} there with \`concordat token enrol\`; or, to leave the token, first copy the backup over the current keystore, and restart the node with keys.passwordFile`,
     );
   return keyring.nextSecrets(file);
@@ -136,7 +136,7 @@ export function expectNewFingerprint(consortium: ConsortiumConfiguration, finger
   const former = formerBanks(consortium).find((bank) => fingerprintOf(bank.id, bank) === fingerprint);
   if (former)
     usageError(
-      `this fingerprint is of keys that ${former.id} has used already: ask for that of its next keys`,
+      `this fingerprint is of keys that ${former.id} has used already. Ask for the fingerprint of its next keys`,
     );
 }
 

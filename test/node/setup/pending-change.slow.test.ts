@@ -136,7 +136,7 @@ describe('a bank with two partitions', () => {
     await ended;
     world.withdraw('a');
     const another = `node change --delta 400 --exchange ./exchange --config ./${FIRST}/node.json`;
-    expect(await world.command(another, 2)).toContain('let that come into force');
+    expect(await world.command(another, 2)).toContain('Let that come into force');
     await world.runOnce([SECOND], 1);
     expect(switches(world, 1)).toEqual([true, true]);
   });

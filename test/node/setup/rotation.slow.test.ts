@@ -174,8 +174,8 @@ describe('a rotation of a single bank', { timeout: 120_000 }, () => {
     ['--rotate a', 'require each other'],
     [`--rotate z --fingerprint ${'0'.repeat(64)}`, 'z is not a member'],
     [`--rotate a --fingerprint ${'0'.repeat(64)}`, 'node next-keys'],
-    [`--rotate a --fingerprint ${'0'.repeat(64)} --delta 400`, 'make two changes'],
-    [`--rotate a --fingerprint ${'0'.repeat(64)} --lost-keys`, 'restore a backup'],
+    [`--rotate a --fingerprint ${'0'.repeat(64)} --delta 400`, 'Make the two changes'],
+    [`--rotate a --fingerprint ${'0'.repeat(64)} --lost-keys`, 'Restore the lost keys'],
     ['--refresh-shares', 'no OPRF key'],
     ['--new-key', 'no OPRF key'],
   ])('refuses %s, and writes nothing', async (options, reason) => {
