@@ -34,7 +34,7 @@ describe('the public API', () => {
   const problems = (check: (surface: Surface, all: readonly Surface[]) => string[]): string[] =>
     surfaces.flatMap((surface) => check(surface, surfaces).map((problem) => `${surface.name}: ${problem}`));
 
-  it('has at most 55 names in the root and 350 in all, two fifths of them experimental, and 30 types that cannot be imported', () => {
+  it('has at most 55 names in the root and 350 in all, 180 of them stable, and 30 types that cannot be imported', () => {
     expect(budgetProblems(surfaces)).toEqual([]);
   });
 
@@ -157,6 +157,19 @@ export declare function trial(): void;
 export declare const LIMIT: number;
 `;
 
+const UNIONS = `
+/** @experimental */
+export type ExperimentalShape = 'star';
+/** @experimental */
+export type Trial = 'moon';
+/** @stable */
+export type Marked = 'square' | ExperimentalShape;
+/** @stable */
+export type Unmarked = 'square' | Trial;
+/** @stable */
+export type List = ExperimentalShape[];
+`;
+
 describe('the rules for the public API', () => {
   const sample = new SamplePackage(['index', 'extra']);
   let surfaces: Surface[];
@@ -196,6 +209,16 @@ describe('the rules for the public API', () => {
   it('find an experimental type behind unexported ones, unless the member is marked', () => {
     expect(stabilityProblems(surfaces[0]!)).toEqual([
       'Leaky is stable but exposes an experimental name: Leaky > Hidden > Deeper > Trial',
+    ]);
+  });
+
+  it('accept an experimental case of a stable union only if its name says so', ({ onTestFinished }) => {
+    const other = new SamplePackage(['index']);
+    onTestFinished(() => other.remove());
+    other.declare('index', UNIONS);
+    expect(stabilityProblems(readSurfaces(other.root)[0]!)).toEqual([
+      'Unmarked is stable but exposes an experimental name: Unmarked > Trial',
+      'List is stable but exposes an experimental name: List > ExperimentalShape',
     ]);
   });
 
@@ -273,14 +296,14 @@ describe('the rules for the public API', () => {
       docstring: '',
       exports: new Map(Array.from({ length }, (_, i) => [`name${i}`, { ...model }])),
     });
-    expect(budgetProblems([sized('sample', 55), sized('sample/extra', 295)])).toEqual([]);
-    expect(budgetProblems([sized('sample', 56), sized('sample/extra', 295)])).toEqual([
+    expect(budgetProblems([sized('sample', 55), sized('sample/extra', 295, trial)])).toEqual([]);
+    expect(budgetProblems([sized('sample', 56), sized('sample/extra', 295, trial)])).toEqual([
       'the root has 56 names, more than 55',
       'the package has 351 names, more than 350',
     ]);
-    expect(budgetProblems([sized('sample', 30), sized('sample/extra', 20, trial)])).toEqual([]);
-    expect(budgetProblems([sized('sample', 29), sized('sample/extra', 20, trial)])).toEqual([
-      '20 of 49 names are experimental, more than two fifths',
+    expect(budgetProblems([sized('sample', 1), sized('sample/extra', 179)])).toEqual([]);
+    expect(budgetProblems([sized('sample', 2), sized('sample/extra', 179)])).toEqual([
+      '181 names are stable, more than 180',
     ]);
   });
 });

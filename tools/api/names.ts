@@ -41,7 +41,7 @@ for (const surface of surfaces) {
 const all = publicDeclarations(surfaces);
 const experimental = [...all].filter(isExperimental).length;
 console.log(
-  `total: ${all.size} names, ${experimental} of them experimental, ${unexportedBehind(all).length} unexported types`,
+  `total: ${all.size} names, ${all.size - experimental} of them stable, ${unexportedBehind(all).length} unexported types`,
 );
 for (const problem of [...budgetProblems(surfaces), ...ambiguityProblems(surfaces)])
   console.log(`  ${problem}`);

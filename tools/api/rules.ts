@@ -7,8 +7,8 @@ const MAX_ROOT_NAMES = 55;
 /** The most names in all. */
 const MAX_NAMES = 350;
 
-/** The largest share of all names that may be experimental. */
-const MAX_EXPERIMENTAL_SHARE = 0.4;
+/** The most stable names. A minor release can promote a name, but only a major one can withdraw it. */
+const MAX_STABLE_NAMES = 180;
 
 /**
  * The most declarations that public signatures may mention although no entry point exports them. The allowance is for
@@ -61,9 +61,8 @@ export function budgetProblems(surfaces: readonly Surface[]): string[] {
   const unexported = unexportedBehind(all).length;
   if (inRoot > MAX_ROOT_NAMES) problems.push(`the root has ${inRoot} names, more than ${MAX_ROOT_NAMES}`);
   if (all.size > MAX_NAMES) problems.push(`the package has ${all.size} names, more than ${MAX_NAMES}`);
-  const experimental = [...all].filter(isExperimental).length;
-  if (experimental > all.size * MAX_EXPERIMENTAL_SHARE)
-    problems.push(`${experimental} of ${all.size} names are experimental, more than two fifths`);
+  const stable = [...all].filter((declaration) => !isExperimental(declaration)).length;
+  if (stable > MAX_STABLE_NAMES) problems.push(`${stable} names are stable, more than ${MAX_STABLE_NAMES}`);
   if (unexported > MAX_UNEXPORTED)
     problems.push(
       `public signatures use ${unexported} types that cannot be imported, more than ${MAX_UNEXPORTED}`,

@@ -25,7 +25,10 @@ export interface Declaration {
   readonly isPublic: boolean;
   /** The declarations that its signature mentions. */
   readonly mentions: Set<Declaration>;
-  /** The subset of `mentions` that occurs outside members marked as experimental. */
+  /**
+   * The subset of `mentions` that occurs outside members marked as experimental. A case of a union cannot carry a tag, so it
+   * is marked by a name that begins with `Experimental`.
+   */
   readonly stableMentions: Set<Declaration>;
   /** The names of its members that are marked as experimental. */
   readonly experimentalMembers: Set<string>;
@@ -148,7 +151,9 @@ class SurfaceReader {
     const mentioned = this.mentionedBy(node);
     if (mentioned && mentioned !== owner) {
       owner.mentions.add(mentioned);
-      if (staysStable) owner.stableMentions.add(mentioned);
+      const isNamedExperimental =
+        ts.isUnionTypeNode(node.parent) && mentioned.name.startsWith('Experimental');
+      if (staysStable && !isNamedExperimental) owner.stableMentions.add(mentioned);
     }
     node.forEachChild((child) => this.visit(child, owner, staysStable));
   }
