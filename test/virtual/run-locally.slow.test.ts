@@ -95,7 +95,6 @@ describe('a local run', () => {
       truths: [],
       adversaries: new Map(),
       network,
-      honestKnown: false,
       baseline: false,
     });
     expect(record.tooDifferent).not.toEqual([]);

@@ -61,7 +61,6 @@ export async function planOnDatasets(
     truths: [null],
     adversaries,
     network: networkOf(options, banks.length),
-    honestKnown: false,
     parameters: { ...setup.parameters, adversaries: assignments.join(',') || 'none' },
     baseline: booleanOption('baseline', options.baseline) ?? true,
     compress: booleanOption('compress', options.compress),

@@ -114,7 +114,6 @@ export async function planOnGeneratedData(
     truths: data.map(({ truth }) => truth),
     adversaries,
     network,
-    honestKnown: true,
     parameters: {
       ...setup.parameters,
       adversaries: named.map(({ name }) => name).join(',') || 'none',
