@@ -10,6 +10,7 @@ import {
   LINK_REFUSALS,
   type LinkStatus,
   type Membership,
+  OWN_TRANSPORT,
   type PeerStatus,
   type PeerTransport,
   type TransportFactory,
@@ -227,7 +228,7 @@ export class SimulatedNetwork {
   ) {}
 
   transportOf(process: SimulatedProcess): TransportFactory {
-    return { links: (membership) => new Endpoint(this, process, membership) };
+    return { [OWN_TRANSPORT]: true, links: (membership) => new Endpoint(this, process, membership) };
   }
 
   /** Cuts or restores the link between two banks, in both directions. */

@@ -10,7 +10,7 @@ import { badOption } from './link-error.js';
 import { LinkTransport } from './link-transport.js';
 import { SharedPort } from './port.js';
 import { TlsEndpoint } from './tls-endpoint.js';
-import type { TransportFactory } from './types.js';
+import { OWN_TRANSPORT, type TransportFactory } from './types.js';
 
 /**
  * A Node.js `Duplex` of bytes, such as a socket. The type names only enough members to tell a `Duplex` from other
@@ -43,7 +43,7 @@ export interface StreamTransport extends TransportFactory {
 
 /**
  * Creates an authenticated and encrypted transport over ordered byte streams that need not be trusted, such as
- * those of a tunnel or a relay. Each pair of banks runs TLS 1.3 (RFC 8446) from end to end, under keys that the
+ * those of a tunnel, a relay or a message broker. Each pair of banks runs TLS 1.3 (RFC 8446) from end to end, under keys that the
  * manifest vouches for. One transport serves one bank.
  *
  * A stream may split and join chunks. If it loses, reorders or alters bytes, the link ends as `corrupted` or
@@ -94,6 +94,7 @@ export function secureTransport(options: {
     },
   });
   return {
+    [OWN_TRANSPORT]: true,
     links: (membership) => new LinkTransport(port, membership),
     accept(stream, origin = 'unknown') {
       expectByteStream(stream);

@@ -6,7 +6,7 @@ import { linkLimits } from './limits.js';
 import { badOption, linkError } from './link-error.js';
 import { LinkTransport } from './link-transport.js';
 import { SharedPort } from './port.js';
-import type { Membership, TcpOptions, TcpTransport } from './types.js';
+import { type Membership, OWN_TRANSPORT, type TcpOptions, type TcpTransport } from './types.js';
 
 /**
  * The length of the TCP accept queue, subject to the system's own limit. When the queue is full, the system
@@ -62,6 +62,7 @@ export function tcpTransport(open: OpenTcp, options: TcpOptions): TcpTransport {
       }),
   });
   return {
+    [OWN_TRANSPORT]: true,
     links(membership) {
       const links = new LinkTransport(port, membership);
       if (membership.dial !== false) refuseMisspeltPeer(addresses, membership);

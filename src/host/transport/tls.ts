@@ -18,7 +18,7 @@ import type { TcpOptions, TcpTransport } from './types.js';
  *
  * // Pass this to `openBank`, `openReplica` or `openDecisions`.
  * const transport = tlsTransport({ listen: '0.0.0.0:7400', peers: { south: 'south.example:7400' } });
- * console.log(typeof transport.links); // function
+ * console.log(typeof transport.setPeers); // function
  * ```
  * @category Transports
  * @stable

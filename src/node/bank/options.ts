@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import { OWN_TRANSPORT } from '../../host/transport/types.js';
 import { usageError } from '../../system/errors.js';
 import { formatJsonPath } from '../../system/json-position.js';
 import { strictSection } from '../service/config.js';
@@ -7,11 +8,7 @@ import type { OpenBankOptions } from './types.js';
 const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null;
 
-/** Returns the schema of an optional object that has these methods. */
-const withMethods = (names: readonly string[], message: string) =>
-  v.optional(
-    v.custom((value) => isObject(value) && names.every((name) => typeof value[name] === 'function'), message),
-  );
+const LOG_LEVELS = ['debug', 'info', 'warn', 'error'];
 
 const optionsSchema = strictSection({
   config: v.custom(
@@ -26,12 +23,19 @@ const optionsSchema = strictSection({
   ),
   records: v.optional(v.function('must be a function, which is called for each run')),
   reconcileFunction: v.optional(v.unknown()),
-  transport: withMethods(['links'], 'must be a transport, such as secureTransport returns'),
+  transport: v.optional(
+    v.custom(
+      (transport) => isObject(transport) && OWN_TRANSPORT in transport,
+      'must come from tlsTransport or secureTransport',
+    ),
+  ),
   password: v.optional(v.pipe(v.string('must be a string'), v.nonEmpty('must not be empty'))),
   pin: v.optional(v.pipe(v.string('must be a string'), v.nonEmpty('must not be empty'))),
-  logger: withMethods(
-    ['debug', 'info', 'warn', 'error'],
-    'must have the methods debug, info, warn and error',
+  logger: v.optional(
+    v.custom(
+      (logger) => isObject(logger) && LOG_LEVELS.every((level) => typeof logger[level] === 'function'),
+      'must have the methods debug, info, warn and error',
+    ),
   ),
   onError: v.optional(v.function('must be a function')),
   writeAheadLog: v.optional(v.picklist(['new', 'lost'], 'must be new or lost')),

@@ -9,12 +9,8 @@ import {
   parseAddress,
   tcpTransport,
 } from '../../../src/host/transport/tcp.js';
-import {
-  type LinkLimits,
-  type Membership,
-  type PeerTransport,
-  tlsTransport,
-} from '../../../src/node/index.js';
+import type { PeerTransport } from '../../../src/host/transport/types.js';
+import { type LinkLimits, type Membership, tlsTransport } from '../../../src/node/index.js';
 import { transportConformance } from './conformance/conformance.js';
 import { Harness } from './conformance/harness.js';
 import type { CreateTcp } from './conformance/tcp-network.js';

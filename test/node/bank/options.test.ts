@@ -26,7 +26,7 @@ describe('openBank refuses', () => {
     [{ records: ROWS }, 'options.records must be a function'],
     [{ config: new URL('file:///node.json') }, 'options.config must be the path'],
     [{ schema: { name: 'x' } }, 'options.schema must come from defineSchema'],
-    [{ transport: { send() {} } }, 'options.transport must be a transport'],
+    [{ transport: { links() {} } }, 'options.transport must come from tlsTransport or secureTransport'],
     [{ logger: console.log }, 'options.logger must have the methods'],
     [{ writeAheadLog: 'init' }, 'options.writeAheadLog must be new or lost'],
   ])('the option %o', async (options, message) => {

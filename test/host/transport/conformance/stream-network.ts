@@ -22,7 +22,7 @@ export function streamNetwork(createCarrier: CreateCarrier): TestNetwork {
   return {
     transport({ peers, limits }) {
       const changes = new EventEmitter();
-      const { links, accept } = secureTransport({
+      const { accept, ...transport } = secureTransport({
         limits,
         async connect(bank, signal) {
           while (!peers[bank]) await once(changes, 'peers', { signal });
@@ -30,7 +30,7 @@ export function streamNetwork(createCarrier: CreateCarrier): TestNetwork {
         },
       });
       return {
-        links,
+        ...transport,
         address: listen(accept),
         setPeers(addresses) {
           peers = addresses;
