@@ -1,12 +1,12 @@
 // The options with which `simulate` and `sweep` choose the adversaries and the network.
 import type { Command } from 'commander';
-import type { AdversaryName } from '../sim/adversaries/adversaries.js';
+import type { BuiltInName } from '../sim/adversaries/adversaries.js';
 import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../sim/network/presets.js';
 import { choice, wholeNumber } from './options.js';
 
 /** The parsed options. The library checks the names of the strategies. */
 export interface ScenarioFlags {
-  readonly adversary?: readonly AdversaryName[];
+  readonly adversary?: readonly BuiltInName[];
   readonly network: NetworkPreset;
   readonly latency?: number;
 }

@@ -69,7 +69,7 @@ export { hash } from './public/hash.js';
  * console.log(mnemonic.split(' ').length, secrets.isErased); // 24 true
  * ```
  * @category Keys and signatures
- * @stable
+ * @experimental
  */
 export * as keys from './public/keys.js';
 /**
@@ -137,12 +137,12 @@ export * as shamir from './public/shamir.js';
  * console.log(slices.reconstruct(terms, header, dealt.slice(2)).join()); // 1,2,3
  * ```
  * @category Splitting data
- * @stable
+ * @experimental
  */
 export * as slices from './public/slices.js';
 /**
  * A verifiable random function, ECVRF-EDWARDS25519-SHA512-ELL2 of RFC 9381, and the leader election that Concordat
- * builds on it.
+ * builds on it. The election is experimental.
  *
  * @example
  * ```ts

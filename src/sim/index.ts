@@ -34,7 +34,11 @@ export type { BreakEven, SweepPoint, SweepResult, SweepRow } from '../report/mod
 export type { ProofCost } from '../virtual/epoch-record.js';
 export type { NetworkModel, Partition } from '../virtual/network.js';
 export type { Random } from '../virtual/random.js';
-export { type AdversaryName, adversaries } from './adversaries/adversaries.js';
+export {
+  type AdversaryName,
+  adversaries,
+  type ExperimentalAdversaryName,
+} from './adversaries/adversaries.js';
 export {
   type AdversarialSend,
   type Adversary,

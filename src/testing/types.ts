@@ -10,7 +10,7 @@ import type { BankHandle, CompleteEpoch, OpenBankOptions, OwnRecords } from '../
 import type { Logger } from '../node/service/logger.js';
 import type { RecordsRequest } from '../node/service/records-function.js';
 import type { StateMachine } from '../replication/core/operations/state-machine.js';
-import type { AdversaryName } from '../sim/adversaries/adversaries.js';
+import type { AdversaryName, ExperimentalAdversaryName } from '../sim/adversaries/adversaries.js';
 import type { Adversary } from '../sim/adversaries/adversary.js';
 
 /**
@@ -129,7 +129,7 @@ export interface TestConsortium<S extends Schema = Schema, Name extends string =
    * Lets a bank attack the epochs from now on, with a strategy of `concordat/sim`. It stays honest in the OPRF and the other jobs.
    * @throws `ADVERSARY_UNKNOWN`; `OPTION_INVALID` if only `simulate` can run the strategy, or the banks run no epochs
    */
-  makeByzantine(bank: Name, adversary: AdversaryName | Adversary): void;
+  makeByzantine(bank: Name, adversary: AdversaryName | ExperimentalAdversaryName | Adversary): void;
   /**
    * Replaces the manifest before the next epoch, with the consent of all operators, and starts the banks that join. A
    * consortium with a table must have sealed an epoch under its present manifest.

@@ -43,47 +43,62 @@ export function xoshiro128(state: Uint32Array): () => number {
  * @category Adversaries
  * @stable
  */
-export class Random {
+export interface Random {
+  /**
+   * Returns an independent stream for one purpose. It depends only on this generator's seed and on `label`,
+   * so adding a draw in one place changes nothing elsewhere. The same label gives the same stream again.
+   */
+  fork(label: string): Random;
+  /** Returns a number in [0, 1) with 53 random bits. */
+  next(): number;
+  /**
+   * Returns true with the given probability. It consumes one draw whatever the probability is.
+   * @param probability from 0 (never) to 1 (always)
+   */
+  chance(probability: number): boolean;
+  /**
+   * Returns a uniform integer from 0 to `bound` − 1, by rejection sampling.
+   * @param bound 1 to 2^53 − 1
+   * @throws `RANDOM_BOUND_INVALID`
+   */
+  int(bound: number): number;
+  /**
+   * Returns random bytes.
+   * @param length 0 to 2^32 − 1
+   * @throws `RANDOM_BOUND_INVALID`
+   */
+  bytes(length: number): Uint8Array;
+  /** Returns a uniformly shuffled copy of `items` (Fisher-Yates). */
+  shuffle<T>(items: readonly T[]): T[];
+  /**
+   * Returns one of the items, uniformly.
+   * @throws `RANDOM_NOTHING_TO_PICK` if there are none
+   */
+  pick<T>(items: readonly T[]): T;
+}
+
+class SeededRandom implements Random {
   readonly #key: Uint8Array;
   readonly #uint32: () => number;
 
-  /**
-   * Creates a generator.
-   * @param seed a safe integer, a text or bytes; the number 1 and the text "1" are different seeds
-   * @throws `RANDOM_SEED_INVALID` for a number that is not a safe integer
-   */
   constructor(seed: number | string | Uint8Array) {
     this.#key = seedKey(seed);
     const view = new DataView(this.#key.buffer, this.#key.byteOffset);
     this.#uint32 = xoshiro128(Uint32Array.from([0, 4, 8, 12], (offset) => view.getUint32(offset)));
   }
 
-  /**
-   * Returns an independent stream for one purpose. It depends only on this generator's seed and on `label`,
-   * so adding a draw in one place changes nothing elsewhere. The same label gives the same stream again.
-   */
   fork(label: string): Random {
-    return new Random(hash('simulation', utf8('fork'), this.#key, utf8(label)));
+    return new SeededRandom(hash('simulation', utf8('fork'), this.#key, utf8(label)));
   }
 
-  /** Returns a number in [0, 1) with 53 random bits. */
   next(): number {
     return this.#uint53() / 2 ** 53;
   }
 
-  /**
-   * Returns true with the given probability. It consumes one draw whatever the probability is.
-   * @param probability from 0 (never) to 1 (always)
-   */
   chance(probability: number): boolean {
     return this.next() < probability;
   }
 
-  /**
-   * Returns a uniform integer from 0 to `bound` − 1, by rejection sampling.
-   * @param bound 1 to 2^53 − 1
-   * @throws `RANDOM_BOUND_INVALID`
-   */
   int(bound: number): number {
     if (!Number.isSafeInteger(bound) || bound < 1) boundError('bound', bound);
     const small = bound <= 2 ** 32;
@@ -95,11 +110,6 @@ export class Random {
     }
   }
 
-  /**
-   * Returns random bytes.
-   * @param length 0 to 2^32 − 1
-   * @throws `RANDOM_BOUND_INVALID`
-   */
   bytes(length: number): Uint8Array {
     if (!Number.isSafeInteger(length) || length < 0 || length >= 2 ** 32) boundError('length', length);
     const out = new Uint8Array(length);
@@ -110,7 +120,6 @@ export class Random {
     return out;
   }
 
-  /** Returns a uniformly shuffled copy of `items` (Fisher-Yates). */
   shuffle<T>(items: readonly T[]): T[] {
     const out = [...items];
     for (let i = out.length - 1; i > 0; i--) {
@@ -120,10 +129,6 @@ export class Random {
     return out;
   }
 
-  /**
-   * Returns one of the items, uniformly.
-   * @throws `RANDOM_NOTHING_TO_PICK` if there are none
-   */
   pick<T>(items: readonly T[]): T {
     if (items.length === 0)
       throw new ConcordatError<RandomError>(
@@ -138,6 +143,13 @@ export class Random {
     return high * 2 ** 32 + this.#uint32();
   }
 }
+
+/**
+ * Creates a generator. The seed is a safe integer, a text or bytes; the number 1 and the text "1" are different seeds.
+ * @throws `RANDOM_SEED_INVALID` for a number that is not a safe integer
+ * @internal
+ */
+export const Random: new (seed: number | string | Uint8Array) => Random = SeededRandom;
 
 /**
  * Hashes a seed to 32 bytes. The seed's type is hashed too, so that a text never collides with a number or

@@ -175,6 +175,51 @@ it('lets a project import the types of explanations, changes and loggers, typed 
   expect(typeErrors(project, [project.write('named-types.ts', program)], OWN_FILES_ONLY)).toEqual([]);
 });
 
+it('accepts only its own transports for a bank, and hides what is not promised', () => {
+  const program = `
+    import type { Schema } from 'concordat';
+    import type { keys } from 'concordat/crypto';
+    import * as node from 'concordat/node';
+    import { type AdversaryName, type ExperimentalAdversaryName, simulate } from 'concordat/sim';
+
+    const config = 'node.json';
+    const tls = node.tlsTransport({ listen: '127.0.0.1:0', peers: {} });
+    declare const streams: ReturnType<typeof node.secureTransport>;
+    declare const replica: node.OpenReplicaOptions;
+    for (const transport of [tls, streams]) {
+      void node.openBank({ config, transport });
+      void node.openReplica({ ...replica, transport });
+    }
+
+    const handWritten = { links: (): never => { throw new Error(); } };
+    void node.openReplica({ ...replica, transport: handWritten });
+    // @ts-expect-error: a bank takes no transport of whole messages.
+    void node.openBank({ config, transport: handWritten });
+    // @ts-expect-error: this one is no exception.
+    void node.openBank({ config, transport: node.localTransport() });
+    // @ts-expect-error: the type has a member that no program can name.
+    const empty: node.TransportFactory = {};
+    // @ts-expect-error: a class cannot have that member either.
+    class Own implements node.TransportFactory { links = handWritten.links; }
+    // @ts-expect-error: the inside of a transport is hidden.
+    void tls.links;
+
+    declare const secrets: keys.BankSecrets;
+    const members: Record<keyof typeof secrets, true> = { erase: true, isErased: true };
+    // @ts-expect-error: it follows from the key and the fields.
+    type Indexes = Schema['keyIndexes'];
+
+    const stable: Record<AdversaryName, true> = {
+      silent: true, falsify: true, equivocate: true, withdraw: true, 'greedy-guesser': true,
+    };
+    const experimental: ExperimentalAdversaryName = 'flood';
+    void simulate({ adversaries: ['silent', experimental] });
+    // @ts-expect-error: no strategy has this name.
+    void simulate({ adversaries: ['flod'] });
+  `;
+  expect(typeErrors(project, [project.write('opaque-types.ts', program)], OWN_FILES_ONLY)).toEqual([]);
+});
+
 it('type-checks the programs of the tutorials in a project on Node.js that resolves as a bundler does', () => {
   const files = snippets()
     .filter(({ place }) => /^docs.tutorials/.test(place))

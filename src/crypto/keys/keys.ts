@@ -48,8 +48,6 @@ export const KEY_PATHS = {
 
 /**
  * A bank's five secret keys as plain bytes, 32 each. Unlike {@link BankSecrets}, such an object is not safe to log.
- *
- * @stable
  */
 export interface SecretBytes {
   /** The BLS12-381 secret key. */
@@ -80,19 +78,15 @@ const redacted = 'BankSecrets [redacted]';
 const PURPOSES = Object.keys(KEY_PATHS) as readonly (keyof SecretBytes)[];
 
 /**
- * A bank's secret keys, 32 bytes each. They are held in private fields, so JSON, string conversion,
+ * A bank's secret keys, which a program can only pass on and erase. They are held in private fields, so JSON, string conversion,
  * spreading, structured cloning and Node's inspector do not reveal them, and logging a bank's state is safe.
  *
- * Each getter returns a copy that the caller may erase. {@link BankSecrets.use} erases its copy
- * automatically, and {@link BankSecrets.erase} erases the secrets and all copies that the getters returned.
- *
  * Erasure is best effort: the garbage collector copies objects and does not clear freed memory, and strings
- * and bigints cannot be overwritten. Any code in the same process can call the getters, including an
- * inspector that is configured to do so.
+ * and bigints cannot be overwritten. Other code in the same process can still read the keys.
  *
- * @stable
+ * @experimental
  */
-export class BankSecrets implements SecretBytes {
+export class BankSecrets {
   readonly #bytes: SecretBytes;
   /**
    * Weak references to the copies that getters returned and to the objects of `alsoErase`, so that `erase`
@@ -108,6 +102,7 @@ export class BankSecrets implements SecretBytes {
   /**
    * Copies the given secrets.
    * @throws `BytesError` if a secret is not 32 bytes, or `ArgumentError`.
+   * @internal
    */
   constructor(secrets: SecretBytes) {
     expectObject(secrets, 'secrets');
@@ -155,6 +150,7 @@ export class BankSecrets implements SecretBytes {
    * Calls `use` with a copy of a secret and returns its result. The copy is erased when `use` returns or
    * throws, so `use` must not keep it or be asynchronous.
    * @throws `KEYS_ERASED`, `KEYS_PURPOSE_UNKNOWN`, an `ARGUMENT_…` code, and any error of `use`.
+   * @internal
    */
   use<T>(purpose: keyof SecretBytes, use: (secret: Uint8Array) => T): T {
     expectFunction(use, 'use');
@@ -177,7 +173,7 @@ export class BankSecrets implements SecretBytes {
   }
 
   /**
-   * Erases the secrets, every copy that a getter returned, and the keys that the library derived from
+   * Erases the secrets, and the copies and keys that the library derived from
    * them. Later access throws. Call it last, because copies that are still in use become
    * zeros. It cannot reach copies of copies, or those held by libraries and the runtime. A second call does
    * nothing.
@@ -233,36 +229,39 @@ export class BankSecrets implements SecretBytes {
     return copyBytes(this.#bytes[purpose]);
   }
 
-  /** The BLS12-381 secret key. If derived from a mnemonic, it is a big-endian scalar in [1, r). */
+  // Each getter returns a copy, which the caller may erase, and which `erase` reaches too.
+
+  /** @internal The BLS12-381 secret key. If derived from a mnemonic, it is a big-endian scalar in [1, r). */
   get bls(): Uint8Array {
     return this.#trackedCopy('bls');
   }
 
-  /** Ed25519 secret key (RFC 8032). */
+  /** @internal Ed25519 secret key (RFC 8032). */
   get identity(): Uint8Array {
     return this.#trackedCopy('identity');
   }
 
-  /** ECVRF secret key (RFC 9381, edwards25519). */
+  /** @internal ECVRF secret key (RFC 9381, edwards25519). */
   get vrf(): Uint8Array {
     return this.#trackedCopy('vrf');
   }
 
-  /** X25519 secret key (RFC 7748), clamped where it is used. */
+  /** @internal X25519 secret key (RFC 7748), clamped where it is used. */
   get x25519(): Uint8Array {
     return this.#trackedCopy('x25519');
   }
 
-  /** The vault key, from which the bank derives blinding factors and other secrets. It has no public key. */
+  /** @internal The vault key, from which the bank derives blinding factors and other secrets. It has no public key. */
   get vault(): Uint8Array {
     return this.#trackedCopy('vault');
   }
 
-  /** Returns a placeholder, so that JSON never contains the secrets. */
+  /** @internal Returns a placeholder, so that JSON never contains the secrets. */
   toJSON(): string {
     return redacted;
   }
 
+  /** @internal */
   toString(): string {
     return redacted;
   }
@@ -274,7 +273,7 @@ export class BankSecrets implements SecretBytes {
 
 /**
  * The public keys that a bank publishes in the manifest.
- * @stable
+ * @experimental
  */
 export interface BankPublicKeys {
   /** The BLS key: a compressed point of G1, 48 bytes. */

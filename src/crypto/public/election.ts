@@ -12,7 +12,7 @@ import { domainBytes, expectInteger, expectOptions, findRepeat } from './argumen
 
 /**
  * The terms of an election. Every party must use the same ones, with the keys in the same order.
- * @stable
+ * @experimental
  */
 export interface ElectionOptions {
   /** The name of your application and purpose, 1 to 255 bytes in UTF-8, such as `example.org/leaders/1`. */
@@ -36,7 +36,7 @@ export interface ElectionOptions {
  * thus choose among k known draws and one unknown. The seeds are therefore no unbiased random beacon.
  *
  * The parties must agree, for example through a quorum certificate, on the view that completes a round.
- * @stable
+ * @experimental
  */
 export interface Election {
   /** The number of completed rounds. */
@@ -97,7 +97,7 @@ const stateCodec = struct({
  * const proof = second.prove(pairs[second.leader]!.secretKey);
  * console.log(second.view, second.next(proof)?.round); // 1 1
  * ```
- * @stable
+ * @experimental
  */
 export function startElection(options: ElectionOptions): Election {
   const { domain } = expectOptions(options, ['domain', 'publicKeys', 'seed']);

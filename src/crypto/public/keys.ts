@@ -9,7 +9,7 @@ import * as derivation from '../keys/keys.js';
 import { expectOptions } from './arguments.js';
 import { randomBytes } from './random.js';
 
-export type { BankPublicKeys, BankSecrets, SecretBytes } from '../keys/keys.js';
+export type { BankPublicKeys, BankSecrets } from '../keys/keys.js';
 
 /**
  * Generates a BIP-39 mnemonic of 24 English words. Use it for one bank and nothing else: an Ethereum validator
@@ -24,7 +24,7 @@ export type { BankPublicKeys, BankSecrets, SecretBytes } from '../keys/keys.js';
  * const mnemonic = keys.generateMnemonic();
  * console.log(mnemonic.split(' ').length); // 24
  * ```
- * @stable
+ * @experimental
  */
 export function generateMnemonic(entropy?: Uint8Array): string {
   if (entropy !== undefined)
@@ -52,7 +52,7 @@ export function generateMnemonic(entropy?: Uint8Array): string {
  * }
  * console.log(secrets.isErased); // true
  * ```
- * @stable
+ * @experimental
  */
 export function deriveSecrets(mnemonic: string, passphrase = ''): BankSecrets {
   return derivation.deriveSecrets(derivation.expectRandomMnemonic(mnemonic), passphrase);
@@ -76,7 +76,7 @@ export function deriveSecrets(mnemonic: string, passphrase = ''): BankSecrets {
  * writeFileSync('keystore.json', keystore, { mode: 0o600, flag: 'wx' });
  * console.log(JSON.parse(keystore).crypto.kdf.function); // scrypt
  * ```
- * @stable
+ * @experimental
  */
 export function createKeystore(
   mnemonic: string,
@@ -113,7 +113,7 @@ export function createKeystore(
  * }
  * console.log(secrets.isErased); // true
  * ```
- * @stable
+ * @experimental
  */
 export function openKeystore(
   keystore: string,

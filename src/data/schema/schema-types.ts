@@ -92,7 +92,7 @@ export interface Schema<Types extends SchemaTypes = SchemaTypes> {
   readonly partition?: SchemaPartition;
   /** The settings for breaks. They are omitted if the defaults apply. */
   readonly breaks?: BreakPolicy;
-  /** The index in `fields` of each key field, in the order of `key`. */
+  /** @internal The index in `fields` of each key field, in the order of `key`. */
   readonly keyIndexes: readonly number[];
   /** The SHA-256 digest of the canonical bytes in the hash domain `schema`, 32 bytes. */
   readonly digest: Uint8Array;

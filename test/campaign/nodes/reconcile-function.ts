@@ -1,14 +1,14 @@
 /** The reconcile function of a campaign of nodes. With one, every bank holds its own value for one more key. */
 
 import type { ReconcileFunction } from '../../../src/data/outcome/reconcile-function.js';
-import type { AdversaryName } from '../../../src/sim/adversaries/adversaries.js';
+import type { BuiltInName } from '../../../src/sim/adversaries/adversaries.js';
 import { Random } from '../../../src/virtual/random.js';
 import { DELTA, type NodeScenario } from './scenario.js';
 import { DISPUTED_KEY, resolvedValueOf } from './tables.js';
 
 export const FUNCTION_TERMS = { name: 'campaign', version: 1, timeLimitMs: 15 * DELTA };
 
-const STRATEGIES: readonly AdversaryName[] = [
+const STRATEGIES: readonly BuiltInName[] = [
   'withhold-resolution',
   'double-sign-resolution',
   'forge-resolution',

@@ -1,7 +1,7 @@
 /** The scenarios of the campaign of whole nodes. Times are milliseconds after all nodes have first started. */
 
 import type { Profile } from '../../../src/consortium/manifest/parameters.js';
-import type { AdversaryName } from '../../../src/sim/adversaries/adversaries.js';
+import type { BuiltInName } from '../../../src/sim/adversaries/adversaries.js';
 import type { ManifestChange } from '../../../src/testing/types.js';
 import { Random } from '../../../src/virtual/random.js';
 import type { DeadEnd } from './dead-end.js';
@@ -10,7 +10,7 @@ export const DELTA = 200;
 /** The time between two epochs. */
 export const PERIOD_MS = 4000;
 
-const STRATEGIES: readonly AdversaryName[] = [
+const STRATEGIES: readonly BuiltInName[] = [
   'silent',
   'equivocate',
   'double-vote',
@@ -26,7 +26,7 @@ const STRATEGIES: readonly AdversaryName[] = [
 ];
 
 /** The strategies against the OPRF that need no more than a node's links. */
-const OPRF_STRATEGIES: readonly AdversaryName[] = ['bad-server', 'old-key', 'false-oprf-element'];
+const OPRF_STRATEGIES: readonly BuiltInName[] = ['bad-server', 'old-key', 'false-oprf-element'];
 
 /** One fault at one bank. It lasts from `atMs` for `forMs`. */
 export type Fault = { readonly bank: string; readonly atMs: number; readonly forMs: number } & FaultKind;
@@ -62,7 +62,7 @@ export interface NodeScenario {
   readonly slowLinks?: { readonly bytesPerSecond: number; readonly extraRows: number } | undefined;
   /** The amount by which each bank's wall clock is ahead. */
   readonly skewsMs: readonly number[];
-  readonly byzantine: { readonly bank: string; readonly strategy: AdversaryName | 'forge-stop' } | null;
+  readonly byzantine: { readonly bank: string; readonly strategy: BuiltInName | 'forge-stop' } | null;
   /** The honest bank that has a wrong value in epoch 1, if any. */
   readonly mistaken: string | null;
   /** A reconcile function that takes `afterMs`, and has a fault at some banks. */

@@ -13,7 +13,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { keyIdUnder } from '../../../src/data/sketch/sketch-key.js';
 import { reconcile } from '../../../src/index.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { type AdversaryName, adversaries } from '../../../src/sim/adversaries/adversaries.js';
+import { adversaries, type BuiltInName } from '../../../src/sim/adversaries/adversaries.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
@@ -32,7 +32,7 @@ const SECRET = { id: 'secret', text: 'paid', cents: 48_151_623n };
 
 interface Plan {
   /** The strategy of the f thieves. Without one, they follow the protocol. */
-  readonly strategy?: AdversaryName;
+  readonly strategy?: BuiltInName;
   /** Whether the thieves come last in the order of leaders, instead of first. */
   readonly leadsLast?: boolean;
   /** Whether f + 1 honest banks hold the secret, instead of f. */
