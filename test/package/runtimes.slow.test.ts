@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { reservePort } from '../ports.js';
 import { onDemandCases, ordinaryCases, runningCases } from '../protocol/seal/audit-cases.js';
 import { Installed } from './installed.js';
 
@@ -11,6 +12,7 @@ const RUNTIMES = [
   { name: 'Node.js 24', variable: 'NODE24_BIN', version: /^Node\.js 24\./, args: [] },
   { name: 'Deno', variable: 'DENO_BIN', version: /^Deno /, args: ['run', '--allow-all'] },
   { name: 'Bun', variable: 'BUN_BIN', version: /^Bun /, args: ['--no-install'] },
+  { name: 'Bun 1.3', variable: 'OLD_BUN_BIN', version: /^Bun 1\.3\./, args: ['--no-install'] },
 ];
 
 /** Reconciles four datasets with a disputed key under both profiles, verifies the seals, and simulates an attack. */
@@ -71,9 +73,13 @@ const program = project.write(
   `${RECONCILING}\nconsole.log(JSON.stringify({ runtime, seals, simulated, results: ${runningCases(cases)} }));`,
 );
 
-async function outputOf(executable: string, args: readonly string[] = []): Promise<Output> {
+async function outputOf<T = Output>(
+  executable: string,
+  args: readonly string[] = [],
+  main = [program],
+): Promise<T> {
   const env = { ...process.env, DENO_NO_UPDATE_CHECK: '1' };
-  const { stdout } = await promisify(execFile)(executable, [...args, program], {
+  const { stdout } = await promisify(execFile)(executable, [...args, ...main], {
     cwd: project.directory,
     env,
   });
@@ -107,3 +113,67 @@ it.for(RUNTIMES)(
     expect(results).toMatchObject(cases.map(({ expected }) => expected));
   },
 );
+
+/** Creates two banks at the addresses in its arguments, and seals an epoch over TLS. */
+const RUNNING_BANKS = `
+import { mkdtempSync } from 'node:fs';
+import { defineSchema } from 'concordat';
+import { createConsortium, createKeys, openBank } from 'concordat/node';
+
+const schema = defineSchema({ name: 'ids', version: 1, absence: 'vote', key: ['id'], fields: { id: { type: 'integer' } } });
+const folder = mkdtempSync('banks-');
+const password = 'only for this test';
+const own = (bank) => ({ bank, folder: folder + '/' + bank, password });
+const banks = [];
+for (const [i, bank] of ['north', 'south'].entries())
+  banks.push({ bank, address: process.argv[2 + i], fingerprint: await createKeys({ ...own(bank), kdfCost: 10 }) });
+const documents = new Map();
+const exchange = { put: (name, text) => documents.set(name, text), get: (name) => documents.get(name) };
+const shared = { exchange, attempt: 'first', banks, schema, terms: { profile: 'shared' } };
+const states = await Promise.all(
+  banks.map(async ({ bank }) => {
+    const { config } = await createConsortium({ ...own(bank), ...shared });
+    const handle = await openBank({ config, password, records: () => [{ id: 1 }] });
+    return { handle, state: (await handle.result(await handle.requestEpoch())).state };
+  }),
+);
+await Promise.all(states.map(({ handle }) => handle.close()));
+console.log(JSON.stringify(states.map(({ state }) => state)));
+`;
+
+it.for(RUNTIMES.filter(({ name }) => name === 'Deno' || name === 'Bun'))(
+  '$name runs banks that link over TLS and seal an epoch',
+  async ({ name, variable, args }, { skip }) => {
+    const executable = process.env[variable];
+    if (!executable) return skip(`needs ${name}: name its program in ${variable}`);
+    const addresses = [await reservePort(), await reservePort()].map((port) => `127.0.0.1:${port}`);
+    const main = [project.write('banks.mjs', RUNNING_BANKS), ...addresses];
+    expect(await outputOf(executable, args, main)).toEqual(['complete', 'complete']);
+  },
+);
+
+const OPENING = `
+import { openBank, secureTransport, tlsTransport } from 'concordat/node';
+
+const calls = [
+  () => openBank({ config: 'node.json' }),
+  async () => tlsTransport({ listen: '127.0.0.1:0', peers: {} }),
+  async () => secureTransport({ connect() {} }),
+];
+console.log(JSON.stringify(await Promise.all(calls.map((call) => call().catch(({ code }) => code)))));
+`;
+
+it('Bun 1.3 is refused by a bank, by both transports and by the command', async ({ skip }) => {
+  const executable = process.env.OLD_BUN_BIN;
+  if (!executable) return skip('needs Bun 1.3: name its program in OLD_BUN_BIN');
+  const codes = await outputOf(executable, ['--no-install'], [project.write('opening.mjs', OPENING)]);
+  expect(codes).toEqual(['LINK_RUNTIME', 'LINK_RUNTIME', 'LINK_RUNTIME']);
+  project.write('node.json', '{}');
+  for (const command of [['node'], ['node', 'check']]) {
+    const main = [`${project.root}/dist/cli/main.js`, ...command, '--config', 'node.json'];
+    await expect(outputOf(executable, ['--no-install'], main)).rejects.toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('Use Node.js, or Bun 1.4.4 or later.'),
+    });
+  }
+});

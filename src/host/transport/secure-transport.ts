@@ -9,6 +9,7 @@ import { type LinkLimits, linkLimits } from './limits.js';
 import { badOption } from './link-error.js';
 import { LinkTransport } from './link-transport.js';
 import { SharedPort } from './port.js';
+import { expectTlsRuntime } from './runtime.js';
 import { TlsEndpoint } from './tls-endpoint.js';
 import { OWN_TRANSPORT, type TransportFactory } from './types.js';
 
@@ -48,7 +49,7 @@ export interface StreamTransport extends TransportFactory {
  *
  * A stream may split and join chunks. If it loses, reorders or alters bytes, the link ends as `corrupted` or
  * times out, and a new stream resumes it. Whoever carries the streams sees sizes and timing, and can cut any link.
- * @throws `LINK_OPTION`
+ * @throws `LINK_OPTION`, `LINK_RUNTIME`
  * @example
  * ```ts
  * import { connect, createServer } from 'node:net';
@@ -75,6 +76,7 @@ export function secureTransport(options: {
    */
   readonly limits?: Partial<LinkLimits> | undefined;
 }): StreamTransport {
+  expectTlsRuntime();
   if (typeof options?.connect !== 'function') throw badOption('connect', 'must be a function');
   let running: { readonly tls: TlsEndpoint; readonly announce: Accept } | null = null;
   const port = new SharedPort({

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import type { AddressInfo, Socket } from 'node:net';
 import type { InboundConnection } from './connection-provider.js';
+import { expectTlsRuntime } from './runtime.js';
 import { BACKLOG, callerAt, formatAddress, type OpenTcp, parseAddress, tcpTransport } from './tcp.js';
 import { TlsEndpoint } from './tls-endpoint.js';
 import type { TcpOptions, TcpTransport } from './types.js';
@@ -11,7 +12,7 @@ import type { TcpOptions, TcpTransport } from './types.js';
  * opened before its links start.
  *
  * It does not work through a proxy that terminates TLS, and does not hide the sizes or timing of messages.
- * @throws `LINK_OPTION`
+ * @throws `LINK_OPTION`, `LINK_RUNTIME`
  * @example
  * ```ts
  * import { tlsTransport } from 'concordat/node';
@@ -24,6 +25,7 @@ import type { TcpOptions, TcpTransport } from './types.js';
  * @stable
  */
 export function tlsTransport(options: TcpOptions): TcpTransport {
+  expectTlsRuntime();
   return tcpTransport(openTls, options);
 }
 
