@@ -32,13 +32,21 @@ process.once('SIGINT', () => stopping.abort());
 
 // The members have no addresses, so each bank's program must pass a transport.
 const members = [];
-for (const bank of names) members.push({ bank, fingerprint: await createKeys({ ...own(bank), kdfCost: 10 }) });
+for (const bank of names)
+  members.push({ bank, fingerprint: await createKeys({ ...own(bank), kdfCost: 10 }) });
 const documents = new Map();
 const exchange = { put: (name, text) => documents.set(name, text), get: (name) => documents.get(name) };
 
 async function start(name) {
-  const terms = { profile: 'guarded', delta: 1000 };
-  const { config } = await createConsortium({ ...own(name), exchange, attempt: 'trial', banks: members, schema, terms });
+  const terms = { profile: 'guarded' };
+  const { config } = await createConsortium({
+    ...own(name),
+    exchange,
+    attempt: 'trial',
+    banks: members,
+    schema,
+    terms,
+  });
   const broker = mqttTransport(name, url, { username: name });
   const bank = await openBank({
     config,

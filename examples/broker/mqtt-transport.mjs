@@ -90,11 +90,14 @@ export function mqttTransport(bank, url, options = {}) {
   const client = connect(url, { ...options, resubscribe: false, reconnectOnConnackError: true });
   /** The open streams, by `PEER/STREAM`. */
   const streams = new Map();
+  /** The streams that have ended while the broker was away. Their other ends may still be open. */
+  const unsentCloses = [];
   let isSubscribed = false;
   let problem = 'it has not answered';
 
   function publish(peer, id, kind, number = 0, payload = '') {
     if (isSubscribed) client.publish(`concordat/${peer}/${self}/${id}/${kind}/${number}`, payload);
+    else if (kind === 'close') unsentCloses.push([peer, id]);
   }
 
   function addStream(peer, id) {
@@ -125,6 +128,7 @@ export function mqttTransport(bank, url, options = {}) {
     client.subscribe(`concordat/${self}/#`, (error) => {
       isSubscribed = !error;
       problem = error?.message ?? 'it has closed the connection';
+      for (const [peer, id] of unsentCloses.splice(0)) publish(peer, id, 'close');
     });
   });
   client.on('error', (error) => {
