@@ -116,6 +116,11 @@ describe('simulate', () => {
 });
 
 describe('a custom adversary', () => {
+  it('controls the only bank that is not honest, also on the datasets of a user', async () => {
+    const { report } = await simulate({ ...own, adversaries: { b: adversaries.silent } });
+    expect(report.perBank.filter((bank) => !bank.honest).map(({ id }) => id)).toEqual(['b']);
+  });
+
   it('knows every built-in strategy and type of message by its name', () => {
     expect(Object.values(adversaries).map(({ name }) => name)).toEqual(Object.keys(adversaries));
     expectTypeOf<ProtocolMessageType>().toEqualTypeOf<MessageType>();
