@@ -62,10 +62,10 @@ export function eraseOldKeystores(own: PartitionNode, suite: Suite): string[] {
   const next = nextKeystore(nodes[0]!.config.successors, nodes[0]!.inForce);
   // The original keystore comes last, because it may be read-only.
   const earlier = [...new Set(nodes.flatMap(earlierKeystores))].reverse();
-  // A withdrawn attempt leaves a copy. One that equals the next keys may belong to a successor that is still pending.
-  const copies = bankKeystores(nodes).filter(
-    (file) => !earlier.includes(file) && isCopyOf(file, earlier) && !isCopyOf(file, [next]),
-  );
+  // A withdrawn attempt or a crash leaves a copy. One that equals the next keys may belong to a pending successor.
+  const copies = nodes
+    .flatMap(({ config }) => pathsIn(config.successors, /\.keystore\.json(\.tmp-[\da-f]+)?$/))
+    .filter((file) => !earlier.includes(file) && isCopyOf(file, earlier) && !isCopyOf(file, [next]));
   const needed = [...inForce, next].map(followLinks);
   // The copies go first, because they are found through the others.
   const old = [...copies, ...earlier].filter((file) => !needed.includes(followLinks(file)));
@@ -74,7 +74,7 @@ export function eraseOldKeystores(own: PartitionNode, suite: Suite): string[] {
     if (file === own.config.keys.keystore && !followLinks(file).startsWith(folder))
       outputError(
         file,
-        'it lies outside the bank’s folder, so another consortium may use it: destroy it yourself',
+        'it lies outside the bank’s folder, so another consortium may use it. Destroy it yourself',
       );
     // Overwriting a hard link to the keys in force would destroy them.
     if (isCopyOf(file, inForce)) asOutput(file, () => rmSync(file, { force: true }));

@@ -66,8 +66,8 @@ export async function makeNextKeys(
   expectNotRetired(consortium, successors);
   const keystore = nextKeystore(successors, consortium);
   const current = keystoreFile(config, consortium);
-  const advice = `if the keys are lost, give ${spell('lostKeys')}`;
-  if (!lostKeys && !existsSync(current)) usageError(`${current} is not there: ${advice}`);
+  const advice = `If the keys are lost, give ${spell('lostKeys')}`;
+  if (!lostKeys && !existsSync(current)) usageError(`${current} is not there. ${advice}`);
   const mnemonic = existsSync(keystore) ? null : generateMnemonic(randomBytes(32));
   if (mnemonic && (lostKeys ? keys.pinFile && !keys.passwordFile : readTokenKeystore(current)))
     usageError(
@@ -94,7 +94,7 @@ export async function makeNextKeys(
     };
   } catch (error) {
     if (!isConcordatError(error, 'NODE_KEYS_MISMATCH')) throw error;
-    return usageError(`${current} does not have the keys of the manifest in force: ${advice}`);
+    return usageError(`${current} does not have the keys of the manifest in force. ${advice}`);
   } finally {
     keyring.erase();
   }
@@ -114,7 +114,7 @@ export async function openNextKeys(
     usageError(
       readTokenKeystore(file)
         ? 'only the new keys are in a token, so the node could not open them. First put the current ones there with `concordat token enrol`, and restart the node with keys.pinFile'
-        : `only the current keys are in a token, so the node could not open the new ones: put ${file} there with \`concordat token enrol\`; or, to leave the token, first copy the backup over the current keystore, and restart the node with keys.passwordFile`,
+        : `only the current keys are in a token, so the node could not open the new ones. Put ${file} there with \`concordat token enrol\`. To leave the token, first copy the backup over the current keystore, and restart the node with keys.passwordFile`,
     );
   return keyring.nextSecrets(file);
 }
@@ -146,5 +146,5 @@ export function reusedKeyProblem(consortium: ConsortiumConfiguration, keys: Setu
   const reused = (['bls', 'identity', 'vrf', 'x25519'] as const).find((key) =>
     banks.some((bank) => equalBytes(bank[key], keys[key])),
   );
-  return reused ? `the key "${reused}" is not new: ${keys.id} must make other keys` : null;
+  return reused ? `the key "${reused}" is not new, so ${keys.id} must make other keys` : null;
 }

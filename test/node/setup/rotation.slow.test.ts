@@ -224,6 +224,8 @@ describe('a rotation of a single bank', { timeout: 120_000 }, () => {
     const { ended } = await world.proposeRotation(['a']);
     const renew = world.withdraw('a');
     await ended;
+    const leftover = 'a/successors/after-1.keystore.json.tmp-0123456789ab';
+    world.secret(leftover, world.text('a/successors/after-1.keystore.json'));
     writeFileSync(world.at('a/a.keystore.json'), new Uint8Array(100), { mode: 0o600 });
     await world.runOnce(['a'], 2);
     expect((await keysAt(world, 'a')).files).toEqual(
@@ -232,6 +234,7 @@ describe('a rotation of a single bank', { timeout: 120_000 }, () => {
     renew();
     await world.runOnce(['a'], 3);
     expect(world.hasSwitched('a', 3)).toBe(true);
+    expect(existsSync(world.at(leftover))).toBe(false);
     expect(await keysAt(world, 'a')).toEqual(ROTATED);
     await world.runOnce(['a'], 4);
   });
