@@ -116,7 +116,7 @@ export function auditLedger({ options }: Cluster, node: SimulatedNode) {
       isSkipped: (epoch) => isSkipped(consortium, epoch),
     });
     await ledger.refresh();
-    return ledger.verify();
+    return { ...ledger.verify(), breaks: ledger.breaks() };
   };
   return awaitProcess(process, process.enter(audit));
 }

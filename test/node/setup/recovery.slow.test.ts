@@ -146,6 +146,29 @@ describe('a recovery lets the banks seal again', () => {
     expect(value).toMatchObject({ epoch: from, manifest: { profile: 'guarded' } });
   });
 
+  it('and the skipped epochs neither age a break nor use up the time for correcting a lapsed one', async () => {
+    const cluster = await running(0);
+    const seal = async (epoch: number, rowsOf: (bank: string) => string) => {
+      for (const bank of BANKS) cluster.node(bank).write('data.csv', `k,v\n0,x\n${rowsOf(bank)}\n`);
+      await cluster.until(BANKS, (bank) => cluster.node(bank).handle!.status().epoch === epoch);
+      for (const bank of BANKS) await cluster.node(bank).handle!.requestEpoch();
+      await cluster.until(BANKS, (bank) => cluster.about(bank, epoch));
+    };
+    await seal(0, (bank) => (bank === 'a' ? '1,y\n2,y' : '1,x\n2,x'));
+    await seal(1, (bank) => (bank === 'a' ? '1,y' : '1,x'));
+    await (await prepare(cluster, undefined, { from: 100 })).confirm();
+    await cluster.start();
+    await seal(100, (bank) => (bank === 'a' ? '1,y\n2,x' : '1,x\n2,x'));
+    expect(await auditLedger(cluster, cluster.node('a'))).toMatchObject({
+      missing: 0,
+      missed: 0,
+      breaks: [
+        { key: '1', status: 'open', first: 0, last: 100, age: 3 },
+        { key: '2', status: 'cleared', age: 2 },
+      ],
+    });
+  });
+
   it('before any seal, and twice in a row', async () => {
     const cluster = await running(0, PRIVATE);
     expect([await recover(cluster), await recover(cluster)]).toEqual([1, 2]);
