@@ -2,6 +2,8 @@
 
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { SOFTWARE_VERSION } from '../../system/software.js';
+import type { Ledger } from '../ledger/ledger.js';
+import { measureLedger } from './breaks-panel.js';
 import type { Monitor } from './monitor.js';
 import { type MetricValue, type Panel, type Scrape, unixSeconds } from './panel.js';
 import type { ResultReader } from './result-reader.js';
@@ -17,6 +19,7 @@ export function metricsRenderer(
   monitor: Monitor,
   panels: readonly Panel[],
   results: ResultReader,
+  ledger?: Ledger,
 ): () => Promise<string> {
   const durations = new Histogram({
     name: 'concordat_epoch_duration_seconds',
@@ -46,6 +49,7 @@ export function metricsRenderer(
     };
     measureNode(scrape, monitor);
     for (const panel of panels) await panel.measure(scrape, results);
+    if (ledger) await measureLedger(scrape, ledger);
     return registry.metrics();
   };
 }

@@ -126,6 +126,16 @@ it('nodes seal a correction, and resolutions take two people', async () => {
   };
   const refusal = async (line: string, why: string) =>
     expect((await attempt('a', line)).stderr).toContain(why);
+  /** Returns why a limit fails, or an empty text if it holds. */
+  const excess = async (bank: string, limit: number, filter = '') => {
+    const { code, stdout, stderr } = await attempt(
+      bank,
+      `list --json --max-breaks ${limit} ${filter}`.trim(),
+    );
+    const [reason = ''] = JSON.parse(stdout).beyondLimits;
+    expect([code, stderr]).toEqual(reason ? [1, `concordat: ${reason}\n`] : [0, '']);
+    return reason;
+  };
   const epoch = async (number: number) => {
     world.request('ab');
     expect(new Set(await world.sealed('abcd', number))).toEqual(new Set(['complete']));
@@ -134,8 +144,14 @@ it('nodes seal a correction, and resolutions take two people', async () => {
   const writeDataset = (bank: string, second: string) =>
     world.write(`${bank}/data.csv`, `k,v\n1,${bank < 'c' ? 'x' : 'y'}\n2,${second}\n`);
   for (const bank of 'abcd') writeDataset(bank, bank === 'a' ? '<i>' : 'z');
+  expect(await excess('a', 9)).toContain('has no readable result');
   await world.start('abcd', { log: 'new' });
   expect(await epoch(0)).toContain('1,,v\n');
+  expect([await excess('a', 1), await excess('a', 2)]).toEqual([
+    '--max-breaks 1 fails because of 2 breaks',
+    '',
+  ]);
+  expect(await excess('a', 0, '--min-age 2')).toBe('');
 
   const people = [];
   for (const [name, may] of Object.entries({ ann: ['propose', 'approve'], bob: ['approve'], cy: [] }))
@@ -151,9 +167,12 @@ it('nodes seal a correction, and resolutions take two people', async () => {
   await refusal(`resolve ${own} --reason timing --key bob.pem`, 'may not propose');
   await refusal(`resolve ${own} --reason whim --key ann.pem`, 'the reason must be one of');
   await said('a', `resolve ${own} --reason timing --key ann.pem`);
+  expect(await excess('a', 1)).toContain('2 breaks');
   await refusal(`resolve ${own} --approve --key ann.pem`, 'cannot approve it');
   await refusal(`resolve ${own} --approve --key cy.pem`, 'may not approve');
   await said('a', `resolve ${own} --approve --key bob.pem`);
+
+  expect(await excess('a', 1)).toBe('');
 
   const ledger = await ledgerAt(world.at('a/node.json'));
   const token = 'a1'.repeat(32);
@@ -168,6 +187,8 @@ it('nodes seal a correction, and resolutions take two people', async () => {
     requestEpoch: () => ({ epoch: 0 }),
   });
   onTestFinished(() => server.close());
+  const metrics = await (await fetch(`${server.url}/metrics`)).text();
+  expect(metrics).toContain('concordat_ledger_breaks{status="open"} 1\n');
   const headers = { authorization: `Bearer ${token}` };
   const post = async (body: unknown) =>
     (await fetch(`${server.url}/ledger`, { method: 'POST', headers, body: JSON.stringify(body) })).status;
@@ -231,6 +252,9 @@ it('nodes seal a correction, and resolutions take two people', async () => {
     expect.objectContaining({ key: '2', last: 3, age: 5 }),
   );
 
+  expect(await excess('c', 9)).toContain('records were not compared');
+  expect(await excess('c', 9, '--min-age 2')).toBe('');
+
   // The wrong row leaves all exports.
   await world.halt();
   for (const bank of 'abcd') {
@@ -244,7 +268,17 @@ it('nodes seal a correction, and resolutions take two people', async () => {
   expect(await said('a', 'list')).toMatch(/lapsed │ epoch 4 │ \(left out\).*Ask another bank to run/s);
   expect(await said('a', 'verify')).toContain('This bank lacks the breaks of 1 epoch.');
   expect(await said('c', 'list')).toMatch(/ 0 listed.*\n\d lapsed/);
+  expect(await excess('a', 9)).toContain('this bank lacks the breaks of epoch 4');
+  expect(await excess('c', 0)).toBe('');
   world.alter('a/node.json', { masterTable: true });
   expect(await said('a', 'list')).toMatch(/ 0 listed.*\n"masterTable" is set/);
   expect(world.lines.filter(({ msg }) => /^evidence/.test(String(msg)))).toEqual([]);
+
+  // Only one bank has this key, so the others cannot list its break.
+  world.write('d/data.csv', 'k,v\n1,x\n3,x\n');
+  await epoch(6);
+  expect([await excess('c', 0), await excess('c', 1)]).toEqual([
+    '--max-breaks 0 fails because of 1 break',
+    '',
+  ]);
 });
