@@ -127,3 +127,17 @@ it('a count that cannot be saved neither fails the read nor hides a collapse', a
   for (const rows of [5, 2]) await bank.read(rows);
   expect(bank.alerts).toHaveLength(1);
 });
+
+it('an empty export does not make a node forget that its exports end with a line end', () => {
+  const folder = new Folder();
+  const state = new StateFile(folder.path);
+  onTestFinished(() => {
+    state.close();
+    folder.remove();
+  });
+  const start = () => new RowWatch(state, new NodeLog(), folder.path);
+  const watch = start();
+  watch.accept(0, 2, true);
+  watch.accept(1, 0, null);
+  expect([watch.hadLineEnd, start().hadLineEnd]).toEqual([true, true]);
+});
