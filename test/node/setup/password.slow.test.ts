@@ -5,6 +5,7 @@ import { unlessRefused } from '../../../src/crypto/encoding/error.js';
 import { decryptKeystore } from '../../../src/crypto/keys/keystore.js';
 import { readNode } from '../../../src/node/jobs/read-node.js';
 import { changePassword } from '../../../src/node/setup/password.js';
+import { textOf } from '../../package/documents.js';
 import { freeAddresses, PASSWORD } from '../service/world.js';
 import { expectedTable, OperatedWorld } from './operated-world.js';
 
@@ -33,7 +34,9 @@ const secretIn = (text: string, password: string): string | null =>
 it('a node signs with the same keys under the new password, and no longer starts with the old one', async () => {
   const world = await create();
   await world.runOnce(['a'], 0);
-  expect(await world.command(changeAt('a'))).toContain('put the new password into');
+  const documented = /(?<=^npx concordat )node password .*/m.exec(textOf('docs/guides/rotate-keys.md'))![0];
+  const line = documented.replace('north', './a').replace(/new-password$/, './next');
+  expect(await world.command(line)).toContain('put the new password into');
   expect(JSON.parse(world.text('a/a.keystore.json')).crypto.kdf.params.n).toBe(2 ** 10);
   expect(await world.command('node check --config ./a/node.json', 2)).toContain('the password is wrong');
   vi.stubEnv('CONCORDAT_PASSWORD', NEXT);
@@ -47,12 +50,14 @@ it('nothing changes for an unfit password, while any partition runs, or while a 
   world.secret('wrong', 'not the password');
   world.secret('short', 'short');
   for (const [options, reason] of [
-    ['--password-file ./wrong', 'opens with neither password'],
-    ['--password-file ./next', 'the same as the present one'],
+    ['--new-password-file ./next --password-file ./wrong', 'opens with neither password'],
+    ['--new-password-file ./next --password-file ./next', 'the same as the present one'],
     ['--new-password-file ./short', 'shorter than 8'],
+    ['--password-file ./wrong', 'no new password'],
   ])
-    expect(await world.command(`${changeAt(FIRST)} ${options}`, 2)).toContain(reason);
-  expect(await world.command(`node password --config ./${FIRST}/node.json`, 2)).toContain('no new password');
+    expect(await world.command(`node password ${options} --config ./${FIRST}/node.json`, 2)).toContain(
+      reason,
+    );
 
   await world.start([SECOND]);
   await world.said([SECOND], 'in service');
