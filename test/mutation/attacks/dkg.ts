@@ -1,6 +1,6 @@
 // Attacks on the distributed generation and resharing of the OPRF key. The banks are real, and bank d is Byzantine.
 
-import { chmodSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { chmodSync, copyFileSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Dkg } from '../../../src/consortium/dkg/dkg.js';
@@ -31,8 +31,9 @@ import { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import { decodeScalar, encodeScalar, Scalars } from '../../../src/crypto/oprf/ristretto.js';
 import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
-import { eraseShare, writeShare } from '../../../src/node/oprf/share-file.js';
+import { eraseShare, shareFile, writeShare } from '../../../src/node/oprf/share-file.js';
 import { ShareFolder } from '../../../src/node/setup/share-folder.js';
+import { temporaryBeside } from '../../../src/system/output.js';
 import { type Attacks, once } from './attack.js';
 
 const filled = (byte: number) => new Uint8Array(32).fill(byte);
@@ -352,6 +353,9 @@ export async function dkgAttacks(): Promise<Attacks> {
     'a thief after two abandoned steps': onDisk(({ folder, own }) => {
       writeShare(folder, changedAt(2), 'a', filled(1), four[0]!.secrets, terms());
       writeShare(folder, changedAt(0), 'a', filled(1), four[0]!.secrets, changedAt(2));
+      // A crash has left a copy under its temporary name.
+      const share = shareFile(folder, changedAt(0), 'a');
+      copyFileSync(share, temporaryBeside(share));
       own.offer(old({ oprf: changedAt(0) }), true);
       eraseShare(folder, terms(), 'a', changedAt(1));
       return unless(readdirSync(folder).length === 0, 'a share of no manifest stays for ever');

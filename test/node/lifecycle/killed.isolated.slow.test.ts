@@ -103,7 +103,9 @@ it('a member and a joining bank that are killed at every write finish the change
   const programs = new Programs();
   const addresses = await freeAddresses(2);
   const [a, b] = (await programs.introduce('ab')).map((member, i) => ({ ...member, address: addresses[i]! }));
-  const { consortiumId, genesisId } = await programs.create('a', [a!]);
+  const { consortiumId, genesisId } = await programs.create('a', [a!], {
+    terms: { profile: 'shared', delta: 500 },
+  });
   const running = await open(programs, 'a');
   await seal([running]);
   await running.close();
