@@ -108,6 +108,7 @@ describe('help', () => {
     [['node', 'next-keys']],
     [['node', 'backup']],
     [['node', 'restore']],
+    [['node', 'password']],
     [['reveal']],
     [['log', 'verify']],
     [['playground']],
