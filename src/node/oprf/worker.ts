@@ -12,8 +12,10 @@ try {
 } catch {
   // A sandbox may forbid this, and the thread then keeps the normal priority.
 }
-const group = await loadRistretto();
-parentPort!.on('message', (job: OprfJob) => {
+// Deno drops the messages that arrive during a top-level await, so the listener must come first.
+const loading = loadRistretto();
+parentPort!.on('message', async (job: OprfJob) => {
+  const group = await loading;
   parentPort!.postMessage({ result: runOprfJob(group, job), backend: group.name });
   (job.type === 'evaluate' ? job.share : job.batch.seed).fill(0);
 });
