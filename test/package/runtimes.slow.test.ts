@@ -82,6 +82,7 @@ async function outputOf<T = Output>(
   const { stdout } = await promisify(execFile)(executable, [...args, ...main], {
     cwd: project.directory,
     env,
+    timeout: 110_000,
   });
   return JSON.parse(stdout);
 }
@@ -114,7 +115,7 @@ it.for(RUNTIMES)(
   },
 );
 
-/** Creates two banks at the addresses in its arguments, and seals an epoch over TLS. */
+/** Creates four banks at the addresses in its arguments, and seals an epoch over TLS. Under `private`, they also use threads. */
 const RUNNING_BANKS = `
 import { mkdtempSync } from 'node:fs';
 import { defineSchema } from 'concordat';
@@ -125,20 +126,18 @@ const folder = mkdtempSync('banks-');
 const password = 'only for this test';
 const own = (bank) => ({ bank, folder: folder + '/' + bank, password });
 const banks = [];
-for (const [i, bank] of ['north', 'south'].entries())
+for (const [i, bank] of ['north', 'south', 'east', 'west'].entries())
   banks.push({ bank, address: process.argv[2 + i], fingerprint: await createKeys({ ...own(bank), kdfCost: 10 }) });
 const documents = new Map();
 const exchange = { put: (name, text) => documents.set(name, text), get: (name) => documents.get(name) };
-const shared = { exchange, attempt: 'first', banks, schema, terms: { profile: 'shared' } };
-const states = await Promise.all(
-  banks.map(async ({ bank }) => {
-    const { config } = await createConsortium({ ...own(bank), ...shared });
-    const handle = await openBank({ config, password, records: () => [{ id: 1 }] });
-    return { handle, state: (await handle.result(await handle.requestEpoch())).state };
-  }),
-);
-await Promise.all(states.map(({ handle }) => handle.close()));
-console.log(JSON.stringify(states.map(({ state }) => state)));
+const shared = { exchange, attempt: 'first', banks, schema, terms: { profile: 'private' } };
+const created = await Promise.all(banks.map(({ bank }) => createConsortium({ ...own(bank), ...shared })));
+const handles = [];
+// Deno 2.8 can fail an import() that overlaps another of the same module, so the banks open one after the other.
+for (const { config } of created) handles.push(await openBank({ config, password, records: () => [{ id: 1 }] }));
+const results = await Promise.all(handles.map(async (handle) => handle.result(await handle.requestEpoch())));
+await Promise.all(handles.map((handle) => handle.close()));
+console.log(JSON.stringify(results.map(({ state }) => state)));
 `;
 
 it.for(RUNTIMES.filter(({ name }) => name === 'Deno' || name === 'Bun'))(
@@ -146,9 +145,10 @@ it.for(RUNTIMES.filter(({ name }) => name === 'Deno' || name === 'Bun'))(
   async ({ name, variable, args }, { skip }) => {
     const executable = process.env[variable];
     if (!executable) return skip(`needs ${name}: name its program in ${variable}`);
-    const addresses = [await reservePort(), await reservePort()].map((port) => `127.0.0.1:${port}`);
+    const addresses: string[] = [];
+    while (addresses.length < 4) addresses.push(`127.0.0.1:${await reservePort()}`);
     const main = [project.write('banks.mjs', RUNNING_BANKS), ...addresses];
-    expect(await outputOf(executable, args, main)).toEqual(['complete', 'complete']);
+    expect(await outputOf(executable, args, main)).toEqual(addresses.map(() => 'complete'));
   },
 );
 
