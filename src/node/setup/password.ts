@@ -58,7 +58,7 @@ export async function changePassword(
     if (!isConcordatError(error, 'LOG_LOCKED')) throw error;
     const { path, owner } = error.detail as { path?: string; owner?: string };
     return usageError(
-      `a node of this bank is running: ${owner} holds ${path}. Stop it, and run this command again.`,
+      `a node of this bank is running: ${owner} holds ${path}. Stop it, and run this command again. Delete that file only if the process has ended.`,
     );
   }
 }
