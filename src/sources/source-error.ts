@@ -1,8 +1,5 @@
 import { ConcordatError, errorMessage, isConcordatError } from '../crypto/encoding/error.js';
 
-/** The reason for refusing a file that was written to or replaced during a read. */
-export const CHANGED_WHILE_READ = 'it changed while it was read';
-
 /** The details of the error for a source that could not be opened, or read to its end. */
 export type SourceError = {
   /**
@@ -26,11 +23,20 @@ export type SourceError = {
   readonly column?: string;
   /** A human-readable reason, with advice if there is any. */
   readonly reason: string;
+  /** @internal Set if the source changed while it was read, so that another read may succeed. */
+  readonly hasChanged?: true;
 };
 
 /** Throws a typed `SourceError`. */
 export function sourceError(code: SourceError['code'], source: string, reason: string): never {
   throw new ConcordatError<SourceError>({ code, source, reason }, `${source}: ${reason}`);
+}
+
+/** Throws `SOURCE_UNREADABLE` for a source that was written to or replaced during a read. */
+export function sourceChanged(source: string): never {
+  const reason = 'it changed while it was read';
+  const detail = { code: 'SOURCE_UNREADABLE', source, reason, hasChanged: true } as const;
+  throw new ConcordatError<SourceError>(detail, `${source}: ${reason}`);
 }
 
 /**

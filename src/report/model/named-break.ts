@@ -71,7 +71,7 @@ export interface NamedBreak extends Omit<Break, 'id' | 'entry' | 'sides' | 'agre
  */
 export function nameBreak(
   schema: Schema,
-  { id, entry, field: name, about, state, reason, agreed, holders, dissenters, sides, support }: Break,
+  { id, entry, field: name, about, state, reason, cause, agreed, holders, dissenters, sides, support }: Break,
   agreedOf: (keyDigest: Uint8Array) => OutcomeRow | undefined,
 ): NamedBreak {
   const keyText = entry && formatKey(schema, entry.values);
@@ -92,6 +92,7 @@ export function nameBreak(
     difference: field ? differenceOf(field, f, sides, agreed) : null,
     sides: nameSides(schema, f, sides, holders),
     ...(about && { about }),
+    ...(cause && { cause }),
     ...(row && { agreedRecord: recordOf(schema, row) }),
   };
 }

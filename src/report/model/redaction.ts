@@ -1,5 +1,5 @@
 import { getOrInsert } from '../../data/maps.js';
-import { LEFT_BY_FUNCTION } from '../../data/outcome/decide.js';
+import { unquotedReason } from '../../data/outcome/breaks.js';
 import { REDACTED, redactKey, redactValue } from '../../data/schema/redaction.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
@@ -49,8 +49,7 @@ export class Redactor {
       pairs.map(([name, text]) => [name, redactValue(this.#field(name), text)]);
     return {
       ...this.relabel(each),
-      // The reconcile function may quote any value that it was given.
-      reason: each.reason.startsWith(LEFT_BY_FUNCTION) ? LEFT_BY_FUNCTION : each.reason,
+      reason: unquotedReason(each),
       ...(each.keyText && { keyText: this.key(each.keyText) }),
       ...(each.agreed && { agreed: redactValue(field, each.agreed) }),
       ...(each.agreedRecord && { agreedRecord: record(each.agreedRecord) }),

@@ -56,7 +56,7 @@ describe('the formulas of the analysis', () => {
     }
   });
 
-  it('give what each bank signs and checks', async () => {
+  it('predict how many signatures each bank creates and verifies', async () => {
     for (const banks of [4, 7]) {
       for (const dealt of [false, true]) {
         const { leader, follower } = await measure({ banks, dealt });

@@ -272,6 +272,7 @@ describe('a closed key', () => {
         state: 'unresolved',
         reason:
           'best version has 3 of 4 votes; it stays closed in this epoch: its holders reached the disclosure rate limit',
+        cause: 'rate-limit',
         holders: ['bank-0', 'bank-1', 'bank-2', 'bank-3'],
         dissenters: [],
         support: 3,

@@ -39,7 +39,11 @@ const plainly = (schema: typeof accounts, rows: readonly (readonly Value[])[]): 
 describe('a dataset', () => {
   it('has the same bytes, digests and order as its records encoded individually', () => {
     const { datasets } = generate({
-      ...{ banks: 2, records: 3000, divergence: 0.1, random: new Random(11), honest: [0, 1] },
+      banks: 2,
+      records: 3000,
+      divergence: 0.1,
+      random: new Random(11),
+      honest: [0, 1],
     });
     for (const { entries, size } of datasets) {
       const rows = entries.map(({ values }) => values);
@@ -52,7 +56,10 @@ describe('a dataset', () => {
 
   it('holds records of any length side by side', () => {
     const long = parseSchema({
-      ...{ name: 'long', version: 1, absence: 'vote', key: ['id'] },
+      name: 'long',
+      version: 1,
+      absence: 'vote',
+      key: ['id'],
       fields: { id: { type: 'integer' }, ...texts(5) },
     });
     const rows = numbers(0, 90).map((id) => [

@@ -24,7 +24,14 @@ const schema = defineSchema({ name: 'x', version: 1, absence: 'abstain', key: ['
 /** A bucket holds 20 tokens. */
 export const found = (before?: Consortium, newKey = false): Consortium =>
   createConsortium({
-    ...{ name: 'x', ids, faults: 1, schema, suite, keys, before, newKey },
+    name: 'x',
+    ids,
+    faults: 1,
+    schema,
+    suite,
+    keys,
+    before,
+    newKey,
     random: new Random(1),
     parameters: { statistics: 'none', delta: 1000 },
     oprf: { allowances: [5, 5, 5, 5] },

@@ -25,7 +25,14 @@ const countAt = ({ board }: StartBarrier, ...stages: BarrierStage[]): number =>
 const keys = KEYS.map(({ secrets }) => keysFrom(suite.bls, secrets));
 const found = (before?: Consortium, newKey = false) =>
   createConsortium({
-    ...{ name: 'x', ids: BANKS, faults: 1, schema: MANIFEST.schema, suite, keys, before, newKey },
+    name: 'x',
+    ids: BANKS,
+    faults: 1,
+    schema: MANIFEST.schema,
+    suite,
+    keys,
+    before,
+    newKey,
     random: new Random(1),
     parameters: { delta: 1000 },
     oprf: { allowances: BANKS.map(() => 4) },
@@ -119,7 +126,11 @@ describe('nodes under the private profile', () => {
 
     const token = 'a1'.repeat(32);
     const server = await serveOperator({
-      ...{ host: '127.0.0.1', port: 0, token, monitor, results: world.path },
+      host: '127.0.0.1',
+      port: 0,
+      token,
+      monitor,
+      results: world.path,
       requestEpoch: () => service.request(),
       panels: service.panels,
     });

@@ -114,7 +114,12 @@ describe('a bank that floods a peer with requests', () => {
     const requests: Message[] = [
       { type: 'want', ...want, signature: fixture.sign(asker, wantStatement(want)) },
       {
-        ...{ type: 'timeout', epoch: 0, view, certificate: null, proposal: null, justification: null },
+        type: 'timeout',
+        epoch: 0,
+        view,
+        certificate: null,
+        proposal: null,
+        justification: null,
         signature: fixture.sign(asker, timeoutStatement(0, view, null)),
       },
       net.packets('result')[0]!.message,

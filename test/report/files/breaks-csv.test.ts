@@ -62,7 +62,10 @@ describe('breaks.csv', () => {
   it('sorts by the text of keys, even if the key column shows ids', () => {
     const unvouched = (id: string, keyText: string): NamedBreak => ({
       ...common,
-      ...{ id, key: null, keyText, state: 'unvouched' },
+      id,
+      key: null,
+      keyText,
+      state: 'unvouched',
     });
     const shown = cellsOf([unvouched('aa', '10'), unvouched('bb', '9')]);
     expect(shown.map(({ key_text }) => key_text)).toEqual(['9', '10']);

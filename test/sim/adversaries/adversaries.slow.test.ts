@@ -128,7 +128,7 @@ describe('silent', () => {
 });
 
 describe('crash', () => {
-  it('sends what its core wants up to a moment within its first dozen messages, then nothing', () => {
+  it('behaves honestly for at most twelve messages, and then stays silent', () => {
     const lives = [1, 2, 3, 4].map((seed) => {
       const { moments, all } = checker(name('crash'), 'leader', seed);
       const wanted = moments.flatMap(({ wanted }) => wanted);
