@@ -140,9 +140,10 @@ describe('the operator’s page, in one visit by keyboard', () => {
     await page.context().setOffline(true);
     await button('Resume updates').press('Enter');
     await shows('[role=alert]', 'does not answer');
-    bank.node.status = { linked: [] };
+    bank.node.status = { linked: [], halt: 'Epoch 13 is halted.' };
     await page.context().setOffline(false);
     await shows('.callout:visible', 'a quorum takes 2');
+    expect(await page.locator('.callout').first().textContent()).toBe('Epoch 13 is halted.');
     expect((await page.locator('[role=alert]').allTextContents()).join('')).toBe('');
   });
 

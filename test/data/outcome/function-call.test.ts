@@ -9,6 +9,7 @@ import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import { callOf, resolveOutcome } from '../../../src/data/outcome/resolution.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import { keyDigest } from '../../../src/data/schema/record.js';
+import { typedDifferences } from '../../../src/node/reconciliation/differences.js';
 import { perField, perKey } from '../../../src/reconcile.js';
 import { requestFor, row, schema, split } from './decide-fixture.js';
 import { requestOf } from './reconcile-fixture.js';
@@ -155,6 +156,16 @@ describe('the output of a reconcile function', () => {
       ({ field }) => field === 'amount',
     );
     expect(amount).toMatchObject({ value: 105n, supporters: ['bank-0', 'bank-1'], dissenters: ['bank-2'] });
+  });
+
+  it('has its reason kept from a program if the schema has a sensitive field', async () => {
+    const outcome = await resolve(() => [{ key: { id: 2 }, unresolved: 'it costs too much' }]);
+    const fields = schema.fields.map((field) => ({ ...field, sensitive: field.name === 'amount' }));
+    const reasons = (isUnmasked: boolean) =>
+      typedDifferences({ ...schema, fields }, outcome, [], isUnmasked).breaks.map(({ reason }) => reason);
+    expect(reasons(true).join()).toContain('it costs too much');
+    expect(reasons(false).join()).not.toContain('it costs too much');
+    expect(reasons(false)).toContain('the reconcile function left it unresolved');
   });
 
   it('leaves a key unresolved with the first 200 characters of its reason, even inside a surrogate pair', async () => {
