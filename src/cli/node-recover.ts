@@ -86,7 +86,7 @@ export function defineRecover(node: Command): void {
 async function recover(flags: RecoverFlags): Promise<void> {
   if (flags.from === undefined && Object.keys(flags).some((name) => !GENERAL_OPTIONS.includes(name)))
     usageError(
-      '--end-log and the options for members and terms belong to the second step. Give them together with --from, or leave them out',
+      'these options need --from. First run `concordat node recover` without them, which proposes an epoch. Then give them with --from',
     );
   const read = await readNode(flags.config);
   const keyring = new Keyring(read.config, read.suite, keystoreTerminal);
@@ -113,7 +113,7 @@ async function printPosition(node: RecoveringNode, flags: RecoverFlags): Promise
   const consortiumId = toHex(consortium.manifest.consortiumId);
   const highestSeal = seal?.epoch ?? null;
   const { partition } = consortium.manifest.schema;
-  const warning = `This bank’s log is lost or missing, so it proposes to skip ${grouped(MAX_RECOVERY_GAP)} epochs, the most that is allowed. The recovery invalidates every seal of the epoch that you give as --from, or of a later one. Ask all banks and auditors for their latest seal, and choose an epoch at least two higher.`;
+  const warning = `This bank’s log is lost or missing, so it proposes to skip ${grouped(MAX_RECOVERY_GAP)} epochs, the most that is allowed. Seals before the epoch that you give as --from stay valid, and any other seal becomes invalid. Ask all banks and auditors for their latest seal. If all answer, any epoch at least two higher will do. Otherwise keep this proposal.`;
   printFacts(
     flags,
     { bank: config.bank, consortiumId, highestSeal, from: proposed, leastFrom: least, isLogLost, partition },

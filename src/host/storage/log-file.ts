@@ -121,7 +121,7 @@ export class LogFile {
     if (!(await fileOperation(path, 'look', () => fs.exists(path))))
       throwLogError(
         { code: 'LOG_MISSING', path },
-        `there is no ${identity.kind}. If this bank has never signed under this manifest, start once with --log new. Otherwise start once with --log lost (openBank's option is writeAheadLog)`,
+        `there is no ${identity.kind}. Start once with --log lost, which is always safe, and makes the bank abstain at first. Use --log new only if this bank’s node has never run under this manifest (openBank's option is writeAheadLog)`,
       );
     const file = await fileOperation(path, 'open', () => fs.open(path, 'existing'));
     try {

@@ -38,23 +38,23 @@ const ACTIONS = {
   recover: `All operators must stop their nodes, and run \`concordat node recover\`. See ${RUNBOOK}.`,
   'start-banks': `Have each such node started, or its link repaired. If a bank is gone for good, see ${RUNBOOK}.`,
   consent:
-    'All operators must now run the same command for that change, even if it was withdrawn. If they cannot agree, run `concordat node recover`.',
+    'All operators must finish that change, each by repeating its `node change`, `add-bank` or `remove-bank` command. If they no longer want it, run `concordat node recover`.',
   'compare-consents':
-    'Compare the consents on the nodes’ pages, and repair any link that is down. If they still differ, the remaining operators must consent too, or the others must withdraw.',
+    'Compare the consents on the nodes’ pages, and repair any broken link. If they still differ, all operators must run the change’s command, or all withdraw: see docs/guides/members.md.',
   'top-up':
     'Check those exports. If they are right, every operator runs the `concordat node top-up` command that those nodes print.',
   'fix-records': 'Each named bank must run `concordat node check`, and correct what it reports.',
   'reduce-differences':
-    'Correct any wrong export. If all are right, every operator runs `concordat node change --max-differences N` with a higher limit.',
+    'Correct any wrong export. If all are right, every operator runs `concordat node change --max-differences N`, with N well above the present LIMIT.',
   request: 'Request the epoch there too, or give all banks the same schedule and synchronised clocks.',
-  inspect: `Compare the problems that all nodes report. If that does not help, see ${RUNBOOK}.`,
+  inspect: `Compare the problems and logged errors of all nodes. If they show no cause, see "An epoch is halted" in ${RUNBOOK}.`,
 };
 
 /** Replaces the advice to raise the limit while the manifest has no seal, and so cannot be changed. */
 const FIRST_EPOCH_ACTION = `Correct any wrong export. If all are right, the limit can rise only after a first seal: see "The first epoch of a manifest is halted" in ${RUNBOOK}.`;
 
 const HEAVY_EPOCH =
-  'If the epoch is only slow, leave the nodes running, and raise --delta once it is sealed.';
+  'Keep the nodes running, because it may only be slow. If it seals late, allow messages more time with `concordat node change --delta`.';
 
 /** The findings from which the text of a halt is made. */
 export interface HaltFindings {
@@ -65,6 +65,8 @@ export interface HaltFindings {
   readonly isGuess: boolean;
   /** Whether the manifest in force has yet to seal an epoch. */
   readonly isFirstEpoch: boolean;
+  /** The manifest's limit on the keys in which two banks differ. */
+  readonly maxDifferences: number;
   /** The reason why this bank's last read of its records failed, as a clause, or null. */
   readonly readFailure: string | null;
 }
@@ -85,11 +87,16 @@ export function describeHalt(findings: HaltFindings): string {
 }
 
 /** Returns the sentences that follow the cause. */
-function adviceOn({ cause, isGuess, isFirstEpoch, readFailure }: HaltFindings): string {
+function adviceOn({ cause, isGuess, isFirstEpoch, maxDifferences, readFailure }: HaltFindings): string {
   const [remedy] = HALT_CAUSES[cause];
-  const action = remedy === 'reduce-differences' && isFirstEpoch ? FIRST_EPOCH_ACTION : ACTIONS[remedy];
+  const needsFirstSeal = remedy === 'reduce-differences' && isFirstEpoch;
+  const action = needsFirstSeal
+    ? FIRST_EPOCH_ACTION
+    : ACTIONS[remedy].replace('LIMIT', String(maxDifferences));
   // A recovery needs no export, so a failed read would only distract from it.
-  if (!readFailure || remedy === 'recover') return isGuess ? `${action} ${HEAVY_EPOCH}` : action;
-  if (remedy === 'fix-records') return `At this bank, ${readFailure}. ${action}`;
-  return `${action} Also, at this bank ${readFailure}. Fix that first.`;
+  if (remedy === 'recover') return action;
+  if (readFailure && remedy === 'fix-records') return `At this bank, ${readFailure}. ${action}`;
+  if (readFailure) return `${action} Also, at this bank ${readFailure}. Fix that first.`;
+  const mayBeHeavy = isGuess && (remedy === 'start-banks' || remedy === 'inspect');
+  return mayBeHeavy ? `${action} ${HEAVY_EPOCH}` : action;
 }

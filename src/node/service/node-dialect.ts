@@ -133,7 +133,10 @@ export function dialectInForce(data: DataSettings, schema: Schema, epoch: number
   }
   const { file, json } = declaredDialect(data, epoch);
   if (!setting && file && files.length === 0)
-    inputError(file, `epoch ${epoch} has no such file. Write its dialect into node.json, as "data.dialect"`);
+    inputError(
+      file,
+      `it is the dialect of another export, and that of epoch ${epoch} has none. Copy this file’s content into node.json as "data.dialect", so that it applies to every epoch`,
+    );
   const dialect = parseDialect(schema, file ?? source, setting ? 'data.dialect: ' : '', json);
   for (const other of files)
     if (!isDeepStrictEqual(parseDialect(schema, other, '', readJson(other)), dialect))

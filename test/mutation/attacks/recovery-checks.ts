@@ -214,7 +214,7 @@ export const RECOVERY_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
   }),
   'a successor could still seal without the banks that stay': among('abcd', async (cluster) => {
     await consentAfterLoss(cluster);
-    await expectRefusal(cluster.prepare({ remove: ['d'] }), 'could still seal');
+    await expectRefusal(cluster.prepare({ remove: ['d'] }), 'an unfinished change');
   }),
   'a successor could still seal without the banks that confirm': among('abcd', async (cluster) => {
     await consentAfterLoss(cluster);
@@ -273,7 +273,7 @@ export const RECOVERY_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
     const { code } = await cluster.prepare();
     await cluster.seal(0);
     await cluster.seal(1);
-    await expectRefusal(cluster.confirm(code), 'must prepare a new recovery');
+    await expectRefusal(cluster.confirm(code), 'cannot confirm this recovery');
   }),
   'the store is missing in the third step': among('a', async (cluster) => {
     const { code } = await cluster.prepare();

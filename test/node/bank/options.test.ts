@@ -75,7 +75,7 @@ describe('openBank refuses', () => {
 
   it('a custom transport that is not given, which only `node check --embedded` accepts', async () => {
     world.alter('a/node.json', { transport: 'custom', listen: undefined, peers: undefined });
-    await expect(world.open('a')).rejects.toThrow(/transport: is custom, so a program must pass/);
+    await expect(world.open('a')).rejects.toThrow(/transport: is custom, so only your own program/);
     const check = (...more: string[]) => concordat(world.at('a'), 'node', 'check', '--log', 'new', ...more);
     expect([(await check()).code, (await check('--embedded')).code]).toEqual([2, 0]);
   });

@@ -26,12 +26,20 @@ const textsOf = (cause: HaltFindings['cause'], banks: readonly string[]): string
   READ_FAILURES.flatMap((readFailure) =>
     [false, true].flatMap((isGuess) =>
       [false, true].map((isFirstEpoch) =>
-        describeHalt({ epoch: 123_456, cause, banks, isGuess, isFirstEpoch, readFailure }),
+        describeHalt({
+          epoch: 123_456,
+          cause,
+          banks,
+          isGuess,
+          isFirstEpoch,
+          maxDifferences: 1_000_000,
+          readFailure,
+        }),
       ),
     ),
   );
 
-const PLAIN = { epoch: 0, isGuess: false, isFirstEpoch: false, readFailure: null };
+const PLAIN = { epoch: 0, isGuess: false, isFirstEpoch: false, maxDifferences: 1000, readFailure: null };
 
 describe('the text of a halt', () => {
   it.each(CAUSES)('has at most 400 characters for %s, however many banks it concerns', (cause) => {

@@ -115,7 +115,7 @@ it('names the obstacle that a bank has had since the last warning, and no harmle
     },
   });
   expect(causes(warnings)[0]).toBe('d has used up its OPRF budget');
-  expect(causes(warnings).at(-1)).toMatch(/^d cannot take part/);
+  expect(causes(warnings).at(-1)).toMatch(/^d cannot offer its records/);
 });
 
 it('names a bank that the barrier does not wait for, and the leader does', async () => {

@@ -124,7 +124,7 @@ describe('a node whose export has cents', () => {
     folder.write('day-0.dialect.json', CENTS);
     expect(await run(CHECK)).toContain('move its contents into node.json');
     expect(await sealedTable('a', 0)).toContain('12.50');
-    expect(await run(CHECK, 2)).toContain('epoch 1 has no such file');
+    expect(await run(CHECK, 2)).toContain('that of epoch 1 has none');
     await run('node backup a.tgz --config a/node.json');
     await run('node restore a.tgz --out restored');
     expect(folder.json('restored/node.json').data).toMatchObject({ dialect: CENTS });

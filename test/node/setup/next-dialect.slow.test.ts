@@ -162,7 +162,7 @@ it('a repeated command does not replace the dialect that the operator chose', as
   world.alter('next.json', { dialects: {} });
   world.write('own.json', NEXT_DIALECT);
   const { ended } = await world.propose(['a'], `${CHANGE} --dialect ./own.json`);
-  expect(await world.command(`node ${CHANGE} ${AT_A}`, 2)).toContain('has another dialect for this change');
+  expect(await world.command(`node ${CHANGE} ${AT_A}`, 2)).toContain('stored another dialect');
   await world.runOnce(['a'], 1);
   await ended;
   expect(await world.sealedTable('a', 1)).toBe(NEXT_TABLE);

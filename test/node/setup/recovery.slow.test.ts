@@ -281,7 +281,7 @@ describe('an unconfirmed attempt', () => {
     await cluster.start();
     for (const epoch of [1, 2]) await cluster.seal(epoch);
     cluster.kill();
-    await expect(confirm('a')).rejects.toThrow('must prepare a new recovery');
+    await expect(confirm('a')).rejects.toThrow('cannot confirm this recovery');
     await cluster.start();
     await expectSeal(cluster, 3);
   });

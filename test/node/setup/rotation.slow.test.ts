@@ -105,7 +105,7 @@ describe('a rotation among four banks', { timeout: 300_000 }, () => {
     await until(() => world.printed.split('do not have the fingerprint that was given').length > 3);
     expect(readdirSync(world.at(`exchange/${folder}`)).filter((name) => name.includes('reveal'))).toEqual([]);
     expect(await world.command(commandAt('a', rotation(fingerprintOf('a', thief))), 2)).toContain(
-      'another fingerprint',
+      'do not have the fingerprint that you gave',
     );
 
     rmSync(planted);
