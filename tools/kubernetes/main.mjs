@@ -14,6 +14,8 @@ const POD_IP = '192.0.2.10';
 const PASSWORD = 'correct horse battery';
 
 assert.equal(process.pid, 1, 'start this program with `.ci/nightly kubernetes`');
+// The first process of a namespace ignores every signal that it does not handle.
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
 execFileSync('ip', ['link', 'set', 'lo', 'up']);
 execFileSync('ip', ['address', 'add', POD_IP, 'dev', 'lo']);
 process.umask(0o022);
