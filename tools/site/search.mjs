@@ -17,6 +17,9 @@ const FIELD_WEIGHTS = { title: 2, alias: 2, heading: 2, text: 1 };
 const ENTRY_WEIGHTS = { guide: 1, background: 0.7, declaration: 0.6, member: 0.3 };
 const BACKGROUND = /^(docs\/generated\/|docs\/decisions|CHANGELOG|CONTRIBUTING)/;
 
+/** The contents have the title of every page, so only their own title is indexed. */
+const CONTENTS_ENTRY = { url: 'documents/docs_contents.html', title: 'Contents', place: 'Home', weight: 1 };
+
 export function load({ renderer }) {
   let declarations;
   renderer.on(IndexEvent.PREPARE_INDEX, (event) => {
@@ -26,6 +29,7 @@ export function load({ renderer }) {
   renderer.postRenderAsyncJobs.push(async ({ outputDirectory }) => {
     const entries = [
       ...documentEntries((url) => articleOf(readFileSync(join(outputDirectory, url), 'utf8'))),
+      CONTENTS_ENTRY,
       ...declarations.map((declaration) => declarationEntry(declaration, renderer.router)),
     ];
     const packed = deflateSync(JSON.stringify(buildIndex(entries))).toString('base64');
