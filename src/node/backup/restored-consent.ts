@@ -27,6 +27,7 @@ export interface RestoredConsent {
 /**
  * Returns the consent of a bank's only node, or that of partition 0, on which the consents of the other partitions depend.
  * @throws `INPUT_UNREADABLE`
+ * @internal
  */
 export function restoredConsent({
   config,
