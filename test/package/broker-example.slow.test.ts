@@ -1,9 +1,9 @@
 // Runs examples/broker against a real Mosquitto.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { createRequire } from 'node:module';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { LinkEvent, TransportFactory } from '../../src/host/transport/types.js';
 import { missingInstall } from '../ci-packages.js';
@@ -29,8 +29,10 @@ async function startBroker(settings?: readonly string[]): Promise<Mosquitto> {
 
 /** Starts the links of one bank. They have the default limits, so a link that only a timeout restores fails its test. */
 async function startBank(bank: 'a' | 'b', url: string) {
-  const file = pathToFileURL(join(ROOT, 'examples/broker/mqtt-transport.mjs')).href;
-  const mqttTransport: MqttTransport = (await import(file)).mqttTransport;
+  // With import(), the test runner would transform the whole built package.
+  const mqttTransport: MqttTransport = createRequire(import.meta.url)(
+    join(ROOT, 'examples/broker/mqtt-transport.mjs'),
+  ).mqttTransport;
   const { transport, close } = mqttTransport(bank, url, { username: bank, reconnectPeriod: 50 });
   const events: LinkEvent[] = [];
   const received: string[] = [];
