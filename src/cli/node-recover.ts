@@ -113,7 +113,7 @@ async function printPosition(node: RecoveringNode, flags: RecoverFlags): Promise
   const consortiumId = toHex(consortium.manifest.consortiumId);
   const highestSeal = seal?.epoch ?? null;
   const { partition } = consortium.manifest.schema;
-  const warning = `This bank’s log is lost or missing, so it proposes to skip ${grouped(MAX_RECOVERY_GAP)} epochs, the most that is allowed. Seals before the epoch that you give as --from stay valid, and any other seal becomes invalid. Ask all banks and auditors for their latest seal. If all answer, any epoch at least two higher will do. Otherwise keep this proposal.`;
+  const warning = `This bank’s log is lost or missing, so it proposes to skip ${grouped(MAX_RECOVERY_GAP)} epochs, the most that is allowed. The recovery keeps every seal before the epoch that you give as --from, and invalidates any from that epoch on. Ask all banks and auditors for their latest seal. If all answer, the banks may agree on less than this proposal, but at least two above the highest of those seals.`;
   printFacts(
     flags,
     { bank: config.bank, consortiumId, highestSeal, from: proposed, leastFrom: least, isLogLost, partition },

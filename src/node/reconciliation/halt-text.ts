@@ -54,7 +54,7 @@ const ACTIONS = {
 const FIRST_EPOCH_ACTION = `Correct any wrong export. If all are right, the limit can rise only after a first seal: see "The first epoch of a manifest is halted" in ${RUNBOOK}.`;
 
 const HEAVY_EPOCH =
-  'Keep the nodes running, because it may only be slow. If it seals late, allow messages more time with `concordat node change --delta`.';
+  'Keep the nodes running, because it may only be slow. If it seals late, all operators should double Δ with `concordat node change --delta MILLISECONDS`.';
 
 /** The findings from which the text of a halt is made. */
 export interface HaltFindings {

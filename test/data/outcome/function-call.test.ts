@@ -160,7 +160,9 @@ describe('the output of a reconcile function', () => {
 
   it('has its reason kept from a program if the schema has a sensitive field', async () => {
     const outcome = await resolve(() => [{ key: { id: 2 }, unresolved: 'it costs too much' }]);
-    const fields = schema.fields.map((field) => ({ ...field, sensitive: field.name === 'amount' }));
+    const fields = schema.fields.map((field) =>
+      field.name === 'amount' ? { ...field, sensitive: true as const } : field,
+    );
     const reasons = (isUnmasked: boolean) =>
       typedDifferences({ ...schema, fields }, outcome, [], isUnmasked).breaks.map(({ reason }) => reason);
     expect(reasons(true).join()).toContain('it costs too much');
