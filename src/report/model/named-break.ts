@@ -68,6 +68,7 @@ export interface NamedBreak extends Omit<Break, 'id' | 'entry' | 'sides' | 'agre
 /**
  * Converts a break into readable form. It reveals nothing that the break does not contain.
  * @param agreedOf returns the agreed row for a key digest
+ * @internal
  */
 export function nameBreak(
   schema: Schema,
