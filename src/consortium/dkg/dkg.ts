@@ -83,7 +83,7 @@ export interface DkgVerdict {
   readonly accused: string;
   /** The fault of the dealing. */
   readonly fault: DkgDealingFault;
-  /** The digest of the proposal or rotation that the dealing was for, 32 bytes. */
+  /** The digest of the proposal that the dealing was for, 32 bytes. */
   readonly context: Uint8Array;
 }
 

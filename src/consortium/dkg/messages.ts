@@ -15,7 +15,7 @@ import type { Shareholders } from './resharing-rules.js';
 
 /** The parameters of a DKG, which are fixed before any bank deals. Every dealing is signed for one plan. */
 export interface DkgPlan extends Shareholders {
-  /** The digest of the manifest proposal or the fingerprint of the rotation, 32 bytes. */
+  /** The digest of the manifest proposal, 32 bytes. */
   readonly context: Uint8Array;
   /**
    * The version of the resulting key. The predecessor's version means that its key is reshared; one higher
