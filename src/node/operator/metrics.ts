@@ -2,8 +2,8 @@
 
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { SOFTWARE_VERSION } from '../../system/software.js';
-import type { Ledger } from '../ledger/ledger.js';
-import { measureLedger } from './breaks-panel.js';
+import type { LedgerOptions } from '../ledger/contract.js';
+import { ledgerMeter } from './ledger-metrics.js';
 import type { Monitor } from './monitor.js';
 import { type MetricValue, type Panel, type Scrape, unixSeconds } from './panel.js';
 import type { ResultReader } from './result-reader.js';
@@ -19,7 +19,7 @@ export function metricsRenderer(
   monitor: Monitor,
   panels: readonly Panel[],
   results: ResultReader,
-  ledger?: Ledger,
+  ledger?: LedgerOptions,
 ): () => Promise<string> {
   const durations = new Histogram({
     name: 'concordat_epoch_duration_seconds',
@@ -28,6 +28,7 @@ export function metricsRenderer(
     registers: [],
   });
   monitor.onEpochDuration = (seconds) => durations.observe(seconds);
+  const measureLedger = ledger && ledgerMeter(ledger);
   return async () => {
     const registry = new Registry();
     const create = (name: string, help: string, labelNames: string[]): Counter | Gauge => {
@@ -49,7 +50,7 @@ export function metricsRenderer(
     };
     measureNode(scrape, monitor);
     for (const panel of panels) await panel.measure(scrape, results);
-    if (ledger) await measureLedger(scrape, ledger);
+    await measureLedger?.(scrape);
     return registry.metrics();
   };
 }

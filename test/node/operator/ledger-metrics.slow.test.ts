@@ -1,4 +1,8 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import type { LedgerOptions } from '../../../src/node/ledger/contract.js';
+import { Ledger } from '../../../src/node/ledger/ledger.js';
+import { ledgerMeter } from '../../../src/node/operator/ledger-metrics.js';
+import type { Scrape } from '../../../src/node/operator/panel.js';
 import { ServedCluster } from '../bank/served-cluster.js';
 
 /** Returns the samples of a bank's ledger by their short names, such as `open` and `age`. */
@@ -48,4 +52,52 @@ it('a ledger that cannot be read reports no counts, and leaves the other metrics
   expect((await cluster.get('a', '/metrics')).body).toContain('concordat_healthy 1');
   cluster.node('a').write('results/000000/observations.json', intact);
   expect(await scrape(cluster, 'a')).toEqual({ ...CLEAN, open: 1, age: 1 });
+});
+
+it('the metrics forget the breaks that are over, but not those that the bank must resolve', async () => {
+  const cluster = new ServedCluster();
+  const agreeOn = (row: string) => cluster.sealRows([row, row, row, row]);
+  await cluster.sealRows(['1,y\n2,x', '1,x\n2,y', '1,x\n2,x', '1,x\n2,x']);
+  for (let epoch = 1; epoch <= 7; epoch++) await agreeOn('2,x');
+  expect(await scrape(cluster, 'a')).toEqual({ ...CLEAN, lapsed: 1, age: 8 });
+  expect(await scrape(cluster, 'b')).toEqual(CLEAN);
+  // A break that was cleared long ago is not overdue as soon as it comes back.
+  await cluster.sealRows(['2,x', '2,y', '2,x', '2,x']);
+  expect(await scrape(cluster, 'b')).toEqual({ ...CLEAN, open: 1, age: 1 });
+  await cluster.sealRows(['1,y', '1,x', '1,x', '1,x']);
+  expect(await scrape(cluster, 'a')).toEqual({ ...CLEAN, open: 1, age: 10 });
+  expect(await scrape(cluster, 'c')).toEqual({ ...CLEAN, open: 1, age: 1 });
+  await agreeOn('1,x\n2,x');
+  expect(await scrape(cluster, 'a')).toEqual(CLEAN);
+});
+
+it('a scrape does not wait until a large ledger is read, and reports no counts before that', async () => {
+  vi.useFakeTimers();
+  let finishReading = (): void => {};
+  const reading = new Promise<void>((resolve) => {
+    finishReading = resolve;
+  });
+  const refresh = vi.spyOn(Ledger.prototype, 'refresh').mockImplementation(async function (this: Ledger) {
+    await reading;
+    return this;
+  });
+  onTestFinished(() => {
+    refresh.mockRestore();
+    vi.useRealTimers();
+  });
+  const measure = ledgerMeter({ results: 'results' } as LedgerOptions);
+  const samples = async () => {
+    const values: unknown[] = [];
+    const scrape = {
+      single: (_name, _help, value) => values.push(value),
+      labelled() {},
+      addEpochDurations() {},
+    } satisfies Scrape;
+    await Promise.all([measure(scrape), vi.advanceTimersByTimeAsync(2000)]);
+    return values;
+  };
+  expect([await samples(), await samples()]).toEqual([[false], [false]]);
+  expect(refresh).toHaveBeenCalledOnce();
+  finishReading();
+  expect(await samples()).toEqual([true, 0]);
 });
