@@ -1,4 +1,5 @@
 import fs from 'node:fs';
+import { PassThrough } from 'node:stream';
 import { expect, it, vi } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { unlessRefused } from '../../../src/crypto/encoding/error.js';
@@ -75,6 +76,40 @@ it('nothing changes for an unfit password, while any partition runs, or while a 
   fs.rmSync(world.at(`${SECOND}/successors/00.keystore.json`));
   expect(keystoresOf(world)).toEqual(before);
   await world.command(changeAt(SECOND));
+});
+
+it('the prompt asks for the new password twice, although the environment has the present one', async () => {
+  const world = await create();
+  const before = keystoresOf(world);
+  const answers = [NEXT, 'a slip of the finger', NEXT, NEXT];
+  const terminal = Object.assign(new PassThrough(), {
+    isTTY: true,
+    setRawMode: (isRaw: boolean) => isRaw && terminal.write(`${answers.shift()}\r`),
+  });
+  vi.spyOn(process, 'stdin', 'get').mockReturnValue(terminal as never);
+  const line = 'node password --config ./a/node.json';
+  expect(await world.command(line, 2)).toContain('do not match');
+  expect(keystoresOf(world)).toEqual(before);
+  expect(await world.command(line)).toMatch(/^New password: +Repeat the password: /);
+  expect(world.printed).not.toContain(NEXT);
+  expect(secretIn(world.text('a/a.keystore.json'), NEXT)).toBe(
+    secretIn(before['a/a.keystore.json']!, PASSWORD),
+  );
+});
+
+it('a keystore of another user stays as it is, and so does that of a token', async () => {
+  const world = await create();
+  const before = keystoresOf(world);
+  const user = vi.spyOn(process, 'geteuid').mockReturnValue(process.geteuid!() + 1);
+  expect(await world.command(changeAt('a'), 2)).toContain('it belongs to another user');
+  user.mockRestore();
+  expect(keystoresOf(world)).toEqual(before);
+
+  const module = world.at('next');
+  const token = { format: 'concordat-token-keystore', version: 1, module, label: 'a', wrapped: '00' };
+  world.secret('a/a.keystore.json', token);
+  expect(await world.command(changeAt('a'), 2)).toContain('keys are in a token');
+  expect(world.json('a/a.keystore.json')).toEqual(token);
 });
 
 /** Runs a call, and lets it write nothing from its nth write on, not even to clean up. Returns whether it got that far. */
