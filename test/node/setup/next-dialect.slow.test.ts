@@ -1,7 +1,10 @@
 import { rmSync, utimesSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { type BankConfig, openBank } from '../../../src/node/index.js';
+import { readNode } from '../../../src/node/jobs/read-node.js';
 import { readConfig } from '../../../src/node/service/config.js';
+import { dataInForce, declaredDialect } from '../../../src/node/service/node-dialect.js';
+import { prepareNextDialect } from '../../../src/node/setup/next-dialect.js';
 import { withoutFields } from '../../../src/sources/dialects/dialect.js';
 import {
   DIALECT,
@@ -113,16 +116,30 @@ it('a change is refused for a missing column even in an old export, but not for 
   expect(await tableAfter(world, `${CHANGE} --dialect ./own.json`)).toContain('1,2.25,1.50,\n');
 });
 
-it('a change is refused if the next dialect is in doubt, does not fit, or comes without a schema', async () => {
+it('a change is refused if the next dialect does not fit, or comes without a schema', async () => {
+  const world = await OperatedWorld.create('a');
+  world.write('next.json', { ...NEXT_SCHEMA, fields: { ...SCHEMA.fields, fee: { type: 'string' } } });
+  expect(await world.command(`node ${CHANGE} ${AT_A}`, 2)).toContain('needs another --dialect');
+  expect(await world.command(`node change --dialect ./next.json ${AT_A}`, 2)).toContain('requires --schema');
+});
+
+it('a renamed field does not silently lose its settings', async () => {
   const world = await OperatedWorld.create('a');
   const { fee, ...others } = SCHEMA.fields;
-  const refusalOf = (fields: object) => {
-    world.write('next.json', { ...NEXT_SCHEMA, fields: { ...others, ...fields } });
-    return world.command(`node ${CHANGE} ${AT_A}`, 2);
-  };
-  expect(await refusalOf({ charge: { ...fee, columns: ['fee'] } })).toContain('settings for "fee"');
-  expect(await refusalOf({ fee: { type: 'string' } })).toContain('needs another --dialect');
-  expect(await world.command(`node change --dialect ./next.json ${AT_A}`, 2)).toContain('requires --schema');
+  const fields = { ...others, charge: { ...fee, columns: ['fee'] } };
+  const schema = world.write('next.json', { ...NEXT_SCHEMA, fields });
+  const node = { ...(await readNode(world.at('a/node.json'))), onStatus() {} };
+  await expect(prepareNextDialect(node, { schema })).rejects.toThrow('settings for "fee"');
+});
+
+it('a stored dialect stays in force under a later manifest with the same schema', async () => {
+  const world = await create();
+  await tableAfter(world, CHANGE);
+  const { config, consortium } = await readNode(world.at('a/node.json'));
+  const { schema } = consortium.manifest;
+  const manifest = { schema, consortiumId: new Uint8Array(32) } as typeof consortium.manifest;
+  const data = dataInForce(config, { ...consortium, manifest, previous: consortium });
+  expect(declaredDialect(data!).json).toEqual(NEXT_DIALECT);
 });
 
 it('the schema’s entry does not replace a dialect with which the bank has overridden it', async () => {
