@@ -71,7 +71,7 @@ async function enrol(keystore: string, flags: EnrolFlags): Promise<void> {
   const module = resolve(flags.module);
   if (flags.kdfCost !== undefined && !flags.new) usageError('--kdf-cost requires --new');
   if (resolve(backup) === resolve(keystore)) usageError('--backup must be another file than the keystore');
-  if (!existsSync(module)) inputError(flags.module, 'there is no such file');
+  if (!existsSync(module)) inputError(flags.module, 'there is no such file. Give the library’s whole path');
   expectPermissions(module, 'trusted');
   expectNew(backup);
   if (flags.new) asOutput(keystore, () => makeDirectory(dirname(keystore), SECRET_FOLDER));
@@ -107,13 +107,13 @@ async function enrol(keystore: string, flags: EnrolFlags): Promise<void> {
 function expectEncryptedKeystore(file: string): void {
   expectKeystore(file);
   if (readTokenKeystore(file))
-    inputError(file, 'its keys are in a token already; for another token, put the backup in its place first');
+    inputError(file, 'its keys are in a token already. For another token, first copy the backup over it');
 }
 
 async function logIn(file: string, flags: JsonFlag & UnlockOptions): Promise<void> {
   const keystore =
     readTokenKeystore(file) ??
-    inputError(file, 'it is not a token keystore; `concordat token enrol` writes one');
+    inputError(file, 'it is not a token keystore. Give the file that `concordat token enrol` has replaced');
   const pin = await findPin(flags.pinFile, keystoreTerminal);
   const secrets = await openTokenKeystore(keystore, { pin, force: true });
   const identity = toHex(secrets.publicIdentity());

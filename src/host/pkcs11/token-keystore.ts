@@ -33,7 +33,7 @@ export function readTokenKeystore(file: string): TokenKeystore | null {
   if (!v.is(v.object({ format: v.literal(FORMAT) }), json)) return null;
   const parsed = v.safeParse(shape, json);
   if (!parsed.success)
-    inputError(file, `${v.getDotPath(parsed.issues[0])} is not as \`concordat token enrol\` writes it`);
+    inputError(file, `"${v.getDotPath(parsed.issues[0])}" is damaged. Restore this file from a backup`);
   // The file names code that this process will run.
   expectPermissions(file, 'secret');
   expectPermissions(parsed.output.module, 'trusted');

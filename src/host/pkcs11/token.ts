@@ -117,6 +117,11 @@ const template = (
 /** Returns a `Buffer` over the same memory, so that erasing one erases both. */
 const view = (bytes: Uint8Array): Uint8Array => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
+const GUIDE = 'docs/guides/hardware-token.md';
+
+const KEY_EXPOSED =
+  'a key of this bank can be extracted from the token. If you are enrolling, use another token. Otherwise treat the keys as stolen, and rotate them with --lost-keys: see docs/guides/rotate-keys.md';
+
 function fail(detail: TokenError, message: string, cause?: unknown): never {
   throw new DeviceError<TokenError>(detail, message, { cause });
 }
@@ -127,11 +132,8 @@ function tokenOperation<T>(operation: string, action: () => T): T {
   } catch (error) {
     if (isConcordatError(error)) throw error;
     const reason = errorMessage(error);
-    return fail(
-      { code: 'TOKEN_FAILED', operation, reason },
-      `the token did not ${operation}: ${reason}`,
-      error,
-    );
+    const message = `the token did not ${operation}: ${reason}. Check the token with the vendor’s tools, and try again. If it is lost, see ${GUIDE}`;
+    return fail({ code: 'TOKEN_FAILED', operation, reason }, message, error);
   }
 }
 
@@ -167,7 +169,7 @@ function logIn(library: Library, slot: Handle, session: Handle, options: TokenOp
   if (!force && (wasWrong || refusedLogins.has(login)))
     fail(
       { code: 'TOKEN_PIN_NOT_TRIED' },
-      `the last PIN for the token "${label}" was wrong, so none is tried: correct it, and run \`concordat token login\`, or type it at the prompt of \`concordat token enrol\``,
+      `the last PIN for the token "${label}" was wrong, so none is tried. Correct the PIN, and run \`concordat token login KEYSTORE\` once. If the keys are not in the token yet, repeat \`concordat token enrol\` without --pin-file and CONCORDAT_PIN, and type the PIN`,
     );
   try {
     library.C_Login(session, CKU_USER, pin);
@@ -177,7 +179,8 @@ function logIn(library: Library, slot: Handle, session: Handle, options: TokenOp
     if (reason === 'CKR_USER_ALREADY_LOGGED_IN') return;
     if (!reason.startsWith('CKR_PIN_')) throw error;
     refusedLogins.add(login);
-    fail({ code: 'TOKEN_PIN_REFUSED', reason }, `the token "${label}" refused the PIN (${reason})`, error);
+    const message = `the token "${label}" refused the PIN (${reason}). Do not guess, because a few wrong PINs lock it, and only the vendor’s tools unlock it. Correct the PIN, and run \`concordat token login KEYSTORE\` once, or repeat the enrolment if that was refused`;
+    fail({ code: 'TOKEN_PIN_REFUSED', reason }, message, error);
   }
 }
 
@@ -224,11 +227,8 @@ export class Token {
         .C_GetSlotList(true)
         .filter((slot) => library.C_GetTokenInfo(slot).label.trimEnd() === label);
       const found = slots.length;
-      if (found !== 1)
-        fail(
-          { code: 'TOKEN_LOOKUP', what: 'token', found },
-          `${module} has ${found} tokens called "${label}"`,
-        );
+      const message = `${module} has ${found} tokens called "${label}". Check that the token is connected, that this user may access it, and that no other has its label`;
+      if (found !== 1) fail({ code: 'TOKEN_LOOKUP', what: 'token', found }, message);
       const session = library.C_OpenSession(slots[0]!, CKF.serial | CKF.readWrite);
       const token = new Token(library, slots[0]!, session, binding.CK_PARAMS_AES_GCM_v240, options.onFailure);
       try {
@@ -303,7 +303,7 @@ export class Token {
     } catch (error) {
       fail(
         { code: 'TOKEN_KEYS_LEFT', id: toHex(id) },
-        `${errorMessage(cause)}; the token still has the keys with CKA_ID ${toHex(id)} (${errorMessage(error)}): delete them with the vendor's tools`,
+        `${errorMessage(cause)}. The token still has the keys with CKA_ID ${toHex(id)} (${errorMessage(error)}). Delete them with the vendor’s tools`,
         cause,
       );
     }
@@ -354,8 +354,8 @@ export class Token {
     const mechanisms = Object.entries(MECHANISMS)
       .filter(([, mechanism]) => !offered.includes(mechanism))
       .map(([name]) => name);
-    if (mechanisms.length > 0)
-      fail({ code: 'TOKEN_UNSUPPORTED', mechanisms }, `the token lacks ${mechanisms.join(' and ')}`);
+    const message = `the token lacks ${mechanisms.join(' and ')}. Enable that with the vendor’s tools, or use another token`;
+    if (mechanisms.length > 0) fail({ code: 'TOKEN_UNSUPPORTED', mechanisms }, message);
   }
 
   #signOrStop(key: Handle, id: Uint8Array, message: Uint8Array): Uint8Array {
@@ -399,12 +399,11 @@ export class Token {
   #key(kind: number, id: Uint8Array): Handle {
     const keys = this.#find(kind, id);
     const found = keys.length;
-    if (found !== 1)
-      fail({ code: 'TOKEN_LOOKUP', what: 'key', found }, `the token has ${found} such keys of this bank`);
+    const message = `the token has ${found} copies of a key of this bank, and needs exactly one. Check that it is the right token. If so, enrol the keystore’s backup again: see ${GUIDE}`;
+    if (found !== 1) fail({ code: 'TOKEN_LOOKUP', what: 'key', found }, message);
     const is = (type: number): boolean =>
       this.library.C_GetAttributeValue(this.session, keys[0]!, [{ type }])[0]!.value[0] !== 0;
-    if (!is(CKA.sensitive) || is(CKA.extractable))
-      fail({ code: 'TOKEN_KEY_EXPOSED' }, 'a key of this bank can be extracted from the token');
+    if (!is(CKA.sensitive) || is(CKA.extractable)) fail({ code: 'TOKEN_KEY_EXPOSED' }, KEY_EXPOSED);
     return keys[0]!;
   }
 }

@@ -46,7 +46,7 @@ const ACTIONS = {
   'fix-records': 'Each named bank must run `concordat node check`, and correct what it reports.',
   'reduce-differences':
     'Correct any wrong export. If all are right, every operator runs `concordat node change --max-differences N`, with N well above the present LIMIT.',
-  request: 'Request the epoch there too, or give all banks the same schedule and synchronised clocks.',
+  request: 'Request the epoch there with `POST /epochs`, or give all banks one schedule and correct clocks.',
   inspect: `Compare the problems and logged errors of all nodes. If they show no cause, see "An epoch is halted" in ${RUNBOOK}.`,
 };
 

@@ -74,7 +74,7 @@ function passwordKeystores(nodes: readonly PartitionNode[]): string[] {
   const { config, inForce } = nodes[0]!;
   if (isRotationPending(nodes))
     usageError(
-      `a rotation of this bank’s keys is pending. Complete it in all partitions or, if it was withdrawn, delete ${nextKeystore(config.successors, inForce)}. Then run this command again.`,
+      `a rotation of this bank’s keys is pending. Complete it, in every partition if there are several. If this bank has never consented to it, or it was withdrawn, delete ${nextKeystore(config.successors, inForce)}. Then run this command again.`,
     );
   const current = nodes.map((node) => keystoreFile(node.config, node.inForce));
   // A crash can leave an old keystore half erased. A missing or damaged one in force must still fail.

@@ -66,12 +66,12 @@ export async function makeNextKeys(
   expectNotRetired(consortium, successors);
   const keystore = nextKeystore(successors, consortium);
   const current = keystoreFile(config, consortium);
-  const advice = `If the keys are lost, give ${spell('lostKeys')}`;
+  const advice = `Put the current keystore there, from a backup if necessary. If the keys are lost for good, give ${spell('lostKeys')}`;
   if (!lostKeys && !existsSync(current)) usageError(`${current} is not there. ${advice}`);
   const mnemonic = existsSync(keystore) ? null : generateMnemonic(randomBytes(32));
   if (mnemonic && (lostKeys ? keys.pinFile && !keys.passwordFile : readTokenKeystore(current)))
     usageError(
-      `this bank uses a token. First put new keys into it, with \`concordat token enrol --new ${keystore}\``,
+      `this bank uses a token. First put new keys into it, with \`concordat token enrol --new ${keystore}\`, the token’s --module, --label and --pin-file, and a new --backup file. Then repeat this step`,
     );
   const { passwordFile } = terminal ? withoutAbsentFiles(keys) : keys;
   const password = given ?? (mnemonic ? await findPassword(passwordFile, terminal) : undefined);
@@ -113,8 +113,8 @@ export async function openNextKeys(
   if (!lostKeys && (await keyring.secretsOf(consortium)).hasTokenKey !== Boolean(readTokenKeystore(file)))
     usageError(
       readTokenKeystore(file)
-        ? 'only the new keys are in a token, so the node could not open them. First put the current ones there with `concordat token enrol`, and restart the node with keys.pinFile'
-        : `only the current keys are in a token, so the node could not open the new ones. Put ${file} there with \`concordat token enrol\`. To leave the token, first copy the backup over the current keystore, and restart the node with keys.passwordFile`,
+        ? `only the new keys are in a token, so the node could not open them. Stop the node, run \`concordat token enrol\` on ${keystoreFile(config, consortium)}, and replace keys.passwordFile by keys.pinFile in node.json. Then start the node, and repeat this step`
+        : `only the current keys are in a token, so the node could not open the new ones. Put ${file} there with \`concordat token enrol\`. If you want to stop using the token instead, copy the enrolment’s backup over ${keystoreFile(config, consortium)}, and restart the node with keys.passwordFile. Then repeat this step`,
     );
   return keyring.nextSecrets(file);
 }

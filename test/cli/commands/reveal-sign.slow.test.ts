@@ -87,7 +87,7 @@ describe('a share is not opened', () => {
     expectRefusal(
       await reveals('bank-a'),
       2,
-      /bank-a\.keystore\.json: the password is wrong, or the keystore/,
+      /bank-a\.keystore\.json: the password is wrong, or the keystore was altered\. Check the password/,
     );
     vi.stubEnv('CONCORDAT_PASSWORD', password);
     const keystore = folder.text('bank-a.keystore.json');

@@ -248,7 +248,7 @@ describe.skipIf(!hasSoftHsm)('a private consortium in which north has a token', 
     for (const node of nodes) {
       expect(await node.ended, node.output).toBe(1);
       expect(node.output).toContain('"code":"TOKEN_FAILED"');
-      expect(node.output).toMatch(/^concordat: the token did not sign: CKR_\w+$/m);
+      expect(node.output).toMatch(/^concordat: the token did not sign: CKR_\w+\. Check the token/m);
     }
     renameSync(world.at('tokens.away'), world.at('tokens'));
     await expectDone([...['north', 'central'].map(run), ...others]);

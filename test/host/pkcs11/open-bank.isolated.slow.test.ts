@@ -134,7 +134,7 @@ describe.skipIf(!hasSoftHsm)('an enrolment that fails', () => {
     };
     await expect(enrolInToken(secrets, options('stuck'), fullDisk)).rejects.toMatchObject({
       detail: { code: 'TOKEN_KEYS_LEFT', id: toHex(secrets.publicIdentity()) },
-      message: expect.stringMatching(/^the disk is full; the token still has the keys/),
+      message: expect.stringMatching(/^the disk is full\. The token still has the keys/),
     });
   });
 });

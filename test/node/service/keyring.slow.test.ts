@@ -33,7 +33,7 @@ describe('if the configured password file is absent', () => {
 
   it('a command that has neither names the file and the variable', async () => {
     expect(await problemsOf('a', '', typing(null))).toMatch(
-      /absent, which is not there; set CONCORDAT_PASSWORD/,
+      /absent, which is not there\. Set CONCORDAT_PASSWORD/,
     );
   });
 

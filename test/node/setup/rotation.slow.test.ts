@@ -171,7 +171,7 @@ describe('a rotation of a single bank', { timeout: 120_000 }, () => {
   }
 
   it.each([
-    ['--rotate a', 'require each other'],
+    ['--rotate a', 'with the --fingerprint that'],
     [`--rotate z --fingerprint ${'0'.repeat(64)}`, 'z is not a member'],
     [`--rotate a --fingerprint ${'0'.repeat(64)}`, 'node next-keys'],
     [`--rotate a --fingerprint ${'0'.repeat(64)} --delta 400`, 'Make the two changes'],
