@@ -20,7 +20,8 @@ interface Mutant {
 }
 
 const { Fp, Fr } = bn254.fields;
-const [P1, P2] = [bn254.G1.Point, bn254.G2.Point];
+const P1 = bn254.G1.Point;
+const P2 = bn254.G2.Point;
 const key = developmentKey();
 const delta = decodeG2(key.bytes, 160, 'delta');
 const place = (k: bigint) => Number(k % 42n);

@@ -19,7 +19,8 @@ import { type LogEntry, logEntryCodec, WriteAheadLog } from '../../../src/protoc
 import { consortium, type Fixture } from '../../protocol/fixtures/network.js';
 
 const EPOCH = 5;
-const [A, B] = [new Uint8Array(32).fill(0xaa), new Uint8Array(32).fill(0xbb)];
+const A = new Uint8Array(32).fill(0xaa);
+const B = new Uint8Array(32).fill(0xbb);
 let fixture: Fixture;
 beforeAll(async () => {
   fixture = await consortium(4, 1);

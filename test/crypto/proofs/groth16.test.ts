@@ -14,7 +14,8 @@ import { drawn, outsideSubgroup, seeded, upTo } from '../../zk/fixture.js';
 
 const key = developmentKey();
 const SECRET = seeded('secret');
-const [G, H] = [bn254.G1.Point.BASE, bn254.G2.Point.BASE];
+const G = bn254.G1.Point.BASE;
+const H = bn254.G2.Point.BASE;
 const claims = upTo(33).map((i): Claim => {
   const signals = [...upTo(41).map((j) => drawn([i, j])), 0n];
   return { signals, proof: trapdoorProof(signals) };

@@ -18,7 +18,8 @@ import {
 // Baby Jubjub a second time, with nothing but bigints: the constants are EIP-2494's.
 const P = 21888242871839275222246405745257275088548364400416034343698204186575808495617n;
 const L = 2736030358979909402780800718157159386076813972158567259200215660948447373041n;
-const [A, D] = [168700n, 168696n];
+const A = 168700n;
+const D = 168696n;
 interface Affine {
   readonly x: bigint;
   readonly y: bigint;

@@ -27,7 +27,8 @@ const endOf = (promise: Promise<unknown>): Promise<string> =>
     (error) => (isConcordatError(error) ? error.code : String(error)),
   );
 
-const [COUNTS, ELEMENTS] = ['oprf/counts', 'oprf/witnesses'];
+const COUNTS = 'oprf/counts';
+const ELEMENTS = 'oprf/witnesses';
 const ALL = [0, 1, 2, 3];
 
 async function openElements({ disks, consortium: { manifest } }: OprfHarness): Promise<OprfElementFile> {

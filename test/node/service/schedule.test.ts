@@ -4,7 +4,9 @@ import { epochsSchema } from '../../../src/node/service/config.js';
 import { cronSchedule } from '../../../src/node/service/schedule.js';
 
 describe('a schedule', () => {
-  const [T, MINUTE, YEAR] = [Date.UTC(2030, 0, 1), 60_000, 365 * 86_400_000];
+  const T = Date.UTC(2030, 0, 1);
+  const MINUTE = 60_000;
+  const YEAR = 365 * 86_400_000;
   const minutely = () => cronSchedule({ cron: '* * * * *', timezone: 'UTC' }, T - 1000);
 
   it('is due from its scheduled time until records read after that time are sealed', () => {

@@ -30,7 +30,8 @@ import { bytewise, CHEAP, coded, SIGNED, type Target } from './target.js';
 
 const filled = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
 const INPUT = filled(77);
-const [CLIENT, BYZANTINE] = [0, 3];
+const CLIENT = 0;
+const BYZANTINE = 3;
 
 /** Four banks that have made an OPRF key. */
 function createConsortium(schema: Schema, suite: Suite) {

@@ -4,7 +4,8 @@ import { concatBytes } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode, varint } from '../../../src/crypto/encoding/encoding.js';
 import { attestationsCodec } from '../../../src/protocol/draft/attestations.js';
 
-const [BANKS, PAIRS] = [256, 65_536];
+const BANKS = 256;
+const PAIRS = 65_536;
 
 /** The longest bundle for 256 banks, each list with so many pairs; every byte of it from the wire. */
 function bundle(listed: number): Uint8Array {

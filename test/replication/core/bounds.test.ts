@@ -26,7 +26,8 @@ describe('a replica that never leads', () => {
 
 describe('a transfer among seven replicas', () => {
   const positions = ['0', '1'];
-  const [TRUE, FALSE] = [Uint8Array.of(1), Uint8Array.of(0)];
+  const TRUE = Uint8Array.of(1);
+  const FALSE = Uint8Array.of(0);
 
   /**
    * Runs a state transfer of at most twelve requests, and reports which replicas were asked and whether the

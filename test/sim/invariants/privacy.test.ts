@@ -13,7 +13,8 @@ const schema = defineSchema({
   key: ['account'],
   fields: { account: { type: 'integer' }, balance: { type: 'integer' } },
 });
-const [HOLDING, EMPTY] = [Dataset.fromRecords(schema, [[1n, 500n]]), Dataset.fromRecords(schema, [])];
+const HOLDING = Dataset.fromRecords(schema, [[1n, 500n]]);
+const EMPTY = Dataset.fromRecords(schema, []);
 const record = HOLDING.entries[0]!.bytes;
 const ids = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
 const heldBy = (count: number): Dataset[] => ids.map((_, bank) => (bank < count ? HOLDING : EMPTY));
