@@ -18,7 +18,6 @@ import { readTokenKeystore } from '../../host/pkcs11/token-keystore.js';
 import { configurationsUpTo } from '../../protocol/seal/reconfiguration-document.js';
 import { asOutput, usageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
-import { readInput } from '../../system/input.js';
 import { jsonText } from '../../system/json-file.js';
 import { createFiles, makeDirectory, replaceFile, SECRET_FILE, SECRET_FOLDER } from '../../system/output.js';
 import { randomBytes } from '../../system/random.js';
@@ -120,9 +119,9 @@ export async function openNextKeys(
 }
 
 /** Copies a bank's next keys to where one of its nodes looks for the keys of the successor with this id. */
-export function copyNextKeys(next: string, successors: string, consortiumId: Uint8Array): void {
+export function copyNextKeys(keystore: Uint8Array, successors: string, consortiumId: Uint8Array): void {
   asOutput(successors, () => makeDirectory(successors, SECRET_FOLDER));
-  replaceFile(successorKeystore(successors, consortiumId), readInput(next), { mode: SECRET_FILE });
+  replaceFile(successorKeystore(successors, consortiumId), keystore, { mode: SECRET_FILE });
 }
 
 const formerBanks = (consortium: ConsortiumConfiguration): Manifest['banks'] =>

@@ -1,6 +1,7 @@
-import { cpSync, existsSync } from 'node:fs';
+import { cpSync, existsSync, rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { createKeys } from '../../../src/node/lifecycle/lifecycle.js';
+import { changeConsortium, createKeys, createNextKeys } from '../../../src/node/lifecycle/lifecycle.js';
+import { until } from '../service/world.js';
 import { Programs } from './programs.js';
 
 const idsIn = (results: readonly { consortiumId: string }[]) =>
@@ -103,4 +104,22 @@ it('the signal ends a call whose exchange never answers', async () => {
   const get = () => new Promise<null>(() => setImmediate(() => stop.abort('enough')));
   const call = programs.create('a', banks, { exchange: { ...programs.exchange, get }, signal: stop.signal });
   await expect(call).rejects.toBe('enough');
+});
+
+it('a bank does not sign a rotation if its next keys were replaced while it waited', async () => {
+  const programs = new Programs();
+  const banks = await programs.introduce('ab');
+  await Promise.all(banks.map(({ bank }) => programs.create(bank, banks)));
+  const makeKeys = () => createNextKeys({ ...programs.node('a'), kdfCost: 10 });
+  const rotate = { bank: 'a', fingerprint: await makeKeys() };
+  const change = (bank: string) =>
+    changeConsortium({ ...programs.setup('rotate'), ...programs.node(bank), rotate }).catch(String);
+  const published = () => [...programs.documents.keys()].filter((name) => /^rotate.*\/a\./.test(name));
+  const own = change('a');
+  await until(() => published().length > 0);
+  rmSync(programs.at('a/successors/after-0.keystore.json'));
+  await makeKeys();
+  void change('b');
+  expect(await Promise.race([own, until(() => published().length > 2)])).toContain('it has changed');
+  expect(published().join()).not.toContain('signature');
 });

@@ -8,6 +8,7 @@ import {
   backUpBank,
   changeConsortium,
   createKeys,
+  createNextKeys,
   joinConsortium,
   restoreBank,
 } from '../../../src/node/lifecycle/lifecycle.js';
@@ -128,6 +129,34 @@ it('a member and a joining bank that are killed at every write finish the change
   expect((await joining).result.consortiumId).toBe(admitted.result.consortiumId);
   expect(programs.rewritten).toEqual([]);
   await seal([first, await open(programs, 'b')]);
+});
+
+it('a bank that is killed at every write of its rotation seals with the new keys, and erases the old', async () => {
+  const programs = new Programs();
+  const [address] = await freeAddresses(1);
+  const banks = (await programs.introduce('a')).map((member) => ({ ...member, address: address! }));
+  await programs.create('a', banks, { terms: { profile: 'shared', delta: 500 } });
+  const running = await open(programs, 'a');
+  await seal([running]);
+  await running.close();
+  const keys = await survive(programs.at('a'), () => createNextKeys({ ...programs.node('a'), kdfCost: 10 }));
+  const rotate = { bank: 'a', fingerprint: keys.result };
+  const options = { ...programs.setup('rotate'), ...programs.node('a'), rotate };
+  const { kills } = await survive(programs.at('a'), () =>
+    programs.stopAt(/waiting for a quorum/, (stop) => changeConsortium({ ...options, ...stop })),
+  );
+  expect(kills.join()).toMatch(/[\da-f]{16}\.keystore\.json/);
+  const rotated = await open(programs, 'a');
+  const { consortiumId } = await changeConsortium(options);
+  await until(() => rotated.status().consortiumId === consortiumId);
+  await seal([rotated]);
+  await until(() => !fs.existsSync(programs.at('a/a.keystore.json')));
+  // A temporary file may hold keys that were never announced, but no copy of those in force may remain.
+  const inForce = `${consortiumId.slice(0, 16)}.keystore.json`;
+  const textOf = (name: string) => programs.text(`a/successors/${name}`);
+  const keystores = fs.readdirSync(programs.at('a/successors')).filter((name) => name.includes('keystore'));
+  expect(keystores.filter((name) => textOf(name) === textOf(inForce))).toEqual([inForce]);
+  expect(programs.rewritten).toEqual([]);
 });
 
 it('a restore that is killed at every write continues, and marks the log as lost', async () => {
