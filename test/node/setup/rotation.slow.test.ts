@@ -1,4 +1,14 @@
-import { existsSync, linkSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  linkSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { expectCompatibleSuccessor } from '../../../src/consortium/reconfiguration/reconfiguration.js';
 import { setupKeys } from '../../../src/consortium/setup/setup.js';
@@ -331,6 +341,47 @@ describe('under the private profile', { timeout: 400_000 }, () => {
     const replacing = await world.propose(BANKS, 'change --new-key');
     expect(await versionAfter(world, 2)).toBe(2);
     await replacing.ended;
+  });
+
+  it('partitions replace lost keys, and erase old shares wherever the keystore is', {
+    tags: 'long',
+  }, async () => {
+    const banks = Object.fromEntries(BANKS.map((bank) => [bank, `${bank}.example:7000`]));
+    const terms = { profile: 'private', delta: 3000, partitions: ['2'], banks };
+    const world = await OperatedWorld.create('abcd', terms);
+    const nodesOf = (banks: string, indices = [0, 1]) =>
+      indices.flatMap((index) => [...banks].map((bank) => `${bank}/partitions/${index}`));
+    const addresses = await freeAddresses(8);
+    for (const [i, node] of nodesOf('abcd').entries()) {
+      const peers = BANKS.map((bank, j) => [bank, addresses[i - (i % 4) + j]]).filter((_, j) => j !== i % 4);
+      world.alter(`${node}/node.json`, { listen: addresses[i], peers: Object.fromEntries(peers) });
+    }
+    mkdirSync(world.at('vault'), { mode: 0o700 });
+    for (const name of ['b.keystore.json', 'shares'])
+      renameSync(world.at(`b/${name}`), world.at(`vault/${name}`));
+    for (const node of nodesOf('b'))
+      world.alter(`${node}/node.json`, { keys: { keystore: world.at('vault/b.keystore.json') } });
+    await world.runOnce(nodesOf('abcd'), 0);
+
+    rmSync(world.at('a/a.keystore.json'));
+    const change = rotation(await world.nextKeys('a/partitions/0', '--lost-keys'));
+    const own = world.spawn(commandAt('a/partitions/0', `${change} --lost-keys`));
+    const { ended } = await world.propose(nodesOf('bcd', [0]), change);
+    await world.start(nodesOf('bcd'));
+    expect([await own, ...(await ended)]).toEqual([0, 0, 0, 0]);
+    await until(() => nodesOf('bcd').every((node) => world.hasSwitched(node, 1)));
+    await world.halt();
+    world.copyReconfiguration('c/partitions/1', 'a/partitions/1', 1);
+    await world.runOnce(nodesOf('abcd'), 1);
+    for (const node of nodesOf('a'))
+      expect(world.json(`${node}/results/000001/seal.json`).inputs).toHaveLength(4);
+    // Only partition 0 has the file of the next keys, and it may have ended before partition 1 sealed.
+    await world.start(nodesOf('a', [0]));
+    expect(await keysAt(world, 'a/partitions/0')).toEqual({
+      files: nodesOf('a').map((node) => `${node}/successors/ID.keystore.json`),
+      isPending: false,
+    });
+    expect(['a', 'vault', 'c'].map((folder) => sharesOf(world, folder).length)).toEqual([1, 1, 1]);
   });
 
   it('programs rotate lost keys and refresh the shares, and a repeated call changes nothing', async () => {
