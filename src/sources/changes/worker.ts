@@ -9,4 +9,4 @@ const copy = await ExportCopy.of(first, dialect, {}).catch(nullIfRefused);
 const changes: (RowChanges | null)[] = [];
 for (const path of others) changes.push(copy && (await copy.changesTo(path, maxBytes).catch(nullIfRefused)));
 copy?.close();
-parentPort!.once('message', () => parentPort!.postMessage(changes));
+parentPort!.postMessage(changes);

@@ -23,7 +23,7 @@ const ROWS = Array.from({ length: 200 }, (_, k) => `${k},"v, ${k}",1.50,x`);
 
 const folder = new Folder();
 const parsing = vi.spyOn(RowLoader.prototype, 'add');
-const requests = vi.spyOn(Thread.prototype, 'request');
+const comparisons = vi.spyOn(Thread.prototype, 'receive');
 beforeAll(() => build());
 afterAll(() => {
   vi.restoreAllMocks();
@@ -93,10 +93,10 @@ describe('reading similar files', () => {
   });
 
   it('starts no thread for files with another header or dialect', async () => {
-    requests.mockClear();
+    comparisons.mockClear();
     const texts = [csv(ROWS), csv(ROWS, 'k,v,ignored,amount'), csv(ROWS)];
     await parsedOf(texts, [{}, {}, { negate: ['amount'] }]);
-    expect(requests).not.toHaveBeenCalled();
+    expect(comparisons).not.toHaveBeenCalled();
   });
 
   it('does not use a comparison with a first file that has changed since it was read', async () => {
@@ -120,7 +120,7 @@ describe('`concordat reconcile` of files that are large enough for a second thre
   function reconcile(tables: readonly (readonly string[])[], headerOf = (_bank: number) => HEADER) {
     folder.write('schema.json', SCHEMA);
     const names = filesOf(tables.map((rows, i) => csv(rows, headerOf(i)))).map(({ bank }) => `${bank}.csv`);
-    requests.mockClear();
+    comparisons.mockClear();
     return concordat(folder.path, 'reconcile', '--schema', 'schema.json', '--seed', '1', ...names);
   }
 
@@ -129,11 +129,11 @@ describe('`concordat reconcile` of files that are large enough for a second thre
     const written = () => names.map((name) => readFileSync(folder.at(`out/${name}`), 'latin1'));
     // Files with different headers are read whole.
     expect((await reconcile(copies, (bank) => `${HEADER}${bank}`)).code).toBe(0);
-    expect(requests).not.toHaveBeenCalled();
+    expect(comparisons).not.toHaveBeenCalled();
     const expected = written();
     for (let run = 0; run < 2; run++) {
       expect((await reconcile(copies)).code).toBe(0);
-      expect(requests).toHaveBeenCalledOnce();
+      expect(comparisons).toHaveBeenCalledOnce();
       expect(written()).toEqual(expected);
     }
     const verified = await concordat(
@@ -153,6 +153,6 @@ describe('`concordat reconcile` of files that are large enough for a second thre
     const late = [...wide, '200,v,bad,x'];
     expect(refusal(await reconcile([late, early, wide, wide]), 2)).toMatch(/^b0\.csv.*202.*1 more fault/);
     expect(refusal(await reconcile([wide, wide, late, early]), 2)).toMatch(/^b2\.csv.*202.*1 more fault/);
-    expect(requests).toHaveBeenCalledOnce();
+    expect(comparisons).toHaveBeenCalledOnce();
   });
 });
