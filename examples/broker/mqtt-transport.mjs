@@ -14,6 +14,8 @@ const CHUNK_BYTES = 65_536;
 const WINDOW = 16;
 /** The number of chunks that one acknowledgement covers. It must not exceed the window. */
 const CHUNKS_PER_ACK = 4;
+/** The time for which `close` waits for a broker that has stalled. */
+const CLOSE_MS = 2000;
 /** The topics are `concordat/RECEIVER/SENDER/STREAM/KIND/NUMBER`. A message with any other topic is ignored. */
 const TOPIC = /^concordat\/[^/]+\/([^/]{1,255})\/([0-9a-f]{32})\/(open|data|ack|close)\/(\d{1,15})$/;
 
@@ -117,6 +119,7 @@ export function mqttTransport(bank, url, options = {}) {
   });
 
   client.on('message', (topic, payload) => {
+    if (!isSubscribed) return;
     const [, peer, id, kind, number] = TOPIC.exec(topic) ?? [];
     const stream = streams.get(`${peer}/${id}`);
     if (stream) stream.receive(kind, Number(number), payload);
@@ -124,11 +127,18 @@ export function mqttTransport(bank, url, options = {}) {
     // The sender has missed the end of this stream, for example because this bank has restarted.
     else if (kind === 'data') publish(peer, id, 'close');
   });
+  // A broker that sends without reading would make the replies pile up, so the next message waits until they have left.
+  client.handleMessage = (_packet, done) => {
+    if (client.stream.writableNeedDrain) client.stream.once('drain', done);
+    else done();
+  };
   client.on('connect', () => {
     client.subscribe(`concordat/${self}/#`, (error) => {
       isSubscribed = !error;
       problem = error?.message ?? 'it has closed the connection';
-      for (const [peer, id] of unsentCloses.splice(0)) publish(peer, id, 'close');
+      // After a refusal, the next connection asks again.
+      if (error) client.stream.destroy();
+      else for (const [peer, id] of unsentCloses.splice(0)) publish(peer, id, 'close');
     });
   });
   client.on('error', (error) => {
@@ -139,5 +149,10 @@ export function mqttTransport(bank, url, options = {}) {
     for (const stream of streams.values()) stream.destroy();
   });
 
-  return { transport, close: () => client.endAsync(!client.connected) };
+  async function close() {
+    const timer = setTimeout(() => client.stream.destroy(), CLOSE_MS);
+    await client.endAsync(!isSubscribed).finally(() => clearTimeout(timer));
+  }
+
+  return { transport, close };
 }
