@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readdirSync, rmSync, statSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { inspect, promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { utf8 } from '../../../src/crypto/encoding/bytes.js';
@@ -53,6 +53,13 @@ async function collect(results: AsyncIterable<EpochResult>, count = Infinity): P
 const never = () => new Promise<never>(() => {});
 
 describe('an embedded bank', () => {
+  it('shows neither its password nor its keys to a program that logs its handle', async () => {
+    await world.configure();
+    await world.open('a', { password: PASSWORD });
+    const shown = inspect(world.bank('a'), { depth: null });
+    expect([PASSWORD, 'keyring'].filter((secret) => shown.includes(secret))).toEqual([]);
+  });
+
   it('takes records in every form, and returns rows, breaks, a seal and receipts that verify', async () => {
     await world.configure();
     const records = vi.fn(async (_: RecordsRequest) => ROWS);
