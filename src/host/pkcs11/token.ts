@@ -227,7 +227,7 @@ export class Token {
         .C_GetSlotList(true)
         .filter((slot) => library.C_GetTokenInfo(slot).label.trimEnd() === label);
       const found = slots.length;
-      const message = `${module} has ${found} tokens called "${label}". Check that the token is connected, that this user may access it, and that no other has its label`;
+      const message = `${module} has ${found} tokens called "${label}". Check the label, that the token is connected and open to this user, and that no other has that label`;
       if (found !== 1) fail({ code: 'TOKEN_LOOKUP', what: 'token', found }, message);
       const session = library.C_OpenSession(slots[0]!, CKF.serial | CKF.readWrite);
       const token = new Token(library, slots[0]!, session, binding.CK_PARAMS_AES_GCM_v240, options.onFailure);

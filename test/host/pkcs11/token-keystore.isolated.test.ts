@@ -22,7 +22,8 @@ it('tells a token keystore from an encrypted one', () => {
 
 it.each([{ module: 'vendor.so' }, { version: '1' }, { wrapped: '0' }, { pin: '123456' }])(
   'names the member that is wrong in %j',
-  (change) => expect(() => read({ ...KEYSTORE, ...change })).toThrow(`${Object.keys(change)[0]} is not as`),
+  (change) =>
+    expect(() => read({ ...KEYSTORE, ...change })).toThrow(`"${Object.keys(change)[0]}" is damaged`),
 );
 
 it.skipIf(process.platform === 'win32')(

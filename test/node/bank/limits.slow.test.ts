@@ -77,7 +77,7 @@ describe('the limit on differences', () => {
     await eventually(() => cluster.errors.length > 0 || cluster.about('a', 0));
     expect(cluster.errors[0]).toMatchObject({
       detail: { code: 'EPOCH_HALTED', cause, remedy: 'reduce-differences' },
-      message: expect.stringContaining('correct the wrong exports'),
+      message: expect.stringContaining('Correct any wrong export'),
     });
     deliver(rows, () => 'right');
     expect(await notCompared(0)).toEqual([]);

@@ -192,9 +192,7 @@ describe('an epoch that is halted by the limit on differences', () => {
     const cluster = new AttackedCluster();
     await cluster.start();
     await cluster.split();
-    expect(await cluster.untilHalt('too-different')).toContain(
-      'all banks must therefore export one agreed table',
-    );
+    expect(await cluster.untilHalt('too-different')).toContain('the limit can rise only after a first seal');
     cluster.propose(BANKS, {});
     await cluster.scheduler.advance(128 * DELTA);
     expect(cluster.firstEpochs).toEqual([0]);
@@ -305,9 +303,7 @@ it('a stop that one bank has decided is completed after a restart and withdrawn 
   cluster.attack = () => true;
   await cluster.start('abc');
   await cluster.ask('abc');
-  expect(await cluster.untilHalt('stopped')).toContain(
-    'If a change was withdrawn, consent to that one again.',
-  );
+  expect(await cluster.untilHalt('stopped')).toContain('All operators must finish that change');
   for (const bank of 'abc') cluster.node(bank).consentTo(cluster.generations[1]!);
   await cluster.switched('abc', 1);
 });
