@@ -71,7 +71,9 @@ async function run(files: readonly string[], flags: ManifestFlags): Promise<void
   expectFile(flags.out);
   const progress = progressOn(process.stderr);
   progress.show('checking what the banks sent');
-  await withComplaintFile(dirname(flags.out), () => make(files, flags, progress)).finally(progress.clear);
+  await withComplaintFile({ exchange: dirname(flags.out) }, () => make(files, flags, progress)).finally(
+    progress.clear,
+  );
 }
 
 async function make(files: readonly string[], flags: ManifestFlags, progress: Progress): Promise<void> {

@@ -136,7 +136,7 @@ export async function readArchive(
   if (!summary)
     inputError(
       archive,
-      `it has no ${SUMMARY_FILE}, so \`concordat node backup\` did not write it. If it is a backup, unpack it with tar, and start the node once with --log lost`,
+      `it has no ${SUMMARY_FILE}, so Concordat did not write it. If it is a copy of a node’s folder, unpack it with tar. Then declare the write-ahead log lost at the first start: see “A disk is lost” in docs/guides/runbook.md`,
     );
   if (names.size !== summary.files)
     inputError(archive, `it has ${names.size} files, but was written with ${summary.files}. ${OTHER_BACKUP}`);

@@ -33,7 +33,7 @@ export type SettingName = keyof Settings;
 
 /** The options of a setup that are not settings, and that both commands and programs have. */
 export type SetupOptionName =
-  'schema' | 'dialect' | 'address' | 'bank' | 'listen' | 'rows' | 'lostShare' | 'lostKeys';
+  'schema' | 'dialect' | 'address' | 'bank' | 'listen' | 'rows' | 'role' | 'lostShare' | 'lostKeys';
 
 /** Formats a setting or an option, with a value if one is given, as the user has to write it. Error messages use it. */
 export type Spelling = (name: SettingName | SetupOptionName, value?: string) => string;

@@ -1,8 +1,14 @@
 import { cpSync, existsSync, rmSync } from 'node:fs';
-import { expect, it } from 'vitest';
-import { changeConsortium, createKeys, createNextKeys } from '../../../src/node/lifecycle/lifecycle.js';
-import { until } from '../service/world.js';
-import { Programs } from './programs.js';
+import { expect, it, onTestFinished } from 'vitest';
+import { openBank } from '../../../src/node/bank/open-bank.js';
+import {
+  changeConsortium,
+  createKeys,
+  createNextKeys,
+  joinConsortium,
+} from '../../../src/node/lifecycle/lifecycle.js';
+import { freeAddresses, until } from '../service/world.js';
+import { Programs, SCHEMA } from './programs.js';
 
 const idsIn = (results: readonly { consortiumId: string }[]) =>
   new Set(results.map((each) => each.consortiumId));
@@ -122,4 +128,104 @@ it('a bank does not sign a rotation if its next keys were replaced while it wait
   void change('b');
   expect(await Promise.race([own, until(() => published().length > 2)])).toContain('it has changed');
   expect(published().join()).not.toContain('signature');
+});
+
+/** Returns an exchange that answers with each forgery of a document once, and from then on with the document. */
+function forging({ exchange, documents }: Programs, forge: (name: string, text: string) => unknown[]) {
+  const left = new Map<string, unknown[]>();
+  const get = (name: string) => {
+    const text = documents.get(name);
+    if (text && !left.has(name)) left.set(name, forge(name, text));
+    return (left.get(name)?.shift() as string | undefined) ?? text;
+  };
+  return { ...exchange, get };
+}
+
+const altered = (text: string, members: object) => JSON.stringify({ ...JSON.parse(text), ...members });
+
+it('a forged signature only delays a bank, whose partners may have finished', async () => {
+  const programs = new Programs();
+  const banks = await programs.introduce('ab');
+  const exchange = forging(programs, (name, text) =>
+    name.includes('signature') ? [altered(text, { signature: '00'.repeat(64) })] : [],
+  );
+  const results = await Promise.all([programs.create('a', banks), programs.create('b', banks, { exchange })]);
+  expect(idsIn(results).size).toBe(1);
+  expect(programs.lines.join()).toContain('first/a.signature.json: its signature is not valid');
+});
+
+it.each(['proposal', 'dealing'])(
+  'a second document with another %s causes no complaint, and the call continues when it is repeated',
+  async (member) => {
+    const programs = new Programs();
+    const banks = await programs.introduce('abcd');
+    const exchange = forging(programs, (name, text) => {
+      if (name !== 'first/b.reveal.json') return [];
+      const hex: string = JSON.parse(text)[member];
+      const middle = hex.length / 2;
+      return [
+        altered(text, {
+          [member]: hex.slice(0, middle) + (hex[middle] === '0' ? '1' : '0') + hex.slice(middle + 1),
+        }),
+      ];
+    });
+    const others = Promise.all([...'bcd'].map((bank) => programs.create(bank, banks)));
+    const error = await programs.create('a', banks, { exchange }).catch((each) => each);
+    expect(error.code).toMatch(/^(SETUP|OPRF_KEY)_/);
+    expect(error.code).not.toBe('OPRF_KEY_DEALING_BAD');
+    expect(idsIn([await programs.create('a', banks, { exchange }), ...(await others)]).size).toBe(1);
+  },
+);
+
+it('the documents of earlier setups, and invitations that do not fit, only delay a join and a change', async () => {
+  const programs = new Programs();
+  const { documents } = programs;
+  const [a, b] = await programs.introduce('ab');
+  const terms = { profile: 'shared', delta: 500 } as const;
+  const addresses = await freeAddresses(2);
+  const founders = [{ ...a!, address: addresses[0] }];
+  const { consortiumId, genesisId } = await programs.create('a', founders, { terms });
+  const open = async (bank: string) => {
+    const handle = await openBank({ ...programs.node(bank), schema: SCHEMA, records: () => [{ id: 1n }] });
+    onTestFinished(() => handle.close({ force: true }));
+    return handle;
+  };
+  const hostile = (attempt: string) => ({
+    ...programs.setup(attempt),
+    exchange: forging(programs, (name, text) => {
+      const ending = name.slice(name.lastIndexOf('/'));
+      const earlier = attempt === 'add' ? `first${ending}` : `add/add-b${ending}`;
+      if (ending === '/reconfiguration.json') return [documents.get('add/add-b/invitation.json'), '{}'];
+      if (ending !== '/invitation.json') return [documents.get(earlier) ?? '{'];
+      const change = { add: {}, remove: [], settings: { delta: 'soon' } };
+      return [{ peers: {} }, { roles: ['king'] }, { change }].map((members) => altered(text, members));
+    }),
+  });
+  const first = await open('a');
+  await first.result(await first.requestEpoch());
+  const add = { ...b!, address: addresses[1] };
+  const joined = await Promise.all([
+    joinConsortium({ ...programs.own('b'), ...hostile('add'), consortiumId, genesisId }),
+    changeConsortium({ ...programs.node('a'), ...hostile('add'), add }),
+  ]);
+  expect(idsIn(joined).size).toBe(1);
+
+  const handles = [first, await open('b')];
+  await until(() => handles.every((handle) => handle.status().linked.length === 1));
+  await Promise.all(handles.map(async (handle) => handle.result(await handle.requestEpoch())));
+  const changed = await Promise.all(
+    ['a', 'b'].map((bank) =>
+      changeConsortium({ ...programs.node(bank), ...hostile('delta'), terms: { delta: 600 } }),
+    ),
+  );
+  expect(idsIn([...joined, ...changed]).size).toBe(2);
+  expect(programs.rewritten).toEqual([]);
+  for (const reason of [
+    'does not invite b',
+    'no role king',
+    'settings are invalid',
+    'made the manifest in force',
+  ])
+    expect(programs.lines.join()).toContain(reason);
+  expect(programs.lines.filter((line) => line.includes(' --'))).toEqual([]);
 });

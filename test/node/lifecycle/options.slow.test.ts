@@ -1,7 +1,13 @@
 import { chmodSync, existsSync, rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { openBank } from '../../../src/node/bank/open-bank.js';
-import { changeConsortium, createKeys, withdrawConsent } from '../../../src/node/lifecycle/lifecycle.js';
+import {
+  backUpBank,
+  changeConsortium,
+  createKeys,
+  restoreBank,
+  withdrawConsent,
+} from '../../../src/node/lifecycle/lifecycle.js';
 import type { ChangeConsortiumOptions } from '../../../src/node/lifecycle/types.js';
 import { nextTurn } from '../../../src/system/time.js';
 import { concordat } from '../../cli/built.js';
@@ -61,6 +67,16 @@ it('changeConsortium names the option that is wrong, and reports a withdrawal by
   expect(await pending).toMatchObject({ code: 'CHANGE_WITHDRAWN' });
 });
 
+it.each([withdrawConsent, backUpBank, restoreBank])(
+  '$name refuses unknown options, and none',
+  async (call) => {
+    await expect(call({ confg: 'x' } as never)).rejects.toMatchObject(
+      refusal('OPTION_INVALID', 'confg is not'),
+    );
+    await expect(call(undefined as never)).rejects.toMatchObject(refusal('OPTION_INVALID', 'not an object'));
+  },
+);
+
 it('a repeated setup never gives a bank that has lost its log an empty one', async () => {
   const programs = new Programs();
   const banks = await programs.introduce('a');
@@ -69,7 +85,7 @@ it('a repeated setup never gives a bank that has lost its log an empty one', asy
   expect(await programs.introduce('a')).toEqual(banks);
   expect(await programs.create('a', banks)).toEqual(result);
   await expect(programs.create('a', banks, { attempt: 'second' })).rejects.toThrow('this bank is set up');
-  await expect(openBank(programs.node('a'))).rejects.toThrow('has no log');
+  await expect(openBank(programs.node('a'))).rejects.toThrow(/has no log.* writeAheadLog: 'lost'/);
   rmSync(result.config);
   await expect(programs.create('a', banks)).rejects.toThrow("writeAheadLog: 'lost'");
   expect(existsSync(programs.at('a/state'))).toBe(false);

@@ -344,7 +344,7 @@ describe('the new store counts as a lost log', () => {
     await confirm();
     loseFiles(cluster.node('d'), /^state\/from-2/);
     await confirm('d');
-    await expect(cluster.start('d')).rejects.toThrow('--log lost');
+    await expect(cluster.start('d')).rejects.toThrow("writeAheadLog: 'lost'");
   });
 
   it.each(['before', 'after'])(
@@ -363,7 +363,7 @@ describe('the new store counts as a lost log', () => {
         cluster.kill('d');
       }
       await confirm('d');
-      if (order === 'before') await expect(cluster.start('d')).rejects.toThrow('--log lost');
+      if (order === 'before') await expect(cluster.start('d')).rejects.toThrow("writeAheadLog: 'lost'");
       cluster.node('d').statedLog = 'lost';
       await cluster.start('d');
       expect(cluster.problems('d')).toContain(LOST_LOG);
