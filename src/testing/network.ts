@@ -170,7 +170,6 @@ class Endpoint implements PeerTransport {
         index,
         address: bank,
         state: this.outboxes[index]!.peer ? 'up' : 'down',
-        since: 0,
         reason: this.#rejecting.has(bank) ? 'rejected' : null,
         connects: 0,
         queuedMessages: this.outboxes[index]!.size,
