@@ -10,7 +10,6 @@ import type { PartitionNode } from '../service/partition-nodes.js';
 import { type ConsortiumConfiguration, consentFile } from '../service/reconfiguration.js';
 import { conditionFile, hasConsent } from '../service/standing-consent.js';
 import { writeOnce } from './bank-files.js';
-import { wordingOf } from './wording.js';
 
 /** A bank's only node, or that of partition 0 with the nodes of the `others`. */
 export interface ConsentingNodes {
@@ -29,7 +28,7 @@ export function writeConsent(
   { successors, inForce, others }: ConsentingNodes,
   manifests: readonly Manifest[],
   suite: Suite,
-  withdraw = wordingOf({}).withdraw,
+  withdraw: (file: string) => string,
 ): string {
   const file = consentFile(successors, inForce);
   const conflict = `it is the consent to another manifest. Let that come into force, or ${withdraw(file)} to withdraw it`;
