@@ -157,7 +157,11 @@ export const RECOVERY_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
   'a partition is recovered on its own terms': among(
     'a',
     async (cluster) => {
-      cluster.a.write('partitions/0/node.json', cluster.a.read('node.json')!);
+      const { a } = cluster;
+      const manifest = 'partitions/1/manifest.json';
+      a.write(manifest, a.read('manifest.json')!);
+      a.write('partitions/0/node.json', a.read('node.json')!);
+      a.write('node.json', JSON.stringify({ ...JSON.parse(a.read('node.json')!), manifest }));
       await expectRefusal(cluster.prepare({ add: { e: OTHER_HASH } }), 'neither add a bank');
       await expectRefusal(cluster.prepare({ schema: SECOND_PARTITION }), 'nor change the schema');
       await expectRefusal(cluster.prepare(), 'First run this command');
