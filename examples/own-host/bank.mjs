@@ -14,10 +14,10 @@ import {
   sealedTable,
 } from 'concordat/protocol';
 
-const { index, mnemonic, document, rows, links, logFile } = workerData;
+const { index, keystore, password, document, rows, links, logFile } = workerData;
 
 const manifest = await loadManifest(document); // verifies all of its keys and signatures
-const secrets = keys.deriveSecrets(mnemonic);
+const secrets = keys.openKeystore(readFileSync(keystore, 'utf8'), password);
 const bank = new Bank({ manifest, index, secrets, suite: await loadSuite(), log: readLog(logFile) });
 
 const log = openSync(logFile, 'a', 0o600);

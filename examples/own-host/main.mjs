@@ -2,13 +2,13 @@
 // channel. A real consortium would exchange the setup messages between machines and use TLS for the links.
 // Such a host supports neither the private profile nor a reconcile function. To bring only your own network, start
 // from ../own-transport. Run after `npm run build`.
-import { mkdtempSync, rmSync } from 'node:fs';
+import { randomUUID } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { defineSchema, verifySeal } from 'concordat';
-import { keys } from 'concordat/crypto';
-import { ManifestSetup, manifestDocument } from 'concordat/protocol';
+import { createConsortium, createKeys } from 'concordat/node';
 
 const schema = defineSchema({
   name: 'loans',
@@ -21,27 +21,29 @@ const schema = defineSchema({
     principal: { type: 'decimal', scale: 2 },
   },
 });
-const mnemonics = ['east', 'north', 'south', 'west'].map((id) => ({
-  id,
-  words: keys.generateMnemonic(),
+const folder = mkdtempSync(join(tmpdir(), 'concordat-own-host-'));
+/** The banks in the order of the manifest, which sorts them by name. */
+const banks = ['east', 'north', 'south', 'west'].map((bank) => ({
+  bank,
+  folder: join(folder, bank),
+  password: randomUUID(),
 }));
-const manifest = await setUpConsortium();
+const document = await setUpConsortium();
 
-/** Runs the three rounds of setup, in each of which every bank sends one JSON document to all. */
+/** Makes each bank's keystore and the manifest, as ../embedded/setup.mjs does, and returns the manifest's JSON. */
 async function setUpConsortium() {
+  // The passwords are long and random, so a cheap key derivation is enough.
+  const members = await Promise.all(
+    banks.map(async (own) => ({ bank: own.bank, fingerprint: await createKeys({ ...own, kdfCost: 10 }) })),
+  );
+  const documents = new Map();
+  const exchange = { put: (name, text) => documents.set(name, text), get: (name) => documents.get(name) };
   // On a busy machine, threads start seconds apart, and a late bank would be left out. A large Δ costs
   // nothing here, since banks stop waiting as soon as they have heard from everyone.
-  const parameters = { delta: 30_000 };
-  const terms = { name: 'Four', banks: mnemonics.map(({ id }) => id), profile: 'shared', schema, parameters };
-  const setups = await Promise.all(
-    mnemonics.map(({ id, words }) =>
-      ManifestSetup.start({ ...terms, bank: id, secrets: keys.deriveSecrets(words) }),
-    ),
-  );
-  const published = setups.map((setup) => setup.keys);
-  const reveals = setups.map((setup) => setup.reveal(published));
-  const signatures = setups.map((setup) => setup.sign(reveals));
-  return setups[0].finish(signatures);
+  const terms = { name: 'Four', profile: 'shared', delta: 30_000 };
+  const agreed = { exchange, attempt: 'first', banks: members, schema, terms };
+  await Promise.all(banks.map((own) => createConsortium({ ...own, ...agreed })));
+  return JSON.parse(readFileSync(join(banks[0].folder, 'manifest.json'), 'utf8'));
 }
 
 const loans = [
@@ -50,8 +52,7 @@ const loans = [
 ];
 const loansWithError = [loans[0], { ...loans[1], principal: '8850.00' }];
 
-const folder = mkdtempSync(join(tmpdir(), 'concordat-own-host-'));
-const links = mnemonics.map(() => new Map());
+const links = banks.map(() => new Map());
 for (let a = 0; a < links.length; a++)
   for (let b = 0; b < a; b++) {
     const { port1, port2 } = new MessageChannel();
@@ -59,24 +60,24 @@ for (let a = 0; a < links.length; a++)
     links[b].set(a, port2);
   }
 
-const document = manifestDocument(manifest);
 const sealed = [];
-const workers = mnemonics.map(({ id, words }, index) => {
+const workers = banks.map(({ bank, folder, password }, index) => {
   const worker = new Worker(new URL('bank.mjs', import.meta.url), {
     workerData: {
       index,
-      mnemonic: words,
+      keystore: join(folder, `${bank}.keystore.json`),
+      password,
       document,
-      rows: id === 'west' ? loansWithError : loans,
+      rows: bank === 'west' ? loansWithError : loans,
       links: links[index],
-      logFile: join(folder, `${id}.log`),
+      logFile: join(folder, 'own-host.log'),
     },
     transferList: [...links[index].values()],
   });
   worker.on('message', (message) => {
     if (!message.seal) return console.log(`evidence: ${message.evidence}`);
     sealed.push(message);
-    if (sealed.length === mnemonics.length) void finish();
+    if (sealed.length === banks.length) void finish();
   });
   return worker;
 });

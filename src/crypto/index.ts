@@ -64,7 +64,7 @@ export { hash } from './public/hash.js';
  *
  * const mnemonic = keys.generateMnemonic();
  * const secrets = keys.deriveSecrets(mnemonic);
- * // Give `secrets` to `ManifestSetup` or `openReplica`, and erase them when the bank stops.
+ * // Give `secrets` to `Bank` or `openReplica`, and erase them when the bank stops.
  * secrets.erase();
  * console.log(mnemonic.split(' ').length, secrets.isErased); // 24 true
  * ```

@@ -1,7 +1,6 @@
 /**
- * The protocol without IO, for a program that hosts a {@link Bank} itself, creates a consortium from code, or
- * checks evidence. It also runs in a browser. To run a bank in a Node.js service, use `openBank` of
- * `concordat/node` instead.
+ * The protocol without IO, for a program that hosts a {@link Bank} itself or checks evidence. It also runs in a
+ * browser. To create a consortium, or to run a bank in a Node.js service, use `concordat/node` instead.
  *
  * This entry point is experimental, apart from the types that it shares with `concordat` and `concordat/sim`.
  *
@@ -13,8 +12,8 @@
  * @categoryDescription Manifests and seals
  * Read and write the signed configuration of a consortium and the signed results of its epochs.
  *
- * @categoryDescription Creating a consortium
- * Create a manifest among banks that keep their keys apart, and replace it later.
+ * @categoryDescription Replacing a manifest
+ * Certify the successor of a manifest, and follow a consortium through its successors.
  *
  * @categoryDescription Receipts and evidence
  * Prove one row of a sealed result, or the fault of a bank, to an outsider.
@@ -46,7 +45,6 @@ export type { Seal } from './seal/seal.js';
 export type { SealedEpoch } from './seal/sealed-epoch.js';
 export { encodeSealedEpoch } from './sync/history-sync.js';
 export { loadManifest } from './tasks/load-manifest.js';
-export { ManifestSetup, type ManifestSetupOptions } from './tasks/manifest-setup.js';
 export { encodeEvidence, verifyEvidence } from './tasks/verify-evidence.js';
 export type { HistoryRequest, Input, Output, SealedOutput } from './wire/effects.js';
 export { recoveryLog } from './wire/write-ahead-log.js';

@@ -1,7 +1,7 @@
 // What runs in the browser, and in Node to compare: one epoch on every layer of the core, and what came of it.
 import { Dataset, defineSchema, isConcordatError, verifySeal } from 'concordat';
 import { hash, merkle } from 'concordat/crypto';
-import { loadManifest, ManifestSetup, verifyEvidence } from 'concordat/protocol';
+import { loadManifest, verifyEvidence } from 'concordat/protocol';
 import { adversaries, simulate } from 'concordat/sim';
 
 const schema = defineSchema({
@@ -46,7 +46,7 @@ export async function runEpoch() {
     ),
     forged: await refusal(() => verifySeal(manifest, { ...seal, canonical: flipped(seal.canonical) })),
     bls: report.cryptography.bls,
-    layers: [hash, merkle.buildTree, loadManifest, ManifestSetup, verifyEvidence].every(
+    layers: [hash, merkle.buildTree, loadManifest, verifyEvidence].every(
       (each) => typeof each === 'function',
     ),
   };

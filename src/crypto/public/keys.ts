@@ -46,7 +46,7 @@ export function generateMnemonic(entropy?: Uint8Array): string {
  *
  * const secrets = keys.deriveSecrets(keys.generateMnemonic());
  * try {
- *   // Give `secrets` to `ManifestSetup` or `openReplica`, and run the bank.
+ *   // Give `secrets` to `Bank` or `openReplica`, and run the bank.
  * } finally {
  *   secrets.erase();
  * }
@@ -107,7 +107,7 @@ export function createKeystore(
  * const password = readFileSync('secrets/password', 'utf8');
  * const secrets = keys.openKeystore(readFileSync('bank/keystore.json', 'utf8'), password);
  * try {
- *   // Give `secrets` to `ManifestSetup` or `openReplica`, and run the bank.
+ *   // Give `secrets` to `Bank` or `openReplica`, and run the bank.
  * } finally {
  *   secrets.erase();
  * }

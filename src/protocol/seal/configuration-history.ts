@@ -40,7 +40,7 @@ function successorChain(chain: ChainState, inForce: Manifest, successor: Manifes
  * Verifies a consortium's seals and reconfigurations in order, each under the manifest that was in force in its epoch.
  * Afterwards, `manifest` and `chain` are the options with which a bank joins or continues.
  *
- * @category Creating a consortium
+ * @category Replacing a manifest
  * @experimental
  */
 export class ConfigurationHistory {

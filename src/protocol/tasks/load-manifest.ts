@@ -1,3 +1,8 @@
+/**
+ * This folder has the calls of `concordat/protocol` that do one whole task: load a manifest, or check evidence. They load
+ * the cryptographic backends themselves, so nothing in the core imports them.
+ */
+
 import { readManifest } from '../../consortium/manifest/documents.js';
 import { loadSuite } from '../../consortium/manifest/load-suite.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';

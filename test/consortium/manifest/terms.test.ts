@@ -3,13 +3,12 @@ import { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { DEFAULT_PARAMETERS, type Profile } from '../../../src/consortium/manifest/parameters.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
+import type { Settings } from '../../../src/node/service/consortium-rules.js';
 import { proposedTerms } from '../../../src/node/setup/terms.js';
 import { asOption } from '../../../src/node/setup/wording.js';
-import { ManifestSetup } from '../../../src/protocol/tasks/manifest-setup.js';
 import { reconcile } from '../../../src/reconcile.js';
 import { simulate } from '../../../src/sim/simulate/simulate.js';
 import { createTestConsortium } from '../../../src/testing/test-consortium.js';
-import { dryRunSecrets } from '../../../src/virtual/secrets.js';
 import { consortium } from '../../protocol/fixtures/network.js';
 
 const trusting = (...authority: string[]): Schema =>
@@ -38,16 +37,14 @@ const dryRun = ({ banks, ...terms }: Terms) => ({
   seed: 1,
   datasets: banks.map((id) => ({ id, dataset: [] })),
 });
-const secrets = dryRunSecrets(new Uint8Array(32).fill(1));
-const startSetup = (terms: Terms) => ManifestSetup.start({ name: 'Four', bank: 'north', secrets, ...terms });
+const propose = async ({ banks, schema, ...settings }: Terms & Settings) =>
+  proposedTerms(settings, { schema, banks: banks.map((id) => ({ id })), spell: asOption });
 
 const ENTRY_POINTS: Record<string, (terms: Terms) => Promise<unknown>> = {
   reconcile: (terms) => reconcile(dryRun(terms)),
   simulate: (terms) => simulate(dryRun(terms)),
   createTestConsortium: (terms) => createTestConsortium({ ...terms, records: [] }),
-  ManifestSetup: startSetup,
-  'the commands of setup': async ({ banks, schema, profile }) =>
-    proposedTerms({ profile }, { schema, banks: banks.map((id) => ({ id })), spell: asOption }),
+  'the setup of a consortium': propose,
 };
 
 describe.each(Object.entries(ENTRY_POINTS))('%s refuses', (_, enter) => {
@@ -63,11 +60,11 @@ describe.each(Object.entries(ENTRY_POINTS))('%s refuses', (_, enter) => {
 });
 
 it.each([
-  [{ parameters: { delta: 0 } }, 'delta is 0'],
+  [{ delta: 0 }, 'delta is 0'],
   [{ oprfAllowances: { north: 5 } }, 'require the private profile'],
   [{ profile: 'private' as const, oprfAllowances: { North: 5 } }, 'North, which is not one of the banks'],
-])('ManifestSetup refuses %o before any keys are exchanged', (change, message) =>
-  expect(startSetup({ ...VALID, ...change })).rejects.toThrow(message),
+])('the setup of a consortium refuses %o', (change, message) =>
+  expect(propose({ ...VALID, ...change })).rejects.toThrow(message),
 );
 
 it('a manifest with an unknown authority is refused, however it was made', async () => {

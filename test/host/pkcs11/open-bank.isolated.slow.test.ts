@@ -6,7 +6,6 @@ import { Worker } from 'node:worker_threads';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { fromHex, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { publicKeys } from '../../../src/crypto/keys/keys.js';
-import { partition } from '../../../src/data/schema/partition.js';
 import { Token } from '../../../src/host/pkcs11/token.js';
 import {
   enrolInToken,
@@ -14,12 +13,11 @@ import {
   type TokenKeystore,
 } from '../../../src/host/pkcs11/token-keystore.js';
 import { tlsTransport } from '../../../src/node/index.js';
-import { signPartitions } from '../../../src/protocol/tasks/partition-setup.js';
 import { build, ROOT } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
-import { EmbeddedWorld, ROWS, schema } from '../../node/bank/embedded-world.js';
+import { EmbeddedWorld, ROWS } from '../../node/bank/embedded-world.js';
 import { COUNTING_MACHINE } from '../../node/service/ledger-api.js';
-import { BANKS, founded, KEYS, suite } from '../../node/service/world.js';
+import { BANKS, KEYS, suite } from '../../node/service/world.js';
 import { createTokens, hasSoftHsm, MODULE, PIN } from './softhsm.js';
 
 const folder = new Folder();
@@ -68,8 +66,7 @@ describe.skipIf(!hasSoftHsm)('a token keystore', () => {
     const opened = await openTokenKeystore(keystore, { pin: PIN });
     expect(publicKeys(suite.bls, opened)).toEqual(publicKeys(suite.bls, secrets));
     expect(opened.vault).toEqual(secrets.vault);
-    const manifest = founded(KEYS, partition(schema, 2)[0]!);
-    expect(signPartitions(manifest, opened)).toEqual(signPartitions(manifest, secrets));
+    expect(opened.sign(utf8('x'))).toEqual(secrets.sign(utf8('x')));
     expect(() => opened.identity).toThrow('cannot be read');
     opened.erase();
     expect(() => opened.sign(utf8('x'))).toThrow(/erased|overwritten/);
