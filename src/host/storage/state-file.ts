@@ -72,7 +72,7 @@ export class StateFile {
   throwDamaged(cause?: unknown): never {
     const reason =
       'it is truncated or damaged; remove it. At worst this bank is left out of the current epoch. ' +
-      'If the write-ahead log is missing too, start once with --log lost';
+      "If the write-ahead log is missing too, start once with --log lost, or with writeAheadLog: 'lost' in a program";
     return inputError(this.path, reason, {}, { cause });
   }
 

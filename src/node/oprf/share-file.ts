@@ -156,7 +156,7 @@ export function readShare(
   if (isErased(path))
     inputError(
       path,
-      'the share of the OPRF key is missing. If it is lost, all banks run `concordat node change --refresh-shares`, and this bank adds --lost-share',
+      'the share of the OPRF key is missing. If it is lost, all banks run `concordat node change --refresh-shares`, and this bank adds --lost-share. Programs pass refreshShares and lostShare to changeConsortium',
     );
   const share = readSecret(path, secrets);
   const index = banks.findIndex(({ id }) => id === bank);

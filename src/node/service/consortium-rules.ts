@@ -8,19 +8,39 @@ import type { Inspection } from './inspection.js';
 import type { Job, JobContext } from './job.js';
 import type { Succession } from './reconfiguration.js';
 
+/**
+ * The terms that the banks sign, apart from the members and the schema. They mean the same as in `consortium.json`.
+ *
+ * @category Creating and changing a consortium
+ * @experimental
+ */
+export interface ConsortiumTerms {
+  /** The privacy profile. It can never be weakened. */
+  readonly profile: Profile;
+  /** The consortium's name, by default that of the schema. */
+  readonly name?: string | undefined;
+  /** The number of Byzantine banks to tolerate, by default the most that are possible. */
+  readonly faults?: number | undefined;
+  /** Δ, the assumed bound on a message's delay, in milliseconds. */
+  readonly delta?: number | undefined;
+  /** Whether and how totals are opened. */
+  readonly statistics?: StatisticsMode | undefined;
+  /** The most keys on which a bank may differ from the leader and still contribute. */
+  readonly maxDifferences?: number | undefined;
+  /** The most disputed records that a bank discloses in one epoch. */
+  readonly disclosureRateLimit?: number | undefined;
+  /** The function that decides disputed keys, as `name@version`, or `none`. */
+  readonly reconcileFunction?: string | undefined;
+  /** The time allowed for that function, in milliseconds. */
+  readonly functionTimeLimit?: number | undefined;
+  /** The OPRF evaluations that the named banks may obtain a day, under `private`. */
+  readonly oprfAllowances?: Readonly<Record<string, number>> | undefined;
+}
+
 /** The settings with which a consortium is created. `concordat manifest --help` describes each. */
-export interface Settings {
+export interface Settings extends Omit<ConsortiumTerms, 'profile'> {
   readonly profile?: Profile | undefined;
   readonly protocol?: number | undefined;
-  readonly name?: string | undefined;
-  readonly faults?: number | undefined;
-  readonly delta?: number | undefined;
-  readonly statistics?: StatisticsMode | undefined;
-  readonly maxDifferences?: number | undefined;
-  readonly disclosureRateLimit?: number | undefined;
-  readonly reconcileFunction?: string | undefined;
-  readonly functionTimeLimit?: number | undefined;
-  readonly oprfAllowances?: Readonly<Record<string, number>> | undefined;
   readonly proofs?: ProofsMode | undefined;
   readonly ceremony?: string | undefined;
   readonly provingTime?: number | undefined;

@@ -3,24 +3,18 @@
  * fingerprint, and signs the successor with its next keys. The old keys take no part in that, so they may be lost or stolen.
  */
 
-import { dirname } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { SetupKeys } from '../../consortium/setup/setup.js';
-import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { createBankKeystoreWith } from '../../crypto/keys/bank-keystore.js';
-import { type BankSecrets, generateMnemonic, unprovenPublicKeys } from '../../crypto/keys/keys.js';
+import { type BankSecrets, unprovenPublicKeys } from '../../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST } from '../../crypto/keys/keystore.js';
-import { nodeKeyDerivation } from '../../host/keys/key-derivation.js';
 import { findPassword, type KeystoreTerminal } from '../../host/keys/keystore.js';
 import { readTokenKeystore } from '../../host/pkcs11/token-keystore.js';
 import { configurationsUpTo } from '../../protocol/seal/reconfiguration-document.js';
 import { asOutput, usageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
-import { jsonText } from '../../system/json-file.js';
-import { createFiles, makeDirectory, replaceFile, SECRET_FILE, SECRET_FOLDER } from '../../system/output.js';
-import { randomBytes } from '../../system/random.js';
+import { makeDirectory, replaceFile, SECRET_FILE, SECRET_FOLDER } from '../../system/output.js';
 import { readNode } from '../jobs/read-node.js';
 import { nextKeystore } from '../service/bank-keystores.js';
 import { keystoreFile, type NodeConfig, successorKeystore } from '../service/config.js';
@@ -28,13 +22,13 @@ import type { Spelling } from '../service/consortium-rules.js';
 import { Keyring, withoutAbsentFiles } from '../service/keyring.js';
 import { expectFirstPartition } from '../service/partition-nodes.js';
 import { type ConsortiumConfiguration, expectNotRetired } from '../service/reconfiguration.js';
+import { writeNewKeystore } from './bank-files.js';
 import { fingerprintOf } from './membership.js';
 
 /** A member's node, with the means to open its keystores. */
 interface RotatingNode {
   readonly config: NodeConfig;
   readonly consortium: ConsortiumConfiguration;
-  readonly suite: Suite;
   readonly keyring: Pick<Keyring, 'secretsOf' | 'nextSecrets'>;
 }
 
@@ -67,23 +61,18 @@ export async function makeNextKeys(
   const current = keystoreFile(config, consortium);
   const advice = `Put the current keystore there, from a backup if necessary. If the keys are lost for good, give ${spell('lostKeys')}`;
   if (!lostKeys && !existsSync(current)) usageError(`${current} is not there. ${advice}`);
-  const mnemonic = existsSync(keystore) ? null : generateMnemonic(randomBytes(32));
-  if (mnemonic && (lostKeys ? keys.pinFile && !keys.passwordFile : readTokenKeystore(current)))
+  const isNew = !existsSync(keystore);
+  if (isNew && (lostKeys ? keys.pinFile && !keys.passwordFile : readTokenKeystore(current)))
     usageError(
       `this bank uses a token. First put new keys into it, with \`concordat token enrol --new ${keystore}\`, the token’s --module, --label and --pin-file, and a new --backup file. Then repeat this step`,
     );
   const { passwordFile } = terminal ? withoutAbsentFiles(keys) : keys;
-  const password = given ?? (mnemonic ? await findPassword(passwordFile, terminal) : undefined);
+  const password = given ?? (isNew ? await findPassword(passwordFile, terminal) : undefined);
   const keyring = new Keyring(config, suite, terminal, { password, pin });
   try {
-    if (mnemonic) {
-      // The running node opens the next keys with the password that it has, so a mistyped one must not encrypt them.
-      if (!lostKeys) await keyring.secretsOf(consortium);
-      const options = { password: password!, random: randomBytes, cost: kdfCost };
-      const text = jsonText(await createBankKeystoreWith(nodeKeyDerivation, mnemonic, suite.bls, options));
-      asOutput(keystore, () => makeDirectory(dirname(keystore), SECRET_FOLDER));
-      createFiles([{ path: keystore, text, mode: SECRET_FILE }]);
-    }
+    // The running node opens the next keys with the password that it has, so a mistyped one must not encrypt them.
+    if (isNew && !lostKeys) await keyring.secretsOf(consortium);
+    const mnemonic = isNew ? await writeNewKeystore(keystore, suite.bls, password!, kdfCost) : null;
     const secrets = await openNextKeys({ ...node, keyring }, lostKeys);
     return {
       bank,

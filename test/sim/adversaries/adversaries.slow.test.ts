@@ -8,7 +8,7 @@ import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { conflictTableCodec } from '../../../src/data/conflict/conflict.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { verifyCommitment } from '../../../src/protocol/commitment/commitment.js';
+import { commitmentStatement } from '../../../src/protocol/commitment/commitment.js';
 import {
   classRule,
   draftDigest,
@@ -225,7 +225,8 @@ describe('equivocate', () => {
     const both = follower.of('commitment').map(({ commitment }) => commitment);
     expect(both).toHaveLength(2);
     expect(new Set(both.map(({ records }) => records)).size).toBe(2);
-    for (const commitment of both) expect(verifyCommitment(follower.manifest, suite, commitment)).toBe(true);
+    for (const commitment of both)
+      expect(follower.verifies(commitmentStatement(commitment), commitment.signature)).toBe(true);
   });
 
   it('sends two of every vote and every result, both signed', () => {
