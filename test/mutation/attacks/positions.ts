@@ -94,7 +94,10 @@ export const POSITION_ATTACKS: Readonly<Record<string, (cluster: Cluster) => Pro
     consent(cluster);
     const attempt = new RecoveryAttempt(cluster);
     const { error } = await prepare(attempt);
-    ok(/withdraw .*successors\/after-0\.manifest\.json$/.test(`${error}`), 'consent: an unsigned one stays');
+    ok(
+      /successors\/after-0\.manifest\.json consents .* delete that file/.test(`${error}`),
+      'consent: an unsigned one stays',
+    );
     loseFiles(cluster.nodes.get('a')!, /^successors\/after-0\.manifest\.json/);
     const { code, indispensable } = (await prepare(attempt)).result!;
     ok(indispensable.length === 0, 'dependence: a bank is named without need');
