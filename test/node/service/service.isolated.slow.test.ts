@@ -93,7 +93,7 @@ describe('nodes in service', () => {
     const cwd = world.at('a');
     for (const [name, length, remedy] of [
       ['node.sqlite', 5000, /node.sqlite: it is truncated or damaged; remove it/],
-      ['from-0/log', 300, /log: the file was truncated from \d+ to 300 bytes; start once with --log lost/],
+      ['from-0/log', 300, /log: the file was truncated from \d+ to 300 bytes\. .*start once with --log lost/],
     ] as const) {
       const file = `${cwd}/state/${name}`;
       truncateSync(file, length);
