@@ -92,7 +92,7 @@ it.each(['breaks list', 'export --config partitions.json', 'node check'])(
   '%s in the folder of a partitioned bank names the files to give',
   async (line) => {
     const refused = await concordat(world.at('north'), ...line.split(' '));
-    expect(refusal(refused, 2)).toContain(`give ${join('partitions', 'N', 'node.json')}`);
+    expect(refusal(refused, 2)).toContain(`Give --config ${join('partitions', 'N', 'node.json')}`);
   },
 );
 
