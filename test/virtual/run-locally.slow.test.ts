@@ -33,6 +33,7 @@ const datasetsOf = (banks: number, unanimous = 12) =>
 /** Returns all of an outcome that does not depend on the simulator or on the wall clock. */
 function comparable({ report, timeline: _, ...outcome }: ReconcileOutcome): unknown {
   const ignored = [
+    'honest',
     'invariantsChecked',
     'violations',
     'network',
@@ -50,6 +51,7 @@ async function runBoth(options: Partial<DatasetsOptions>) {
   const local = await dryRun(all);
   const simulated = await datasetsOutcome({ ...all, baseline: false });
   expect(comparable(local)).toEqual(comparable(simulated));
+  expect(new Set(local.report.perBank.map(({ honest }) => honest))).toEqual(new Set([null]));
   return { local, simulated };
 }
 
