@@ -113,7 +113,7 @@ function expectEncryptedKeystore(file: string): void {
 async function logIn(file: string, flags: JsonFlag & UnlockOptions): Promise<void> {
   const keystore =
     readTokenKeystore(file) ??
-    inputError(file, 'it is not a token keystore. Give the file that `concordat token enrol` has replaced');
+    inputError(file, 'it is not a token keystore. Give the enrolled keystore, not its backup');
   const pin = await findPin(flags.pinFile, keystoreTerminal);
   const secrets = await openTokenKeystore(keystore, { pin, force: true });
   const identity = toHex(secrets.publicIdentity());

@@ -253,7 +253,7 @@ export class FedTable {
       this.#reset();
       this.#report(
         { code: 'FEED_OVERFLOW' },
-        'too many changes wait for an epoch, so the source is read again',
+        'too many changes wait for an epoch, so the source is read again. Nothing is lost. If this repeats, run epochs more often',
       );
     }
     // A watermark in the future would let a feed that dies look quiet until then.
@@ -312,7 +312,7 @@ export class FedTable {
   #reportLate(time: number): void {
     const watermark = this.#watermark === null ? null : new Date(this.#watermark).toJSON();
     const needed = new Date(time).toJSON();
-    const reason = `the feed is late: it should have the watermark ${needed}, and it has ${watermark ?? 'none'}`;
+    const reason = `the feed is late: it should have the watermark ${needed}, and it has ${watermark ?? 'none'}. Check that the source is reachable and sends watermarks, and that its clock agrees with the node’s`;
     this.#report({ code: 'FEED_LATE', watermark, needed }, reason);
   }
 
@@ -347,7 +347,7 @@ export class FedTable {
       end({
         error: bankError(
           { code: 'FEED_FAILED' },
-          'the feed could not be checked against its source in an hour',
+          'the feed could not be checked against its source in an hour. Check that the source can be read, and that the feed sends watermarks. The bank tries again by itself',
         ),
       });
     this.#cancelCheck();
@@ -387,7 +387,7 @@ export class FedTable {
     this.#drifts++;
     throw bankError(
       { code: 'FEED_DRIFTED', keys },
-      `the feed and its source differ in ${counted(keys, 'key')}`,
+      `the feed and its source differ in ${counted(keys, 'key')}. The bank has taken the source’s records, and offers none until a check passes. Find out which changes the feed loses`,
     );
   }
 

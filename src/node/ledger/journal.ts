@@ -47,7 +47,7 @@ export class LedgerJournal {
   add(manifest: Manifest, action: JournalAction, signed: SignedStatementText, persist = () => {}): void {
     if (action.bank !== this.bank) ledgerError('the statement is of another bank');
     if (action.previous !== this.head || action.epoch < this.#epoch)
-      ledgerError('the statement does not follow the last one in the journal');
+      ledgerError('the statement does not follow the last one. Try again, or restore missing journal files');
     if (action.type === 'policy') {
       const identity = manifest.banks.find(({ id }) => id === action.bank)?.identity;
       expectSigned(this.suite, identity, signed, action.bank);
@@ -105,7 +105,7 @@ export class LedgerJournal {
     if (proposal.by === name || proposal.key === key)
       ledgerError('the proposer of a resolution cannot approve it');
     if (!this.people.some((each) => each.key === proposal.key && each.may.includes('propose')))
-      ledgerError(`${proposal.by} may not propose any more`);
+      ledgerError(`${proposal.by} may not propose any more. Have somebody else propose the resolution`);
     return { proposal: { ...proposal, approver: name } };
   }
 }

@@ -26,6 +26,6 @@ export function loadPersonKey(ledger: Ledger, file: string): { by: string; sign:
   const own = publicKeyHex(key);
   const { name } =
     ledger.journal.people.find((each) => each.key === own) ??
-    ledgerError('this key is not in the bank’s policy');
+    ledgerError('this key is not in the bank’s policy. Have it added with `concordat breaks policy`');
   return { by: name, sign: (message) => sign(null, message, key) };
 }

@@ -59,7 +59,8 @@ export function takeTopUp(stateFolder: string, manifest: Manifest): TopUp | null
   const file = renamed('.refused.json');
   renameSync(join(folder, pending), file);
   const { success, output } = v.safeParse(topUpShape, readJson(file));
-  if (!success || manifest.indexOf(output.bank) < 0) inputError(file, 'it is no top-up for a member');
+  if (!success || manifest.indexOf(output.bank) < 0)
+    inputError(file, 'it is damaged, or names no member. Run `concordat node top-up` again');
   renameSync(file, renamed('.taken.json'));
   return output;
 }

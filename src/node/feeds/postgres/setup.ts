@@ -29,11 +29,11 @@ export function setupProblem(catalog: Catalog): string | null {
   }
   // Publishing more actions could block writes to the publication's other tables.
   if (own && !own.hasAllActions)
-    return `the publication ${own.name} must publish insert, update, delete and truncate: name a new one`;
+    return `the publication ${own.name} must publish insert, update, delete and truncate. Set "publication" to a new name, and run \`concordat node check\` for the SQL that creates it`;
   const repairs = own ? [...repairSteps(catalog, own)] : [];
   const steps = [...identitySteps(catalog), ...(own ? repairs : [creationStep(catalog)])];
   if (steps.length === 0)
-    return catalog.isPublished ? null : `the publication ${publicationName} must include the table itself`;
+    return catalog.isPublished ? null : `${publicationName} publishes only a parent. Use a new publication`;
   // An ALTER TABLE that waits for its lock holds up all later queries, so it must give up soon.
   const statements = [
     'BEGIN',
