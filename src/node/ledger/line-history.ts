@@ -176,7 +176,9 @@ export class LineHistory {
         asOutput(file.path, () => renameSync(file.path, `${file.path}.damaged-${epoch}`));
         // A delta has lost its chain with the file. The next attempt writes the version whole.
         if (header.since !== null)
-          outputError(file.path, 'it was damaged, and has been set aside', { cause: error });
+          outputError(file.path, 'it was damaged. The node sets it aside, and writes a new one', {
+            cause: error,
+          });
         file.setPieces(`${epoch}`, piecesOf(header, lines));
       }
     });

@@ -62,8 +62,9 @@ it('changeConsortium names the option that is wrong, and reports a withdrawal by
   const pending = change({ terms: { delta: 5 } }).catch((error) => error);
   await until(() => programs.lines.join().includes('to withdraw, call withdrawConsent'));
   await expect(change({ terms: { delta: 6 } })).rejects.toThrow('or call withdrawConsent');
-  const { config } = programs.node('a');
-  expect([await withdrawConsent({ config }), await withdrawConsent({ config })]).toEqual([true, false]);
+  // The options have the password too, which this call ignores.
+  const own = programs.node('a');
+  expect([await withdrawConsent(own), await withdrawConsent(own)]).toEqual([true, false]);
   expect(await pending).toMatchObject({ code: 'CHANGE_WITHDRAWN' });
 });
 
