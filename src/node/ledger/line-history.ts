@@ -176,9 +176,7 @@ export class LineHistory {
         asOutput(file.path, () => renameSync(file.path, `${file.path}.damaged-${epoch}`));
         // A delta has lost its chain with the file. The next attempt writes the version whole.
         if (header.since !== null)
-          outputError(file.path, 'it was damaged. The node sets it aside, and writes a new one', {
-            cause: error,
-          });
+          outputError(file.path, 'it was damaged, so the node moves it and makes another', { cause: error });
         file.setPieces(`${epoch}`, piecesOf(header, lines));
       }
     });
