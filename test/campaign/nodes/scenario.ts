@@ -212,12 +212,15 @@ export function withTornAppend(scenario: NodeScenario): NodeScenario {
   return { ...scenario, faults: [...faults, fault] };
 }
 
-/** Gives every third seed links of 64 to 256 kbit/s, on which a broadcast of a draft with disputes takes longer than Δ. */
+/** Gives every third seed links on which a broadcast of a draft with disputes takes longer than Δ. */
 export function withSlowLinks(scenario: NodeScenario): NodeScenario {
   if (scenario.seed % 3 !== 0) return scenario;
   // More banks send longer drafts to more peers. At the lowest rate, their many view changes would make a seed expensive.
   const lowest = scenario.banks.length > 4 ? 16_000 : 8000;
-  const bytesPerSecond = new Random(scenario.seed).fork('slow links').pick([lowest, 16_000, 32_000]);
+  const rate = new Random(scenario.seed).fork('slow links').pick([lowest, 16_000, 32_000]);
+  // A bank's links share its rate. A large consortium gets as much for each peer as seven banks do, because otherwise a link
+  // would come close to the 8 kbit/s below which real nodes close it.
+  const bytesPerSecond = Math.round(rate * Math.max(1, (scenario.banks.length - 1) / 6));
   return { ...scenario, slowLinks: { bytesPerSecond, extraRows: 20 } };
 }
 
