@@ -25,7 +25,8 @@ async function basisRows(name: string, basis: Basis): Promise<Row[]> {
       `check one dealer's share of ${name}`,
       () => {
         next = next < BANKS - 1 ? next + 1 : BANKS / 2;
-        if (!decoded.verify(shares[next]!)) throw new Error('a good share failed');
+        // A sum of one is a copy that has verified no shares yet. The original would compare with those that it remembers.
+        if (!SharingCommitments.sum([decoded]).verify(shares[next]!)) throw new Error('a good share failed');
       },
       { seconds: 2 },
     ),
@@ -52,7 +53,7 @@ export async function measureSharing(): Promise<Table[]> {
         `n = ${BANKS}, f = ${THRESHOLD - 1}, on Baby Jubjub in JavaScript. Statistics are ` +
         `${STATISTICS} scalars with a blinding (Pedersen). Decoding checks every commitment to be in the prime-order subgroup. Shares are ` +
         `those at x = ${BANKS / 2 + 1} … ${BANKS}. The commitments are decoded once per dealer. ` +
-        `Four fifths of the time to check statistics go into multiplying ${STATISTICS + 1} generators by the share. No npm package offers this.`,
+        'No npm package offers this.',
       rows: await basisRows(`${STATISTICS} statistics`, pedersen(STATISTICS)),
     },
   ];
