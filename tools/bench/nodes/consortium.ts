@@ -26,8 +26,6 @@ export interface Setup {
   readonly input: 'export' | 'feed';
   /** Further members of `consortium.json`. */
   readonly terms: object;
-  /** Whether the first epoch's OPRF elements are stand-ins, so that the banks do not evaluate them. */
-  readonly hasStandIns?: boolean;
 }
 
 /** The cost of an epoch of real nodes. */

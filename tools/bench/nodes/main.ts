@@ -15,7 +15,6 @@ import { Consortium, type Setup } from './consortium.js';
 import { CHANGES, WRONG_ROWS } from './payments.js';
 import { fourFiles, snapshots, wrongColumn } from './reconcile.js';
 import { soak } from './soak.js';
-import { seedElements } from './stand-in-elements.js';
 import { bytesRead, median, resetPeak } from './usage.js';
 
 interface Flags {
@@ -38,7 +37,6 @@ const command = new Command('npm run bench -- nodes')
       'reconcile',
       'differences',
       'wrong-bank',
-      'private',
       'profiles',
       'soak',
     ]),
@@ -73,7 +71,6 @@ const PATIENT = { delta: 600_000, epochs: { cron: '0 0 29 2 *', gatherMs: 3_600_
 async function withConsortium<T>(name: string, setup: Setup, use: (consortium: Consortium) => Promise<T>) {
   const consortium = new Consortium(join(scratch, name), setup);
   await consortium.create();
-  if (setup.hasStandIns) await seedElements(consortium);
   try {
     await consortium.start();
     return await use(consortium);
@@ -139,21 +136,6 @@ ${flags.largeBanks} in both runs.${flags.largeBanks === 1 ? ' A bank that is alo
       epochsRow(`${grouped(records)} records`, small),
       epochsRow(`${grouped(10 * records)} records`, large),
     ].join('\n'),
-  ];
-}
-
-async function privateSection(): Promise<string[]> {
-  const terms = { profile: 'private' };
-  const { next, peak } = await runEpochs('private', 4, {
-    ...current,
-    input: 'feed',
-    terms,
-    hasStandIns: true,
-  });
-  return [
-    `Four epochs by feed under the \`private\` profile, measured like [those under \`shared\`](#scale-epochs). The first epoch's OPRF elements are
-stand-ins, because evaluating them would take hours. Those of the changes are evaluated.`,
-    [line('later epochs', 'memory'), line('--:', '--:'), line(duration(next), byteSize(peak))].join('\n'),
   ];
 }
 
@@ -319,7 +301,6 @@ const PARTS = {
   reconcile: reconcileSection,
   differences: differencesSection,
   'wrong-bank': wrongBankSection,
-  private: privateSection,
   profiles: profilesSection,
   soak: soakSection,
 };
