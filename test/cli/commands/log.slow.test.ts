@@ -1,0 +1,39 @@
+import { appendFileSync, truncateSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { readNode } from '../../../src/node/jobs/read-node.js';
+import { BankStore } from '../../../src/node/storage/store.js';
+import { OperatedWorld } from '../../node/setup/operated-world.js';
+
+const VERIFY = 'log verify ./a/state/from-0 --manifest ./a/manifest.json --bank a';
+
+/** Leaves a store whose records are all readable, but whose history lacks a seal. */
+async function skipSeal(world: OperatedWorld): Promise<void> {
+  const { manifest } = (await readNode(world.at('a/node.json'))).consortium;
+  const store = await BankStore.open({ directory: world.at('a/state/from-0'), manifest, bank: 'a' });
+  await store.advance({ ...store.chain, epoch: store.chain.epoch + 1 }, []);
+  await store.close();
+}
+
+it.each([
+  ['a missing seal', skipSeal, 'ends before epoch 2'],
+  ['an empty log', (world: OperatedWorld) => truncateSync(world.at('a/state/from-0/log')), 'from-0/log'],
+])(
+  'log verify reports %s, and the runbook’s remedy gives an intact store',
+  { timeout: 120_000 },
+  async (_, damage, fault) => {
+    const world = await OperatedWorld.create('a');
+    await world.runOnce(['a'], 0);
+    // A write that a crash has interrupted is no fault.
+    appendFileSync(world.at('a/state/from-0/log'), 'abc');
+    expect(await world.command(VERIFY)).toMatch(
+      /seals: 1 .* plus 3 of an unfinished write The store is intact/,
+    );
+
+    await damage(world);
+    expect(await world.command(VERIFY, 1)).toContain(fault);
+
+    await world.start(['a'], { log: 'lost' });
+    await world.halt();
+    expect(await world.command(VERIFY)).toContain('The store is intact');
+  },
+);
