@@ -1,4 +1,5 @@
 import {
+  copyFileSync,
   existsSync,
   linkSync,
   mkdirSync,
@@ -213,6 +214,20 @@ describe('a rotation of a single bank', { timeout: 120_000 }, () => {
     await world.runOnce(['a'], 2);
     await ended;
     expect(await keysAt(world, 'a')).toEqual({ files: ['a/a.keystore.json'], isPending: false });
+  });
+
+  it('finds its new keys in a backup from between the first two steps, as the guide says', async () => {
+    const world = await create();
+    await world.nextKeys('a');
+    await world.command(BACKUP);
+    await rotate(world, 1);
+    renameSync(world.at('a'), world.at('other'));
+    await world.command('node restore ./a.tar.gz --out ./a');
+    world.copyReconfiguration('other', 'a', 1);
+    const refusal = await world.command(NEXT_KEYS, 2);
+    const [, named] = /(\S+) does not have the keys of the manifest in force/.exec(refusal)!;
+    copyFileSync(world.at('a/successors/after-0.keystore.json'), named!);
+    await world.command('node check --config ./a/node.json');
   });
 
   it('keeps the old keys through a recovery that overtakes it', async () => {
