@@ -11,77 +11,85 @@ const CHANGES: Record<string, RegExp> = {
   keys: /which replaces the keys of a Next/,
 };
 
-it.each([
-  ['schema', 'change --schema ./next.json', BANKS],
-  ['terms', 'change --max-differences 1000', BANKS],
-  ['members', 'remove-bank d', ['a', 'b', 'c']],
-  ['keys', null, BANKS],
-])(
-  'banks seal their exports through a restart, --once, a backup, a restore and a withdrawal while a change of %s is pending',
-  { timeout: 300_000 },
-  async (kind, change, staying) => {
-    const world = await OperatedWorld.create('abcd');
-    const statusOf = (bank: string) => world.nodes.get(bank)!.service.monitor.status();
-    let epoch = 0;
-    let isNext = false;
+async function sealWhilePending(
+  kind: string,
+  change: string | null,
+  staying: readonly string[],
+): Promise<void> {
+  const world = await OperatedWorld.create('abcd');
+  const statusOf = (bank: string) => world.nodes.get(bank)!.service.monitor.status();
+  let epoch = 0;
+  let isNext = false;
 
-    async function expectExportSealed(banks: readonly string[]): Promise<void> {
-      const holder = banks[(await world.sealed(banks, epoch)).indexOf('complete')]!;
-      expect(await world.sealedTable(holder, epoch)).toBe(expectedTable(epoch, { isNext }));
-      // A bank that misread its export would be outvoted, and show only as a break.
-      expect(world.text('sealed/breaks.csv').trim().split('\n')).toHaveLength(1);
-    }
+  async function expectExportSealed(banks: readonly string[]): Promise<void> {
+    const holder = banks[(await world.sealed(banks, epoch)).indexOf('complete')]!;
+    expect(await world.sealedTable(holder, epoch)).toBe(expectedTable(epoch, { isNext }));
+    // A bank that misread its export would be outvoted, and show only as a break.
+    expect(world.text('sealed/breaks.csv').trim().split('\n')).toHaveLength(1);
+  }
 
-    /** Seals epochs until one has the records of bank a, which sits out three after a restore. */
-    async function sealWithA(banks: readonly string[]): Promise<void> {
-      const isInput = () =>
-        world.lines.some(
-          (line) =>
-            line.msg === 'epoch sealed' && line.epoch === epoch && (line.inputs as string[]).includes('a'),
-        );
-      do {
-        expect(++epoch).toBeLessThan(15);
-        world.exportFor(epoch);
-        await until(() =>
-          banks.every((bank) => world.nodes.get(bank)!.service.isInService && statusOf(bank).epoch === epoch),
-        );
-        world.request(banks);
-        await expectExportSealed(banks);
-      } while (!isInput());
-    }
+  /** Seals epochs until one has the records of bank a, which sits out three after a restore. */
+  async function sealWithA(banks: readonly string[]): Promise<void> {
+    const isInput = () =>
+      world.lines.some(
+        (line) =>
+          line.msg === 'epoch sealed' && line.epoch === epoch && (line.inputs as string[]).includes('a'),
+      );
+    do {
+      expect(++epoch).toBeLessThan(15);
+      world.exportFor(epoch);
+      await until(() =>
+        banks.every((bank) => world.nodes.get(bank)!.service.isInService && statusOf(bank).epoch === epoch),
+      );
+      world.request(banks);
+      await expectExportSealed(banks);
+    } while (!isInput());
+  }
 
-    await world.runOnce(BANKS, epoch);
-    const commands = change ? await world.propose(staying, change) : await world.proposeRotation(BANKS);
-    // Only bank a keeps its consent, so the change stays pending.
-    const renewals = staying.slice(1).map((bank) => world.withdraw(bank));
-    await world.runOnce(BANKS, ++epoch);
-    await expectExportSealed(BANKS);
+  await world.runOnce(BANKS, epoch);
+  const commands = change ? await world.propose(staying, change) : await world.proposeRotation(BANKS);
+  // Only bank a keeps its consent, so the change stays pending.
+  const renewals = staying.slice(1).map((bank) => world.withdraw(bank));
+  await world.runOnce(BANKS, ++epoch);
+  await expectExportSealed(BANKS);
 
-    await world.start(BANKS);
-    await world.command('node backup ./a.tgz --config ./a/node.json');
-    await world.halt('a');
-    rmSync(world.at('a'), { recursive: true });
-    await commands.ended;
-    expect(await world.command('node restore ./a.tgz --out ./a')).toMatch(CHANGES[kind]!);
-    await world.command('verify --manifest ./a/manifest.json ./a/results/000001/seal.json');
-    await world.start('a');
-    expect(statusOf('a').isStoreLost).toBe(true);
-    await sealWithA(BANKS);
-    await until(() => statusOf('b').pendingChange?.includes('the consent of a'));
+  await world.start(BANKS);
+  await world.command('node backup ./a.tgz --config ./a/node.json');
+  await world.halt('a');
+  rmSync(world.at('a'), { recursive: true });
+  await commands.ended;
+  expect(await world.command('node restore ./a.tgz --out ./a')).toMatch(CHANGES[kind]!);
+  await world.command('verify --manifest ./a/manifest.json ./a/results/000001/seal.json');
+  await world.start('a');
+  expect(statusOf('a').isStoreLost).toBe(true);
+  await sealWithA(BANKS);
+  await until(() => statusOf('b').pendingChange?.includes('the consent of a'));
 
-    const renewOwn = world.withdraw('a');
-    await until(() => BANKS.every((bank) => !statusOf(bank).pendingChange));
-    await sealWithA(BANKS);
-    expect(statusOf('a').predecessor).toBeUndefined();
+  const renewOwn = world.withdraw('a');
+  await until(() => BANKS.every((bank) => !statusOf(bank).pendingChange));
+  await sealWithA(BANKS);
+  expect(statusOf('a').predecessor).toBeUndefined();
 
-    // Three other banks switch without the consent of a, which then needs the dialect or the keys from its backup.
-    if (kind === 'members') renewOwn();
-    for (const renew of renewals) renew();
-    await until(() => staying.every((bank) => statusOf(bank).predecessor));
-    isNext = kind === 'schema';
-    await sealWithA(staying);
-  },
-);
+  // Three other banks switch without the consent of a, which then needs the dialect or the keys from its backup.
+  if (kind === 'members') renewOwn();
+  for (const renew of renewals) renew();
+  await until(() => staying.every((bank) => statusOf(bank).predecessor));
+  isNext = kind === 'schema';
+  await sealWithA(staying);
+}
+
+describe('banks seal their exports through a restart, --once, a backup, a restore and a withdrawal', {
+  timeout: 300_000,
+}, () => {
+  it('while a change of schema is pending', () =>
+    sealWhilePending('schema', 'change --schema ./next.json', BANKS));
+
+  it.each([
+    ['terms', 'change --max-differences 1000', BANKS],
+    ['members', 'remove-bank d', ['a', 'b', 'c']],
+    ['keys', null, BANKS],
+  ])('while a change of %s is pending', { tags: 'long' }, sealWhilePending);
+});
 
 describe('a bank with two partitions', () => {
   const FIRST = 'a/partitions/0';

@@ -135,7 +135,7 @@ describe('a rotation among four banks', { timeout: 300_000 }, () => {
         expect(reusedKeyProblem(inForce, { ...thief, [key]: owner[key] })).toContain(`"${key}" is not new`);
   });
 
-  it('readmits a bank whose only backup predates its last rotation', async () => {
+  it('readmits a bank whose only backup predates its last rotation', { tags: 'long' }, async () => {
     const world = await OperatedWorld.create('abcd');
     await world.runOnce(BANKS, 0);
     await world.command(BACKUP);
@@ -399,7 +399,9 @@ describe('under the private profile', { timeout: 400_000 }, () => {
     expect(['a', 'vault', 'c'].map((folder) => sharesOf(world, folder).length)).toEqual([1, 1, 1]);
   });
 
-  it('programs rotate lost keys and refresh the shares, and a repeated call changes nothing', async () => {
+  it('programs rotate lost keys and refresh the shares, and a repeated call changes nothing', {
+    tags: 'long',
+  }, async () => {
     const world = await create();
     const documents = new Map<string, string>();
     const exchange = { put: documents.set.bind(documents), get: documents.get.bind(documents) };
