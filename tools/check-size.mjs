@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import ts from 'typescript';
 
 /** The largest allowed size. To make room, delete code: the change that exceeds a ceiling must not raise it. */
-const CEILING = { 'code lines': 93_500, tokens: 921_234 };
+const CEILING = { 'code lines': 93_500, tokens: 919_400 };
 
 /** The one file that is not counted. It is generated, and only lists the error codes that the other files declare. */
 const EXEMPT = 'error-codes.ts';
