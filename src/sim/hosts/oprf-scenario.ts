@@ -268,7 +268,7 @@ function recordsWithOprfOutputs(dataset: Dataset, cache: OprfElementCache): Data
   if (cache.missing(dataset).total === 0) return cache.withOprfOutputs(dataset);
   const covered = dataset.entries.filter((entry) => cache.get(entry.keyDigest) && cache.get(entry.digest));
   // A Byzantine bank's digests need not be those of its values, so they must not be computed again.
-  return cache.withOprfOutputs(Dataset.unchecked(dataset.schema, covered));
+  return cache.withOprfOutputs(Dataset.unchecked(dataset.schema, covered).withOmissionsOf(dataset));
 }
 
 /** The OPRF part of a simulated bank. The checker watches it, and an adversary may replace its messages. */

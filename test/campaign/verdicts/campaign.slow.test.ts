@@ -23,6 +23,7 @@ const without = (bank: number, kind: NonNullable<Day['trouble']>['kind'], day: D
 const THREE = dayOf('none', 'none', 'none');
 const FOUR = dayOf('none', 'none', 'none', 'none');
 const ONE_WRONG = dayOf('none', 'none', 'none', 'wrong column');
+const PRIVATE: Scenario = { ...PLAIN, profile: 'private', faults: 1, rows: 3, days: [FOUR] };
 
 describe.each<[string, Scenario]>([
   [
@@ -38,6 +39,8 @@ describe.each<[string, Scenario]>([
   ['a cut file abstains', { ...PLAIN, absence: 'abstain', days: [dayOf('none', 'cut')] }],
   ['a rate limit is given', { ...PLAIN, rule: 'median', rateLimit: 3, days: [dayOf('none', 'yesterday')] }],
   ['a row is booked twice', { ...PLAIN, carelessBank: 1, days: [THREE] }],
+  ['a row is booked twice under the private profile', { ...PRIVATE, carelessBank: 1 }],
+  ['a row is skipped under the private profile', { ...PRIVATE, absence: 'abstain', carelessBank: 1 }],
   ['the files are equal', { ...PLAIN, days: [THREE] }],
   ['the files are drawn from a seed', drawDryRun(10)],
 ])('if %s', (_, scenario) => {
