@@ -3,6 +3,7 @@ import { readManifest } from '../../consortium/manifest/documents.js';
 import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
+import { RECOVERY_ADVICE } from '../../host/storage/log-error.js';
 import { type StoreReport, verifyStore } from '../../node/storage/verify-store.js';
 import { isUnsupportedFormat, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
@@ -41,7 +42,8 @@ async function run(directory: string, flags: LogFlags): Promise<void> {
     ...report.faults.map((fault) => `fault: ${fault}`),
   ];
   if (report.faults.length > 0) process.exitCode = 1;
-  else lines.push('The store is intact.');
+  // The message of LOG_CORRUPT has the advice already.
+  if ('epoch' in report) lines.push(report.faults.length > 0 ? RECOVERY_ADVICE : 'The store is intact.');
   printLines(flags, report, lines);
 }
 

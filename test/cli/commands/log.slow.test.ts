@@ -18,7 +18,7 @@ it.each([
   ['a missing seal', skipSeal, 'ends before epoch 2'],
   ['an empty log', (world: OperatedWorld) => truncateSync(world.at('a/state/from-0/log')), 'from-0/log'],
 ])(
-  'log verify reports %s, and the runbook’s remedy gives an intact store',
+  'log verify reports %s with a remedy that gives an intact store',
   { timeout: 120_000 },
   async (_, damage, fault) => {
     const world = await OperatedWorld.create('a');
@@ -30,7 +30,9 @@ it.each([
     );
 
     await damage(world);
-    expect(await world.command(VERIFY, 1)).toContain(fault);
+    const report = await world.command(VERIFY, 1);
+    expect(report).toContain(fault);
+    expect(report.match(/start once with --log lost/g)).toHaveLength(1);
 
     await world.start(['a'], { log: 'lost' });
     await world.halt();
