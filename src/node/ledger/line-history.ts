@@ -47,10 +47,11 @@ function* piecesOf(header: Header, lines: readonly string[]): Generator<Uint8Arr
     yield Buffer.from(lines.slice(from, from + LINES_PER_PIECE).join('\n'));
 }
 
-class HistoryFile extends StateFile {
+class VersionsFile extends StateFile {
   /** Damage to one version must not cost the others. A hidden row shows as a missing version or a wrong count. */
   protected override checksWhole = false;
 
+  /** The callers recover, or add the remedy. Removing the file, as a state file advises, would lose intact versions. */
   override throwDamaged(cause?: unknown): never {
     return inputError(this.path, 'it is truncated or damaged', {}, { cause });
   }
@@ -90,7 +91,7 @@ export class LineHistory {
     private readonly folder: string,
     mode = 0o640,
   ) {
-    this.#file = new HistoryFile(folder, mode);
+    this.#file = new VersionsFile(folder, mode);
   }
 
   get path(): string {
