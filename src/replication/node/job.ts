@@ -3,7 +3,8 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { type Channel, shareTransport } from '../../host/transport/channels.js';
 import type { Panel } from '../../node/operator/panel.js';
-import { isBeforeSwitch, type NodeConfig } from '../../node/service/config.js';
+import { isErased } from '../../node/oprf/share-file.js';
+import { isBeforeSwitch, keystoreFile, type NodeConfig } from '../../node/service/config.js';
 import type { Job, JobContext, OpenJobOptions } from '../../node/service/job.js';
 import type { ConsortiumConfiguration } from '../../node/service/reconfiguration.js';
 import { usageError } from '../../system/errors.js';
@@ -63,12 +64,14 @@ export class ReplicationJob implements Job {
 
   /**
    * Returns the previous configuration if the node stopped between the signed reconfiguration and its own switch.
-   * Its log may then not be closed yet, and may need this bank.
+   * Its log may then not be closed yet, and may need this bank. A bank that has lost or erased its keys for that
+   * configuration cannot help, and gets the final checkpoint from its peers under the latest one.
    */
   unfinishedConfiguration(): ConsortiumConfiguration | null {
     const { config, consortium } = this.context.setup;
     const { previous, chain } = consortium;
     if (!this.machine || !previous || previous.chain.epoch < logFirstEpoch(consortium, config)) return null;
+    if (isErased(keystoreFile(config, previous))) return null;
     const hasNotSwitched = isBeforeSwitch(config.directory, previous.chain.epoch, chain.epoch);
     return hasNotSwitched && existsSync(replicaFiles(config.directory, consortium).store) ? previous : null;
   }
