@@ -113,6 +113,16 @@ it.each<[string, Partial<Scenario>, Day[]]>([
     { faults: 1, profile: 'private', absence: 'abstain' },
     [FOUR, dayOf('none', 'cut', 'cut', 'cut'), without(1, 'down', dayOf('none', 'cut', 'cut', 'cut')), FOUR],
   ],
+  [
+    'a bank is left out after most rows were removed under guarded',
+    { faults: 1, profile: 'guarded', rows: 5 },
+    [
+      FOUR,
+      dayOf('none', 'disjoint', 'cut', 'cut'),
+      without(2, 'down', dayOf('none', 'disjoint', 'cut', 'cut')),
+      FOUR,
+    ],
+  ],
 ])('nodes tell the truth if %s', async (_, terms, days) => {
   expect(await throughNodes({ ...PLAIN, ...terms, days })).toEqual([]);
 });
