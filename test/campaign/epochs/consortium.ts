@@ -89,7 +89,8 @@ export class CampaignConsortium extends SimulatedConsortium {
   }
 
   protected override startBank(bank: number, dataset?: Dataset, run?: number): void {
-    if (this.#stopPlan?.begins !== false) super.startBank(bank, dataset, run);
+    // A barrier never gives run 0. A bank that has joined for a stop is in that run already, and would ignore its start.
+    if (this.#stopPlan?.begins !== false) super.startBank(bank, dataset, this.#stopPlan ? run || 1 : run);
   }
 
   /** Tells a bank to stop before an epoch. It repeats that in every Δ, as a node does, because a restart forgets it. */
