@@ -8,6 +8,7 @@ import {
   drawBarrierScenario,
   smallerBarrierScenarios,
   withChange,
+  withWriteCrash,
 } from './barrier/scenario.js';
 import { budgetCampaign } from './budget/run.js';
 import type { Campaign } from './campaign.js';
@@ -175,7 +176,9 @@ async function barrier(banks?: number): Promise<Campaign<BarrierScenario>> {
   return {
     draw: (seed) =>
       withLinearStart(
-        withChange(drawBarrierScenario(seed, banks ?? largeSize(seed) ?? drawSize(seed, 0.25))),
+        withChange(
+          withWriteCrash(drawBarrierScenario(seed, banks ?? largeSize(seed) ?? drawSize(seed, 0.25))),
+        ),
       ),
     run: (scenario) => runBarrier(scenario, cryptography),
     smaller: smallerBarrierScenarios,

@@ -213,6 +213,15 @@ export function withChange(scenario: BarrierScenario): BarrierScenario {
   return { ...scenario, byzantine, isUnanimous: true, placements: added.sort((a, b) => a.atMs - b.atMs) };
 }
 
+/** Adds a crash after a bank's first write to some scenarios. The drawn ones often wait for a write that never comes. */
+export function withWriteCrash(scenario: BarrierScenario): BarrierScenario {
+  const random = new Random(scenario.seed).fork('write crash');
+  const [crash] = scenario.writeCrashes;
+  return crash && random.chance(0.4)
+    ? { ...scenario, writeCrashes: [...scenario.writeCrashes, { ...crash, entry: 1 }] }
+    : scenario;
+}
+
 /** Yields the scenario with one fault less. */
 export function* smallerBarrierScenarios(scenario: BarrierScenario): Iterable<BarrierScenario> {
   for (const name of ['crashes', 'writeCrashes', 'lateExports', 'clockErrors', 'partitions'] as const)
