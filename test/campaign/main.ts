@@ -65,13 +65,6 @@ const runner = new CampaignRunner(await CAMPAIGNS[name]!(banks, isGuarded), comm
 const started = performance.now();
 
 if (scenario) await runner.runScenario(scenario);
-else
-  for (let seed = first; seed <= last; seed++) {
-    if (performance.now() - started > minutes * 60_000) {
-      console.log(`out of time at seed ${seed}`);
-      break;
-    }
-    await runner.runSeed(seed);
-  }
+else await runner.runSeeds(first, last, () => performance.now() - started <= minutes * 60_000);
 console.log(`took ${((performance.now() - started) / 1000).toFixed(0)} s`);
 process.exitCode = runner.finish() ? 0 : 1;

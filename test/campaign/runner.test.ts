@@ -14,10 +14,13 @@ const NUMBERS: Campaign<number> = {
   variants: { names: ['even', 'odd'], of: (n) => (n % 2 === 0 ? 'even' : 'odd') },
 };
 
-async function run(seeds: readonly number[]): Promise<{ passed: boolean; lines: string[] }> {
+/** Runs the first `count` of these scenarios as a range of seeds. The others follow that range. */
+async function run(scenarios: readonly number[], count = scenarios.length) {
   const lines: string[] = [];
-  const runner = new CampaignRunner(NUMBERS, 'campaign', (line) => lines.push(line.trim()));
-  for (const seed of seeds) await runner.runSeed(seed);
+  const runner = new CampaignRunner({ ...NUMBERS, draw: (seed) => scenarios[seed]! }, 'campaign', (line) =>
+    lines.push(line.trim()),
+  );
+  await runner.runSeeds(0, count - 1);
   return { passed: runner.finish(), lines };
 }
 
@@ -30,16 +33,22 @@ describe('the campaign runner', () => {
 
   it('prints commands that repeat a failure and its smallest form', async () => {
     const { passed, lines } = await run([1, 1010]);
-    expect(lines).toContain('campaign --seeds 1010');
+    expect(lines).toContain('campaign --seeds 1');
     expect(lines).toContain("campaign --scenario '1000'");
     expect(lines.at(-1)).toBe('1 passed, 1 failed');
     expect(passed).toBe(false);
   });
 
   it('fails a long campaign in which a situation is too rare', async () => {
-    const { passed, lines } = await run(Array(100).fill(1));
-    expect(lines).toContain('with a view change: 0.0 % (0 of 100), which is too few');
+    const { passed, lines } = await run([...Array(171).fill(1), ...Array(100).fill(2)], 100);
+    expect(lines).toContain('with a view change: 14.5 % (29 of 200), which is too few');
     expect(passed).toBe(false);
+  });
+
+  it('goes on with the next seeds until a rare situation has occurred often enough', async () => {
+    const { passed, lines } = await run([...Array(75).fill(1), ...Array(125).fill(2)], 100);
+    expect(lines).toContain('went on to seed 104, for situations that were too rare');
+    expect(passed).toBe(true);
   });
 
   it('fails a long campaign that never draws a variant', async () => {
