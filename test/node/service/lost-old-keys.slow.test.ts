@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
-import type { SimulatedNode } from '../../../src/testing/cluster.js';
 import { loseFiles } from '../../campaign/nodes/files.js';
 import { MACHINE, ReplicationClient } from '../../campaign/nodes/replication-client.js';
 import { BANKS, TableCluster } from '../bank/table-cluster.js';
 
 it.each([
-  ['is lost', (node: SimulatedNode) => loseFiles(node, /^keystore\.json/)],
-  ['has only zeros', (node: SimulatedNode) => node.write('keystore.json', '\0'.repeat(20))],
-])('a bank whose old keystore %s rejoins the replicated log with its new keys', async (_, loseKeys) => {
+  { loss: 'is lost', content: null },
+  { loss: 'has only zeros', content: '\0'.repeat(20) },
+  { loss: 'is damaged, and then moved away,', content: '{', isMovedAway: true },
+])('a bank whose old keystore $loss rejoins the replicated log', async ({ content, isMovedAway }) => {
   const cluster = new TableCluster({ machine: MACHINE });
   const violations: string[] = [];
   const clients = [...BANKS].map(
@@ -25,7 +25,8 @@ it.each([
   await submit('a', 1, BANKS);
 
   cluster.kill('a');
-  loseKeys(cluster.node('a'));
+  if (content) cluster.node('a').write('keystore.json', content);
+  else loseFiles(cluster.node('a'), /^keystore\.json/);
   await submit('b', 2, 'bcd');
   const successor = cluster.prepareSuccessor({ rotate: ['a'] });
   for (const bank of 'bcd') cluster.node(bank).consentTo(successor);
@@ -34,6 +35,10 @@ it.each([
     () => cluster.events.filter((event) => event === 'manifest changed').length === 3,
   );
   cluster.node('a').copyReconfigurations(cluster.node('b'));
+  if (isMovedAway) {
+    await expect(cluster.start('a')).rejects.toThrow('/a/keystore.json');
+    loseFiles(cluster.node('a'), /^keystore\.json/);
+  }
   await cluster.start('a');
 
   // Without bank d, the others need bank a for a quorum.
