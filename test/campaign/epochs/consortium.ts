@@ -72,7 +72,12 @@ export class CampaignConsortium extends SimulatedConsortium {
   }
 
   protected override createChecker(facts: CheckerFacts): StorageLossChecker {
-    return new StorageLossChecker({ ...facts, timely: facts.timely && !this.options.crashes?.length });
+    // A bank that restarts during the OPRF may repeat the end of the last epoch, and no barrier makes the others wait for it.
+    const { crashes, oprf } = this.options;
+    return new StorageLossChecker({
+      ...facts,
+      timely: facts.timely && !crashes?.length && !oprf?.crashes?.length,
+    });
   }
 
   protected override createHonestProcess(index: number, options: BankProcessOptions): BankProcess {
