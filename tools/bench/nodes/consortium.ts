@@ -62,11 +62,6 @@ export class Consortium {
     this.payments = new Payments(setup.records, WRONG_ROWS, setup.spoiled);
   }
 
-  /** The folder of each bank. */
-  get bankFolders(): string[] {
-    return this.#banks.map((bank) => join(this.folder, bank));
-  }
-
   get #command(): string {
     return join(this.setup.build.folder, 'dist/cli/main.js');
   }
