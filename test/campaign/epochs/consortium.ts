@@ -72,12 +72,7 @@ export class CampaignConsortium extends SimulatedConsortium {
   }
 
   protected override createChecker(facts: CheckerFacts): StorageLossChecker {
-    // A bank that restarts during the OPRF may repeat the end of the last epoch, and no barrier makes the others wait for it.
-    const { crashes, oprf } = this.options;
-    return new StorageLossChecker({
-      ...facts,
-      timely: facts.timely && !crashes?.length && !oprf?.crashes?.length,
-    });
+    return new StorageLossChecker({ ...facts, timely: facts.timely && !this.options.crashes?.length });
   }
 
   protected override createHonestProcess(index: number, options: BankProcessOptions): BankProcess {
@@ -88,6 +83,8 @@ export class CampaignConsortium extends SimulatedConsortium {
 
   protected override startBanks(isFirstStart: boolean): void {
     if (isFirstStart && this.#fetchesFirst) this.#fetchInheritedBase();
+    if (!isFirstStart && this.current.oprf?.crashes && isTimely(this.options.network))
+      this.#awaitRestartedBanks();
     super.startBanks(isFirstStart && !this.#fetchesFirst);
     for (const [bank, deltas] of this.#stopPlan?.consentsAt.entries() ?? [])
       this.#wantStop(bank, this.epoch, Math.round(deltas * this.options.network.deltaMs));
@@ -187,6 +184,22 @@ export class CampaignConsortium extends SimulatedConsortium {
       this.virtualBanks.step(bank, { type: 'catch-up' });
       this.#awaitBase(bank);
     }
+    this.world.resetDepths();
+    this.beginChecks();
+  }
+
+  /**
+   * Waits for banks that restarted during the OPRF, as nodes do at the start barrier, and restarts the checker's clock.
+   * Such a bank may have to repeat the end of the previous epoch.
+   */
+  #awaitRestartedBanks(): void {
+    const { network, patience = DEFAULT_PATIENCE } = this.options;
+    const isReady = (bank: number) =>
+      this.world.isDown(bank) ||
+      (this.chainOf(bank).epoch === this.epoch && this.nodes[bank]!.bank.base !== null);
+    const until = () => this.honest.every(isReady);
+    if (until()) return;
+    this.runWorld({ until, maxTimeMs: this.now + patience * network.deltaMs });
     this.world.resetDepths();
     this.beginChecks();
   }
