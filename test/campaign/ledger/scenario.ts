@@ -84,7 +84,7 @@ export function drawScenario(seed: number): Scenario {
     const away = random
       .shuffle(banks)
       .slice(0, spare)
-      .filter(() => random.chance(0.35));
+      .filter(() => random.chance(0.5));
     return banks.map((bank) => (away.includes(bank) ? random.pick(['d', 'u', 'e']) : '.')).join('');
   });
   const restores = new Random(`ledger restore ${seed}`);

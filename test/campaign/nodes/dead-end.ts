@@ -35,13 +35,15 @@ export interface DeadEnd {
 
 /**
  * Gives three scenarios in ten a dead end. Of the others, every tenth seed gets one that aims to void a successor, because
- * chance alone yields too few of those. A quorum of the banks is always honest, and one of those keeps its log.
+ * chance alone yields too few of those. For the same reason, every fiftieth seed only loses a member. A quorum of the banks
+ * is always honest, and one of those keeps its log.
  */
 export function withDeadEnd(scenario: NodeScenario): NodeScenario {
   const { seed, banks, changes, byzantine } = scenario;
   const profile = scenario.nextProfile ?? scenario.profile;
   const random = new Random(seed).fork('dead end');
-  const isDrawn = random.chance(0.3);
+  const onlyLosesMember = seed % 50 === 25;
+  const isDrawn = random.chance(0.3) || onlyLosesMember;
   if (!isDrawn && seed % 10 !== 0) return scenario;
   const removed = changes.flatMap(({ remove = [] }) => remove);
   const members = [...banks, ...changes.flatMap(({ add = [] }) => add)].filter(
@@ -50,7 +52,7 @@ export function withDeadEnd(scenario: NodeScenario): NodeScenario {
   const faults = maxFaults(members.length);
   const faulty = members.find((bank) => bank === byzantine?.bank) ?? random.pick(members);
   const honest = random.shuffle(members.filter((bank) => bank !== faulty));
-  const isGone = isDrawn && random.chance(0.25);
+  const isGone = onlyLosesMember || (isDrawn && random.chance(0.25));
   const losses = ['lost-disk', 'restored-backup'] as const;
   const privateLoss = profile === 'private' ? 'lost-share' : 'restored-backup';
   const damage = random.pick(
@@ -58,7 +60,7 @@ export function withDeadEnd(scenario: NodeScenario): NodeScenario {
   );
   let victims = honest.slice(0, members.length - 2 * faults);
   if (damage === 'lost-base') victims = members;
-  if (isGone) victims = random.chance(0.3) ? [] : honest.slice(0, faults);
+  if (isGone) victims = onlyLosesMember || random.chance(0.3) ? [] : honest.slice(0, faults);
   const isChanging = victims.length > 0 && random.chance(0.4);
   const names = Object.keys(SABOTAGE) as SabotageName[];
   const sabotage = random.pick(names.filter((name) => name !== 'bad-dealing' || profile === 'private'));
