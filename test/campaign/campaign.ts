@@ -24,7 +24,7 @@ export interface Campaign<Scenario> {
   smaller(scenario: Scenario): Iterable<Scenario>;
   /** The number of runs that shrinking one failure may take. */
   readonly maxShrinkRuns: number;
-  /** The number of runs in which each situation must occur, as a share of the seeds that were asked for. */
+  /** The share of runs in which each situation must occur. Below it the campaign shows too little, and fails. */
   readonly minCoverage: Readonly<Record<string, number>>;
   /** Protocol variants, each of which must be drawn at least once in a long campaign. */
   readonly variants?: { readonly names: readonly string[]; of(scenario: Scenario): string };
@@ -56,8 +56,6 @@ export class CampaignRunner<Scenario> {
   readonly #coverage = new Tally();
   readonly #strategies = new Tally();
   readonly #variants = new Tally();
-  /** The number of runs that each situation needs. It is set once the seeds that were asked for have run. */
-  readonly #quotas = new Map<string, number>();
   #runs = 0;
   #failures = 0;
 
@@ -69,8 +67,8 @@ export class CampaignRunner<Scenario> {
   ) {}
 
   /**
-   * Runs a range of seeds. A range can have too few runs of a situation by chance, so the next seeds then run until it has
-   * enough, but at most as many again.
+   * Runs a range of seeds. A situation can be too rare in a range by chance. The next seeds then run, at most as many again,
+   * until its share of all runs is large enough.
    */
   async runSeeds(first: number, last: number, hasTime = () => true): Promise<void> {
     let seed = first;
@@ -80,16 +78,16 @@ export class CampaignRunner<Scenario> {
     };
     await runWhile(() => seed <= last);
     if (seed <= last) this.print(`out of time at seed ${seed}`);
-    for (const [situation, { possible }] of this.#coverage)
-      if (possible >= MIN_RUNS_FOR_COVERAGE)
-        this.#quotas.set(situation, possible * (this.campaign.minCoverage[situation] ?? 0));
-    const isAnyShort = () => [...this.#quotas.keys()].some((situation) => this.#isShort(situation));
+    const isAnyShort = () => [...this.#coverage.keys()].some((situation) => this.#isShort(situation));
     await runWhile(() => this.#failures === 0 && seed <= 2 * last - first + 1 && isAnyShort());
     if (seed > last + 1) this.print(`went on to seed ${seed - 1}, for situations that were too rare`);
   }
 
   #isShort(situation: string): boolean {
-    return this.#coverage.get(situation)!.occurred < (this.#quotas.get(situation) ?? 0);
+    const { possible, occurred } = this.#coverage.get(situation)!;
+    return (
+      possible >= MIN_RUNS_FOR_COVERAGE && occurred / possible < (this.campaign.minCoverage[situation] ?? 0)
+    );
   }
 
   runScenario(scenario: Scenario): Promise<void> {

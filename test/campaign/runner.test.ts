@@ -40,14 +40,14 @@ describe('the campaign runner', () => {
   });
 
   it('fails a long campaign in which a situation is too rare', async () => {
-    const { passed, lines } = await run([...Array(171).fill(1), ...Array(100).fill(2)], 100);
-    expect(lines).toContain('with a view change: 14.5 % (29 of 200), which is too few');
+    const { passed, lines } = await run([...Array(141).fill(1), ...Array(100).fill(2)], 100);
+    expect(lines).toContain('with a view change: 29.5 % (59 of 200), which is too few');
     expect(passed).toBe(false);
   });
 
-  it('goes on with the next seeds until a rare situation has occurred often enough', async () => {
+  it('goes on with the next seeds until a rare situation has its share of all runs', async () => {
     const { passed, lines } = await run([...Array(75).fill(1), ...Array(125).fill(2)], 100);
-    expect(lines).toContain('went on to seed 104, for situations that were too rare');
+    expect(lines).toContain('went on to seed 107, for situations that were too rare');
     expect(passed).toBe(true);
   });
 
