@@ -21,4 +21,6 @@ export const QUESTIONS = [
   ['GDPR delete personal data', 'documents/docs_explanation_privacy.html'],
   ['benchmark million rows', 'documents/docs_explanation_costs.html'],
   ['How can an auditor check the result without running a node?', 'documents/docs_guides_receipts.html'],
+  ['has it been audited', 'documents/SECURITY.html'],
+  ['what if more than a third are dishonest', 'documents/docs_explanation_security.html'],
 ];
