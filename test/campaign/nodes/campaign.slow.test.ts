@@ -88,3 +88,10 @@ it('six banks report a halt and recover if they keep a quorum, but lose two of t
   const { violations, coverage } = await runNodes(drawFullScenario(6300001, 7), await loadCryptography());
   expect([violations, coverage['a recovery']]).toEqual([[], true]);
 });
+
+it('banks recover although a Byzantine bank keeps those without a log from catching up', {
+  tags: 'long',
+}, async () => {
+  const { violations, coverage } = await runNodes(drawFullScenario(24000046, 4), await loadCryptography());
+  expect([violations, coverage['a recovery']]).toEqual([[], true]);
+});
