@@ -1,6 +1,6 @@
 // Holds a whole ceremony for the real circuit through the `concordat` command: four banks, two contributors in each phase. Then it
 // creates their consortium with the resulting keys, and has four real nodes prove under them and seal an epoch with totals.
-// It takes over twenty minutes of processor time, so no test runs it.
+// It takes over half an hour of processor time, so no test runs it.
 //
 //   npm run build && node tools/zk/real-ceremony.mjs FOLDER
 //
