@@ -71,9 +71,9 @@ export class ReplicationJob implements Job {
     const { config, consortium } = this.context.setup;
     const { previous, chain } = consortium;
     if (!this.machine || !previous || previous.chain.epoch < logFirstEpoch(consortium, config)) return null;
-    if (isErased(keystoreFile(config, previous))) return null;
-    const hasNotSwitched = isBeforeSwitch(config.directory, previous.chain.epoch, chain.epoch);
-    return hasNotSwitched && existsSync(replicaFiles(config.directory, consortium).store) ? previous : null;
+    if (!isBeforeSwitch(config.directory, previous.chain.epoch, chain.epoch)) return null;
+    const hasStore = existsSync(replicaFiles(config.directory, consortium).store);
+    return hasStore && !isErased(keystoreFile(config, previous)) ? previous : null;
   }
 
   async open({ service, transport, ...options }: OpenJobOptions): Promise<void> {
