@@ -12,12 +12,12 @@ const UNAVAILABLE = bank({ stage: 'unavailable' });
 const IDLE = bank({ wish: 0 });
 const ABSENT = { isPresent: false, status: null, clockOffsetMs: null };
 
-/** Diagnoses an overdue epoch among four banks with these statuses. */
-function diagnose(banks: readonly object[], { isStopped = false } = {}) {
+/** Diagnoses an epoch, by default an overdue one, among four banks with these statuses. */
+function diagnose(banks: readonly object[], { isStopped = false, epoch = 1, waitedMs = 3_600_000 } = {}) {
   const manifest = { size: 4, quorum: 3, faults: 1, executors: 4, sealQuorum: 3, parameters: {}, oprf: {} };
   const parts = { manifest, bank: { index: 0 }, barrier: { core: { isStopped, status: {} } } };
   const machine = { parts, state: { base: { name: 'held' } } };
-  const stall = { epoch: 1, waitedMs: 3_600_000, banks };
+  const stall = { epoch, waitedMs, banks };
   return new HaltDetector().diagnose(stall as never, machine as never, { epochs: {} } as never, String)!;
 }
 
@@ -51,5 +51,31 @@ describe('the diagnosis of a halt', () => {
   it('names lost shares if the banks have stopped for a successor to which they can no longer consent', () => {
     const lost = bank({ losses: { share: true } });
     expect(diagnose([READY, READY, lost, lost], { isStopped: true }).cause).toBe('shares-lost');
+  });
+
+  describe('of epoch 3, if banks without logs are still in epoch 1', () => {
+    const CURRENT = bank({ epoch: 3 });
+    const NO_END = Number.MAX_SAFE_INTEGER;
+    const abstainingFor = (log: number) => bank({ losses: { log } });
+    const diagnoseEarly = (...others: object[]) =>
+      diagnose([CURRENT, ...others], { epoch: 3, waitedMs: 40_000 });
+
+    it.each([
+      ['have no known end', NO_END],
+      ['end with that epoch', 3],
+    ])('names two of them at once if their abstentions %s', (_, length) => {
+      expect(diagnoseEarly(abstainingFor(NO_END), abstainingFor(length), CURRENT)).toMatchObject({
+        cause: 'logs-lost',
+        banks: ['1', '2'],
+      });
+    });
+
+    it('waits if one of the two abstentions ends before that epoch', () => {
+      expect(diagnoseEarly(abstainingFor(NO_END), abstainingFor(2), CURRENT)).toBeNull();
+    });
+
+    it('waits if only one bank claims a lost log', () => {
+      expect(diagnoseEarly(abstainingFor(NO_END), READY, CURRENT)).toBeNull();
+    });
   });
 });

@@ -114,7 +114,7 @@ describe('the relay', () => {
 });
 
 describe('trouble', () => {
-  const losses = { log: true, result: false, share: false };
+  const losses = { log: 1, result: false, share: false };
   const TROUBLES: Record<string, (bank: RelayDriver) => unknown> = {
     'an invalid aggregate': (bank) => bank.receive(3, signedBy(READY, [0, 1, 2])),
     'no aggregate for 2Δ': (bank) => bank.at(NOON + 2 * DELTA).tick(),
