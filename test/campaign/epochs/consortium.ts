@@ -118,9 +118,7 @@ export class CampaignConsortium extends SimulatedConsortium {
     this.#stopPlan = null;
     this.stopBanks(Infinity);
     // A bank may have crashed after its decision, and must be back in order to sign.
-    const { network, patience = DEFAULT_PATIENCE } = this.options;
-    const until = () => this.honest.every((bank) => !this.world.isDown(bank));
-    if (!record && !until()) this.runWorld({ until, maxTimeMs: this.now + patience * network.deltaMs });
+    if (!record) this.#runUntil(() => this.honest.every((bank) => !this.world.isDown(bank)));
     return record;
   }
 
@@ -170,11 +168,15 @@ export class CampaignConsortium extends SimulatedConsortium {
     return this.#reconfigurationSignature;
   }
 
+  /** Runs until a condition holds, or until the patience is used up. Nothing runs if it already holds. */
+  #runUntil(until: () => boolean): void {
+    const { network, patience = DEFAULT_PATIENCE } = this.options;
+    if (!until()) this.runWorld({ until, maxTimeMs: this.now + patience * network.deltaMs });
+  }
+
   /** Runs until a bank has the base of its next epoch. */
   #awaitBase(bank: number): void {
-    const { network, patience = DEFAULT_PATIENCE } = this.options;
-    const until = () => this.nodes[bank]!.bank.base !== null;
-    if (!until()) this.runWorld({ until, maxTimeMs: this.now + patience * network.deltaMs });
+    this.#runUntil(() => this.nodes[bank]!.bank.base !== null);
   }
 
   /** Lets the banks fetch the inherited base, as nodes do at the start barrier, and restarts the checker's clock. */
@@ -193,13 +195,11 @@ export class CampaignConsortium extends SimulatedConsortium {
    * Such a bank may have to repeat the end of the previous epoch.
    */
   #awaitRestartedBanks(): void {
-    const { network, patience = DEFAULT_PATIENCE } = this.options;
     const isReady = (bank: number) =>
       this.world.isDown(bank) ||
       (this.chainOf(bank).epoch === this.epoch && this.nodes[bank]!.bank.base !== null);
-    const until = () => this.honest.every(isReady);
-    if (until()) return;
-    this.runWorld({ until, maxTimeMs: this.now + patience * network.deltaMs });
+    if (this.honest.every(isReady)) return;
+    this.#runUntil(() => this.honest.every(isReady));
     this.world.resetDepths();
     this.beginChecks();
   }
