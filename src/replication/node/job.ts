@@ -72,8 +72,8 @@ export class ReplicationJob implements Job {
     const { previous, chain } = consortium;
     if (!this.machine || !previous || previous.chain.epoch < logFirstEpoch(consortium, config)) return null;
     if (!isBeforeSwitch(config.directory, previous.chain.epoch, chain.epoch)) return null;
-    const hasStore = existsSync(replicaFiles(config.directory, consortium).store);
-    return hasStore && !isErased(keystoreFile(config, previous)) ? previous : null;
+    if (!existsSync(replicaFiles(config.directory, consortium).store)) return null;
+    return isErased(keystoreFile(config, previous)) ? null : previous; // An unneeded keystore is never read.
   }
 
   async open({ service, transport, ...options }: OpenJobOptions): Promise<void> {

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { DEAD_LINK_MS } from '../../../src/host/transport/limits.js';
 import { HaltDetector } from '../../../src/node/reconciliation/diagnosis.js';
 
 const bank = (status = {}) => ({
@@ -58,12 +59,12 @@ describe('the diagnosis of a halt', () => {
     const NO_END = Number.MAX_SAFE_INTEGER;
     const abstainingFor = (log: number) => bank({ losses: { log } });
     const diagnoseEarly = (...others: object[]) =>
-      diagnose([CURRENT, ...others], { epoch: 3, waitedMs: 40_000 });
+      diagnose([CURRENT, ...others], { epoch: 3, waitedMs: DEAD_LINK_MS + 1 });
 
     it.each([
       ['have no known end', NO_END],
       ['end with that epoch', 3],
-    ])('names two of them at once if their abstentions %s', (_, length) => {
+    ])('names two of them if their abstentions %s', (_, length) => {
       expect(diagnoseEarly(abstainingFor(NO_END), abstainingFor(length), CURRENT)).toMatchObject({
         cause: 'logs-lost',
         banks: ['1', '2'],
@@ -72,6 +73,11 @@ describe('the diagnosis of a halt', () => {
 
     it('waits if one of the two abstentions ends before that epoch', () => {
       expect(diagnoseEarly(abstainingFor(NO_END), abstainingFor(2), CURRENT)).toBeNull();
+    });
+
+    it('waits while a dead link may hide that one of them has caught up', () => {
+      const banks = [CURRENT, abstainingFor(NO_END), bank({ epoch: 3, losses: { log: 1 } }), CURRENT];
+      expect(diagnose(banks, { epoch: 3, waitedMs: DEAD_LINK_MS })).toBeNull();
     });
 
     it('waits if only one bank claims a lost log', () => {
