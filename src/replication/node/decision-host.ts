@@ -291,11 +291,6 @@ export class DecisionHost {
     this.#host.setTimer(RESEND_TIMER, RESEND_MS);
   }
 
-  /** @internal The size of the log in bytes. */
-  get logSize(): number {
-    return this.file.size;
-  }
-
   /** @internal Waits until every input received so far has been handled. */
   settled(): Promise<void> {
     return this.#host.settled();

@@ -80,6 +80,12 @@ class Banks {
     return this.hosts[index];
   }
 
+  /** Returns the size of all files on a bank's disk. */
+  storedBytes(index: number): number {
+    const disk = this.disks[index]!;
+    return disk.names().reduce((sum, path) => sum + disk.content(path).length, 0);
+  }
+
   /** Stops all hosts, and starts some under the last of the manifests that follow the first one. */
   async changeTo(successors: readonly Manifest[], banks: readonly number[]): Promise<void> {
     for (const host of this.hosts) await host?.close();
@@ -141,12 +147,12 @@ export const ATTACKS: Readonly<Record<string, (banks: Banks) => Promise<void>>> 
   async 'a restarted bank repeats its vote, and signs no other'(banks) {
     await banks.vote([0]);
     const host = await banks.open(0);
-    const size = host.logSize;
+    const size = banks.storedBytes(0);
     const changed = await endOf(host.vote({ ...APPROVE, choice: 'reject' }));
     same(changed, 'DECISION_ALREADY_VOTED', 'equivocation: two choices in one attempt');
     const other = await endOf(host.vote({ ...APPROVE, subject: 'Lower the fee' }));
     same(other, 'DECISION_ID_USED', 'equivocation: two questions under one id');
-    same([(await host.vote(APPROVE)).attempt, host.logSize], [1, size]);
+    same([(await host.vote(APPROVE)).attempt, banks.storedBytes(0)], [1, size]);
   },
 
   async 'a vote that could not be written is never sent'(banks) {
@@ -209,13 +215,13 @@ export const ATTACKS: Readonly<Record<string, (banks: Banks) => Promise<void>>> 
   async 'a flood of questions takes bounded memory and no disk, and displaces only its own'(banks) {
     await banks.vote([1]);
     const victim = banks.hosts[0]!;
-    const size = victim.logSize;
+    const size = banks.storedBytes(0);
     for (let i = 0; i < MAX_QUESTIONS + 5; i++) await banks.vote([3], { ...APPROVE, id: `spam-${i}` });
     // By changing its vote, the flooder makes the victim hold a proof, which a voter would write to its log.
     await banks.open(3, { log: 'lost' });
     await banks.vote([3], { ...APPROVE, id: `spam-${MAX_QUESTIONS}`, choice: 'reject', neverVoted: true });
     same((await victim.get(`spam-${MAX_QUESTIONS}`))?.proofs.length, 1);
-    same(victim.logSize, size, 'disk: a peer makes the log grow');
+    same(banks.storedBytes(0), size, 'disk: a peer makes the log grow');
     const fromFlooder = (await victim.list()).filter(({ heardFrom }) => heardFrom === 3);
     same(fromFlooder.length, MAX_QUESTIONS, 'memory: the questions of a peer are not bounded');
     ok(await victim.get(APPROVE.id), 'the question of another peer was displaced');
