@@ -60,6 +60,12 @@ const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
       'One of 100 keys is disputed. The *f* Byzantine banks, one of which leads, withhold the commit certificate and the seal from some honest banks, and otherwise follow the protocol. The time runs from the request for the epoch.',
     program: 'tools/run.mjs tools/measurements/hidden-decision.ts',
   },
+  'late-dealers': {
+    title: 'Dealers that never deal',
+    legend:
+      'Every bank holds its own version of one of 100 keys, and every message takes Δ/10. Some banks send no slices, and otherwise follow the protocol. The bytes and the time cover the phases after the start barrier.',
+    program: 'tools/run.mjs tools/measurements/late-dealers.ts',
+  },
   'slow-links': {
     title: 'Slow links',
     legend:
