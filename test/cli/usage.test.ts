@@ -155,3 +155,13 @@ describe('help', () => {
     for (const name of Object.keys(adversaries)) expect(stdout).toMatch(new RegExp(`^${name}  +\\S`, 'm'));
   });
 });
+
+it('the description of an option names only options that exist', async () => {
+  const program = new Command();
+  for (const [name, { load }] of Object.entries(COMMANDS)) (await load()).define(program.command(name));
+  const options = [...descendantsOf(program)].flatMap((command) => command.options);
+  const namedIn = (text: string): string[] => text.match(/--[a-z][a-z-]*/g) ?? [];
+  const defined = new Set(['--help', ...options.flatMap(({ flags }) => namedIn(flags))]);
+  const named = options.flatMap(({ description }) => namedIn(description));
+  expect(named.filter((name) => !defined.has(name))).toEqual([]);
+});
