@@ -41,7 +41,7 @@ export class ProofRunner {
 
   /**
    * Observes an output of the bank, and returns the work that it starts, if any. Work that fails or is abandoned
-   * resolves with null. It rejects only if `onRefused` throws.
+   * resolves with null. It rejects only if the listener `options.onOutput` throws.
    */
   onOutput(output: Output): Promise<ProofAnswer | null> | null {
     if (output.type === 'view' || output.type === 'agreed') this.#generation++;
