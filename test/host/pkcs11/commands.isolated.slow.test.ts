@@ -62,7 +62,7 @@ beforeAll(() => {
   const fields = { account: { type: 'integer' }, balance: { type: 'integer' } };
   world.write('schema.json', { name: 'accounts', version: 1, absence: 'vote', key: ['account'], fields });
   world.write('export.csv', 'account,balance\n1,10\n2,20\n');
-  if (hasSoftHsm) createTokens(world, ['north', 'central', 'steps', 'script', 'limited']);
+  if (hasSoftHsm) createTokens(world, ['north', 'central', 'steps', 'script', 'limited', 'split']);
 });
 
 afterAll(() => {
@@ -255,3 +255,42 @@ describe.skipIf(!hasSoftHsm)('a private consortium in which north has a token', 
     expect(world.json('north/results/000005/epoch.json').state).toBe('complete');
   });
 });
+
+it.skipIf(!hasSoftHsm)(
+  'two partitions share a token, and rotate its keys',
+  { timeout: 200_000 },
+  async () => {
+    const [first, second] = ['split/partitions/0', 'split/partitions/1'];
+    const addresses = await freeAddresses(2);
+    const terms = { schema: 'schema.json', profile: 'shared', delta: 500, partitions: ['2'] };
+    world.write('split.json', { ...terms, banks: { split: addresses[0] } });
+    await must(`${ENROL_NEW} --kdf-cost 10`, 'split');
+    await expectDone([
+      start(`${INIT.replace('consortium.json', 'split.json')} --exchange split-exchange`, 'split'),
+    ]);
+    world.alter(`${second}/node.json`, { listen: addresses[1] });
+    const runUntil = (epoch: number) =>
+      expectDone([first, second].map((node) => start(`node --config ${node}/node.json --until ${epoch}`)));
+    await runUntil(0);
+
+    const nextKeys = `node next-keys --config ${first}/node.json --json`;
+    const advice = refusal(await concordat(world.path, ...wordsOf(nextKeys)), 2);
+    const enrol = /`concordat (token enrol --new \S+)`/.exec(advice)![1]!;
+    await must(
+      `${enrol} --module $MODULE --label split --pin-file pin --backup next.backup.json --kdf-cost 10`,
+    );
+    const { fingerprint } = JSON.parse(await must(nextKeys));
+    const changing = start(
+      `node change --rotate split --fingerprint ${fingerprint} --config ${first}/node.json --exchange split-exchange`,
+    );
+    await said(changing, 'to withdraw, delete');
+    await runUntil(1);
+    await expectDone([changing]);
+    await runUntil(2);
+    expect(existsSync(world.at('split/split.keystore.json'))).toBe(false);
+    for (const node of [first, second]) {
+      expect(existsSync(world.at(`${node}/successors/1.succession.json`))).toBe(true);
+      await must(`node check --config ${node}/node.json`);
+    }
+  },
+);
