@@ -4,6 +4,7 @@ import { sep } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { openBank } from '../../../src/node/bank/open-bank.js';
 import type { BankHandle } from '../../../src/node/bank/types.js';
+import { genesisConfiguration } from '../../../src/node/jobs/registry.js';
 import {
   backUpBank,
   changeConsortium,
@@ -13,7 +14,11 @@ import {
   restoreBank,
 } from '../../../src/node/lifecycle/lifecycle.js';
 import { isErased, oneTimeFile } from '../../../src/node/oprf/share-file.js';
+import { eraseOldKeystores } from '../../../src/node/service/bank-keystores.js';
+import { readConfig } from '../../../src/node/service/config.js';
+import { latestConfiguration, readManifestFile } from '../../../src/node/service/reconfiguration.js';
 import { readLostLogs } from '../../../src/node/storage/lost-logs.js';
+import { loadSuite } from '../../../src/protocol/index.js';
 import { freeAddresses, until } from '../service/world.js';
 import { Programs, SCHEMA } from './programs.js';
 
@@ -146,6 +151,8 @@ it('a bank that is killed at every write of its rotation seals with the new keys
     programs.stopAt(/waiting for a quorum/, (stop) => changeConsortium({ ...options, ...stop })),
   );
   expect(kills.join()).toMatch(/[\da-f]{16}\.keystore\.json/);
+  const oldKeystores = ['a/a.keystore.json', 'a/successors/after-0.keystore.json'];
+  const oldTexts = oldKeystores.map((name) => programs.text(name));
   const rotated = await open(programs, 'a');
   const { consortiumId } = await changeConsortium(options);
   await until(() => rotated.status().consortiumId === consortiumId);
@@ -157,6 +164,20 @@ it('a bank that is killed at every write of its rotation seals with the new keys
   const keystores = fs.readdirSync(programs.at('a/successors')).filter((name) => name.includes('keystore'));
   expect(keystores.filter((name) => textOf(name) === textOf(inForce))).toEqual([inForce]);
   expect(programs.rewritten).toEqual([]);
+
+  // The erasure is repeated on the old files, so that it can be killed without the node's other writes.
+  await rotated.close();
+  for (const [i, name] of oldKeystores.entries()) fs.writeFileSync(programs.at(name), oldTexts[i]!);
+  const suite = await loadSuite();
+  const config = readConfig(programs.at('a/node.json')).orThrow();
+  const genesis = genesisConfiguration(readManifestFile(config.manifest, suite));
+  const node = { config, inForce: latestConfiguration(genesis, config.successors, suite) };
+  const erasure = await survive(programs.at('a'), async () => eraseOldKeystores(node, suite));
+  expect(erasure.kills).toEqual(
+    expect.arrayContaining(['writeFileSync /a.keystore.json', 'rmSync /a.keystore.json']),
+  );
+  expect(oldKeystores.filter((name) => fs.existsSync(programs.at(name)))).toEqual([]);
+  await seal([await open(programs, 'a')]);
 });
 
 it('a restore that is killed at every write continues, and marks the log as lost', async () => {
