@@ -73,7 +73,8 @@ export class ReplicationJob implements Job {
     if (!this.machine || !previous || previous.chain.epoch < logFirstEpoch(consortium, config)) return null;
     if (!isBeforeSwitch(config.directory, previous.chain.epoch, chain.epoch)) return null;
     if (!existsSync(replicaFiles(config.directory, consortium).store)) return null;
-    return isErased(keystoreFile(config, previous)) ? null : previous; // An unneeded keystore is never read.
+    // This check comes last, because it throws for an unreadable keystore, which matters only if the log needs it.
+    return isErased(keystoreFile(config, previous)) ? null : previous;
   }
 
   async open({ service, transport, ...options }: OpenJobOptions): Promise<void> {
