@@ -1,4 +1,4 @@
-// The encodings on the wire that have no codec, each applied to fixed inputs. Released hashes depend on these inputs.
+// The encodings on the wire that have no codec or that random samples miss, each applied to fixed inputs. Released hashes depend on these inputs.
 
 import type { Manifest } from '../../src/consortium/manifest/manifest.js';
 import { positionDigest } from '../../src/consortium/reconfiguration/recovery.js';
@@ -14,6 +14,7 @@ import { SketchKey } from '../../src/data/sketch/sketch-key.js';
 import { CHANNELS, encodeFrame } from '../../src/host/transport/channels.js';
 import { frameHeader } from '../../src/host/transport/frames.js';
 import { endorseLink } from '../../src/host/transport/link-endorsement.js';
+import { encodeBarrierStatus } from '../../src/protocol/barrier/status.js';
 import { paddedLength } from '../../src/protocol/slices/padding.js';
 import { frameEngineMessage, frameLogMessage } from '../../src/replication/core/log/messages.js';
 import { BANKS, RULE } from './codecs.js';
@@ -43,6 +44,24 @@ function paddedLengths(): number[] {
   );
 }
 
+/** Returns a status that has every optional member. */
+const fullStatus = (): Uint8Array =>
+  encodeBarrierStatus(
+    {
+      epoch: 3,
+      wish: 7000,
+      stage: 'ready',
+      run: 6000,
+      served: 1000,
+      pending: digestOf(0),
+      hasStopped: true,
+      consent: { successor: digestOf(1), signature: new Uint8Array(64).fill(2), done: false },
+      losses: { log: 300, result: false, share: true },
+      signature: new Uint8Array(96).fill(3),
+    },
+    5000,
+  );
+
 /** The encoders, by the kind of version that governs them. */
 export const HAND_WRITTEN: Readonly<Record<string, Readonly<Record<string, () => unknown>>>> = {
   link: {
@@ -65,6 +84,7 @@ export const HAND_WRITTEN: Readonly<Record<string, Readonly<Record<string, () =>
     'epochs.base-row-id': () => SKETCH_KEY.baseRowId(300),
     'epochs.abridged-table': abridgedTables,
     'epochs.padded-lengths': paddedLengths,
+    'start-barrier.full-status': fullStatus,
     'recovery.position-digest': () =>
       positionDigest(digestOf(0), 300, 'change', { lastSeal: null, voided: [] }),
     'log.frames': () => [frameEngineMessage(Uint8Array.of(7)), frameLogMessage({ type: 'ping', asks: true })],
