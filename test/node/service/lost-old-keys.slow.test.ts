@@ -50,3 +50,23 @@ it.each([
   expect(violations).toEqual([]);
   expect(cluster.events).not.toContain('evidence');
 });
+
+it('a bank whose replicated log has switched starts without reading its old keystore', async () => {
+  const cluster = new TableCluster({ machine: MACHINE });
+  await cluster.start();
+  await cluster.seal(0);
+  const successor = cluster.prepareSuccessor({ rotate: ['a'] });
+  for (const bank of BANKS) cluster.node(bank).consentTo(successor);
+  await cluster.until(
+    BANKS,
+    () => cluster.events.filter((event) => event === 'manifest changed').length === 4,
+  );
+  await cluster.seal(1);
+
+  cluster.kill('a');
+  loseFiles(cluster.node('a'), /^keystore\.json/);
+  // A folder in the keystore's place cannot be read.
+  cluster.node('a').write('keystore.json/placeholder', '');
+  await cluster.start('a');
+  await cluster.seal(2);
+});
