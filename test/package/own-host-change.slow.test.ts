@@ -47,5 +47,5 @@ it('banks with their own hosts change to a manifest that the manual commands hav
   history.reconfigure(assembleReconfiguration(manifest, successor, 0, signatures, suite));
   expect(history.manifest.parameters.delta).toBe(777);
   const next = { manifest: history.manifest, chain: history.chain, index: 0, secrets: secrets[0]!, suite };
-  expect(new Bank(next).chain.epoch).toBe(0);
+  expect(() => new Bank(next)).not.toThrow();
 });

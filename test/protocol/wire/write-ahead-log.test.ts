@@ -171,6 +171,16 @@ describe('a signature', () => {
     expect(refuses(after, reconfiguration(through + 1, 2))).toBe(false);
   });
 
+  it('is barred for an unknown number of epochs after a lost log, and then for those that the recovery names', () => {
+    const made = wal();
+    const lengths = () => [1, 4, 5].map((epoch) => made.abstentionFrom(epoch));
+    expect(lengths()).toEqual([0, 0, 0]);
+    made.write({ type: 'amnesia' });
+    expect(lengths()).toEqual(Array(3).fill(Number.MAX_SAFE_INTEGER));
+    made.write({ type: 'abstained', through: 4 });
+    expect(lengths()).toEqual([4, 1, 0]);
+  });
+
   it('of a request is made as often as asked for', () => {
     const made = wal();
     for (const type of REPEATABLE)
