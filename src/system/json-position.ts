@@ -2,6 +2,7 @@
 // used only to find positions.
 import { createRequire } from 'node:module';
 import type { JSONPath, JSONVisitor } from 'jsonc-parser';
+import { formatJsonPath } from '../crypto/encoding/json-path.js';
 
 /** A position in a text as editors count it: from 1, with the column in UTF-16 code units. */
 export interface TextPosition {
@@ -70,10 +71,6 @@ export function findSyntaxError(text: string): (TextPosition & { readonly reason
   });
   return found;
 }
-
-/** Formats a path as `fields.amount.columns[1]`. */
-export const formatJsonPath = (path: readonly unknown[]): string =>
-  path.map((key, i) => (typeof key === 'number' ? `[${key}]` : `${i > 0 ? '.' : ''}${String(key)}`)).join('');
 
 /**
  * Finds the member with the given path, such as `fields.amount.columns[1]`. If it is missing, returns the

@@ -1,6 +1,7 @@
 /** Checks the JSON of a schema against a valibot shape, and reports the first problem with its path. */
 
 import * as v from 'valibot';
+import { formatJsonPath } from '../../crypto/encoding/json-path.js';
 import { isPlainObject } from './normalise-json.js';
 import { schemaError } from './schema.js';
 
@@ -12,13 +13,14 @@ import { schemaError } from './schema.js';
 export function parseShape<S extends v.GenericSchema>(
   shape: S,
   input: unknown,
-  root: string,
+  root: readonly string[],
 ): v.InferOutput<S> {
-  if (!isPlainObject(input)) schemaError(root, 'is not an object');
+  if (!isPlainObject(input)) schemaError(formatJsonPath(root), 'is not an object');
   const result = v.safeParse(shape, input, { abortEarly: true });
   if (result.success) return result.output;
   const first = result.issues[0];
-  return schemaError(pathOf(root, first.path ?? []), describeIssue(first));
+  const keys = first.path?.map(({ key }) => key) ?? [];
+  return schemaError(formatJsonPath([...root, ...keys]), describeIssue(first));
 }
 
 /** Rephrases a valibot type error in plain words. Custom messages are returned unchanged. */
@@ -38,11 +40,3 @@ const NOUNS: Readonly<Record<string, string>> = {
   Array: 'a list',
   Object: 'an object',
 };
-
-/** Formats a valibot path in the style of other schema errors, such as `fields.name.columns[1]`. */
-function pathOf(root: string, items: readonly v.IssuePathItem[]): string {
-  return items.reduce((path, { type, key }) => {
-    if (type === 'array') return `${path}[${String(key)}]`;
-    return path === '' ? String(key) : `${path}.${String(key)}`;
-  }, root);
-}

@@ -1,7 +1,7 @@
 import * as v from 'valibot';
+import { formatJsonPath } from '../../crypto/encoding/json-path.js';
 import { OWN_TRANSPORT } from '../../host/transport/types.js';
 import { usageError } from '../../system/errors.js';
-import { formatJsonPath } from '../../system/json-position.js';
 import { strictSection } from '../service/config.js';
 import type { OpenBankOptions } from './types.js';
 
