@@ -173,7 +173,7 @@ export function checkAudit(
   expectDocumentVersion(json);
   const parsed = v.safeParse(documentSchema, json, { abortEarly: true });
   if (!parsed.success)
-    return malformed(`${v.getDotPath(parsed.issues[0]) ?? 'the document'}  is not valid in an audit log`);
+    return malformed(`${v.getDotPath(parsed.issues[0]) ?? 'the document'} is not valid in an audit log`);
   const { engine, bank, signature } = parsed.output;
   const checks = checksOf(engine) ?? malformed(`there is no engine "${engine}"`);
   const { authenticator, isProven, configuration } = checks;
