@@ -4,7 +4,7 @@ import { sep } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { openBank } from '../../../src/node/bank/open-bank.js';
 import type { BankHandle } from '../../../src/node/bank/types.js';
-import { genesisConfiguration } from '../../../src/node/jobs/registry.js';
+import { readNode } from '../../../src/node/jobs/read-node.js';
 import {
   backUpBank,
   changeConsortium,
@@ -15,10 +15,7 @@ import {
 } from '../../../src/node/lifecycle/lifecycle.js';
 import { isErased, oneTimeFile } from '../../../src/node/oprf/share-file.js';
 import { eraseOldKeystores } from '../../../src/node/service/bank-keystores.js';
-import { readConfig } from '../../../src/node/service/config.js';
-import { latestConfiguration, readManifestFile } from '../../../src/node/service/reconfiguration.js';
 import { readLostLogs } from '../../../src/node/storage/lost-logs.js';
-import { loadSuite } from '../../../src/protocol/index.js';
 import { freeAddresses, until } from '../service/world.js';
 import { Programs, SCHEMA } from './programs.js';
 
@@ -168,10 +165,8 @@ it('a bank that is killed at every write of its rotation seals with the new keys
   // The erasure is repeated on the old files, so that it can be killed without the node's other writes.
   await rotated.close();
   for (const [i, name] of oldKeystores.entries()) fs.writeFileSync(programs.at(name), oldTexts[i]!);
-  const suite = await loadSuite();
-  const config = readConfig(programs.at('a/node.json')).orThrow();
-  const genesis = genesisConfiguration(readManifestFile(config.manifest, suite));
-  const node = { config, inForce: latestConfiguration(genesis, config.successors, suite) };
+  const { config, suite, consortium } = await readNode(programs.at('a/node.json'));
+  const node = { config, inForce: consortium };
   const erasure = await survive(programs.at('a'), async () => eraseOldKeystores(node, suite));
   expect(erasure.kills).toEqual(
     expect.arrayContaining(['writeFileSync /a.keystore.json', 'rmSync /a.keystore.json']),
