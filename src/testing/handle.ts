@@ -1,5 +1,6 @@
 /** Carries the calls of a test into a simulated process, and lets time move while the test waits for their answers. */
 
+import { isObject } from '../crypto/encoding/argument.js';
 import { typeName } from '../crypto/encoding/error.js';
 import type { BankHandle } from '../node/bank/types.js';
 import { bankError } from '../node/service/bank-error.js';
@@ -21,8 +22,6 @@ export function awaitProcess<T>(process: SimulatedProcess, work: Promise<T>): Pr
   return process.scheduler.until(answer);
 }
 
-const isObject = (value: unknown): value is Record<PropertyKey, unknown> =>
-  typeof value === 'object' && value !== null;
 const isStream = (value: unknown): value is object => isObject(value) && Symbol.asyncIterator in value;
 
 /** Returns a view of an object, whose methods, and those of its members, run in the process. */

@@ -21,12 +21,16 @@ export function wrongType(argument: string, expected: string): never {
   );
 }
 
+/** Returns whether a value is an object of any kind, including an array, and is not null or a function. */
+export const isObject = (value: unknown): value is Record<PropertyKey, unknown> =>
+  typeof value === 'object' && value !== null;
+
 /**
  * Returns `value` if it is an object that has the named methods.
  * @throws {@link ArgumentError}
  */
 export function expectObject<T>(value: T, argument: string, ...methods: (keyof T & string)[]): T {
-  if (typeof value !== 'object' || value === null) return wrongType(argument, 'an object');
+  if (!isObject(value)) return wrongType(argument, 'an object');
   const missing = methods.find((method) => typeof value[method] !== 'function');
   return missing === undefined ? value : wrongType(argument, `an object with the method ${missing}`);
 }

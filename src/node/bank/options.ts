@@ -1,12 +1,10 @@
 import * as v from 'valibot';
+import { isObject } from '../../crypto/encoding/argument.js';
 import { formatJsonPath } from '../../crypto/encoding/json-path.js';
 import { OWN_TRANSPORT } from '../../host/transport/types.js';
 import { usageError } from '../../system/errors.js';
 import { strictSection } from '../service/config.js';
 import type { OpenBankOptions } from './types.js';
-
-const isObject = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null;
 
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error'];
 
