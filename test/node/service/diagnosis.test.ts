@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { DEAD_LINK_MS } from '../../../src/host/transport/limits.js';
 import { HaltDetector } from '../../../src/node/reconciliation/diagnosis.js';
+import { Driver, EPOCH, NOON, statusOf } from '../../protocol/barrier/driver.js';
 
 const bank = (status = {}) => ({
   isPresent: true,
@@ -82,6 +83,35 @@ describe('the diagnosis of a halt', () => {
 
     it('waits if only one bank claims a lost log', () => {
       expect(diagnoseEarly(abstainingFor(NO_END), READY, CURRENT)).toBeNull();
+    });
+  });
+
+  describe.each([
+    ['logs-lost', { log: Number.MAX_SAFE_INTEGER, result: false, share: false }, EPOCH - 1, 'waiting'],
+    ['shares-lost', { log: 0, result: false, share: true }, EPOCH, 'evaluating'],
+  ] as const)('if a bank that reported a loss is linked again (%s)', (cause, losses, epoch, stage) => {
+    const lost = statusOf({ epoch, stage, losses, run: NOON });
+    const ready = statusOf({ run: NOON, stage: 'ready' });
+
+    function causeFor(driver: Driver) {
+      const { banks, waitedMs } = driver.barrier.stalls.waiting(driver.now)!;
+      return diagnose(banks, { epoch: EPOCH, waitedMs })?.cause;
+    }
+
+    /** Returns a bank whose link to bank 1 has come back, before bank 1 has sent a status over it. */
+    function reconnected(): Driver {
+      const driver = new Driver().at(NOON).hear([lost, ready, ready]);
+      driver.at(NOON + 2 * DEAD_LINK_MS).hear([null, lost, ready]);
+      expect(causeFor(driver)).toBe('unreachable');
+      return driver.step({ type: 'resend', peer: 1 }).tick({ linked: [1, 2, 3] });
+    }
+
+    it('does not name the loss from the status that it sent over the old link', () => {
+      expect(causeFor(reconnected())).toBeUndefined();
+    });
+
+    it('names the loss once the bank has repeated it', () => {
+      expect(causeFor(reconnected().hear([lost, lost, ready]))).toBe(cause);
     });
   });
 });
