@@ -9,7 +9,6 @@ import {
   Writer,
 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { getOrInsert } from '../maps.js';
 import { type Field, MAX_INTEGER_BYTES } from './field.js';
 import { integerCodec } from './integer.js';
 import { expectInRange } from './key-range.js';
@@ -57,7 +56,12 @@ export function cellCodec(field: Field): Codec<Value> {
 const codecs = new WeakMap<Schema, readonly Codec<Value>[]>();
 
 function codecsOf(schema: Schema): readonly Codec<Value>[] {
-  return getOrInsert(codecs, schema, () => schema.fields.map(cellCodec));
+  let cells = codecs.get(schema);
+  if (!cells) {
+    cells = schema.fields.map(cellCodec);
+    codecs.set(schema, cells);
+  }
+  return cells;
 }
 
 /**

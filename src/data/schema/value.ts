@@ -1,6 +1,5 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { utf8Length } from '../../crypto/encoding/io.js';
-import { getOrInsert } from '../maps.js';
 import {
   DAY_MS,
   formatDay,
@@ -258,7 +257,11 @@ export function readDay(
 ): bigint | null {
   const iso = parseDay(text);
   if (iso !== null) return iso;
-  const compiled = getOrInsert(readers, formats, () => formats.map(compileDateFormat));
+  let compiled = readers.get(formats);
+  if (!compiled) {
+    compiled = formats.map(compileDateFormat);
+    readers.set(formats, compiled);
+  }
   let first: { readonly day: bigint; readonly format: string } | null = null;
   for (const [i, read] of compiled.entries()) {
     const day = read(text, pivot);
