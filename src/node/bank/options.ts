@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 import { isObject } from '../../crypto/encoding/argument.js';
-import { formatJsonPath } from '../../crypto/encoding/json-path.js';
+import { formatJsonPath } from '../../crypto/encoding/error.js';
 import { OWN_TRANSPORT } from '../../host/transport/types.js';
 import { usageError } from '../../system/errors.js';
 import { strictSection } from '../service/config.js';
