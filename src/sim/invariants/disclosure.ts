@@ -1,5 +1,6 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
+import { getOrInsert } from '../../data/maps.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { decodeRecord, keyDigest } from '../../data/schema/record.js';
 import type { Message } from '../../protocol/wire/messages.js';
@@ -59,8 +60,7 @@ export class DisclosureChecker extends GuaranteeChecker {
   /** Records that an honest bank reports a record as opened to all banks. */
   onOpened(bank: number, keyDigest: Uint8Array, agreed: boolean): void {
     if (!agreed) this.#leak(bank, 'opened a record before the inputs were agreed');
-    const keys = this.#opened.get(bank) ?? new Set();
-    this.#opened.set(bank, keys.add(toHex(keyDigest)));
+    getOrInsert(this.#opened, bank, () => new Set()).add(toHex(keyDigest));
   }
 
   /**

@@ -10,6 +10,7 @@ import {
   varint,
 } from '../../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../crypto/encoding/error.js';
+import { getOrInsert } from '../../../data/maps.js';
 import { corruptLog } from '../engine/engine.js';
 import { payloadCodec, signedNewViewCodec, type VerifiedNewView } from './messages.js';
 import {
@@ -170,10 +171,9 @@ export class PbftWal {
       for (const index of this.slots.keys()) if (index <= this.stable) this.slots.delete(index);
     } else {
       const payload = this.payload(record.statement) ?? record.payload!;
-      const slot = this.slots.get(record.statement.index) ?? {};
+      const slot = getOrInsert(this.slots, record.statement.index, () => ({}));
       if (record.type === 'accepted') slot.accepted = { statement: record.statement, payload };
       else slot[record.type] = { statement: record.statement, payload };
-      this.slots.set(record.statement.index, slot);
     }
   }
 }
