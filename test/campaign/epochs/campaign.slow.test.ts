@@ -224,6 +224,45 @@ describe('whole epochs with real cryptography', () => {
     expect(campaign.run(drawScenario(seed)).violations).toEqual([]);
   });
 
+  it('are reported truthfully by an input that has lost its disk and read other records', async () => {
+    const scenario: Scenario = {
+      ...calm,
+      seed: 29000017,
+      banks: 7,
+      faults: 2,
+      disputed: 0.2,
+      noise: 0.2,
+      scattered: 0.3,
+      latencyMs: 5,
+      loss: 0.3,
+      partitions: [
+        {
+          fromMs: 42,
+          untilMs: 110,
+          groups: [
+            [0, 1, 3, 6],
+            [2, 4, 5],
+          ],
+        },
+      ],
+      crashes: [
+        { bank: 1, step: 12, during: 'persist', share: 0.6462258564521649, downMs: 18, disk: 'lost' },
+      ],
+      healsAtMs: 4400,
+      absence: 'abstain',
+      initialSymbols: 8,
+      history: { changed: 0.1, removed: 0.1, lagging: 0, purgedIn: 1 },
+      authority: ['bank-5'],
+      runs: [
+        [7, 10, 16, 8, 10, 21, 8],
+        [334, 351, 350, 342, 347, 330, 337],
+      ],
+      byzantineErrors: true,
+    };
+    const campaign = new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto()));
+    expect(campaign.run(scenario)).toMatchObject({ violations: [], crashes: 1 });
+  });
+
   it('terminate at a bank that restarts without the headers of the decided value', async () => {
     const scenario: Scenario = {
       ...calm,
