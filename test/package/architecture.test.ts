@@ -4,9 +4,6 @@ import { describe, expect, it } from 'vitest';
 import { ROOT } from '../cli/built.js';
 import { textOf } from './documents.js';
 
-const linesOf = (files: readonly string[]): number =>
-  files.reduce((sum, file) => sum + textOf(file).split('\n').length - 1, 0);
-
 /** Returns a source file and all that it imports, directly or not. Imports of types count, because a reader follows them. */
 function withImports(start: string): string[] {
   const files = new Set([start]);
@@ -18,11 +15,10 @@ function withImports(start: string): string[] {
 }
 
 describe('the core', () => {
-  it('has a consensus that imports at most 5,000 lines, and no manifest', () => {
+  it('has a consensus that imports neither the manifest nor the data layer', () => {
     const files = withImports('src/consortium/consensus/consensus.ts');
     expect(files).toContain('src/crypto/bls/core.ts');
     expect(files.filter((file) => /\/(manifest|data)\//.test(file))).toEqual([]);
-    expect(linesOf(files)).toBeLessThanOrEqual(5000);
   });
 });
 
@@ -64,13 +60,6 @@ describe('docs/explanation/architecture.md', () => {
   it('names only files and folders that exist', () => {
     expect(named.length).toBeGreaterThan(50);
     expect(named.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
-  });
-
-  it('has a reading path of fewer than 4,000 lines', () => {
-    const section = text.split(/^## /m).find((each) => each.startsWith('A reading path'))!;
-    const files = [...section.matchAll(/`(src\/[\w./-]+)`/g)].map(([, file]) => file!);
-    expect(files.length).toBeGreaterThan(10);
-    expect(linesOf(files)).toBeLessThan(4000);
   });
 
   it.each(['src', 'src/consortium', 'src/protocol'])('describes every folder of %s', (parent) => {

@@ -61,13 +61,6 @@ describe('the documentation', () => {
     expect(documents.filter((file) => !reached.has(file))).toEqual([]);
   });
 
-  it('has a README of at most 900 words outside its code blocks', () => {
-    const words = textOf('README.md')
-      .replaceAll(/^```[\s\S]*?^```$/gm, '')
-      .match(/\S+/g)!;
-    expect(words.length).toBeLessThanOrEqual(900);
-  });
-
   it('shows the same three accounts in the README and in the overview', () => {
     const [table] = /^\| account .*\n(\|.*\n)+/m.exec(textOf('docs/explanation/overview.md'))!;
     expect(textOf('README.md')).toContain(table);

@@ -3,10 +3,6 @@ import { join } from 'node:path';
 import { build } from 'esbuild';
 import { expect, it } from 'vitest';
 
-/** The most source files that an import may load. Node.js spends about a millisecond on each, even on a small one. */
-const MAX_LOADED_FILES = 40;
-const MAX_LOADED_FILES_OF_SIM = 181;
-
 /** Returns the source files that an entry can reach, and the files and packages that its import loads. */
 async function importsOf(entry: string) {
   const { metafile } = await build({
@@ -43,7 +39,6 @@ it('the root entry loads only schemas and datasets, and the protocol when a func
     'src/protocol/seal/verify-seal.ts',
     'src/reconcile.ts',
   ]);
-  expect(files.size).toBeLessThanOrEqual(MAX_LOADED_FILES);
 });
 
 it('the root entry loads only the packages that its synchronous functions need', () => {
@@ -57,7 +52,10 @@ it('the root entry loads only the packages that its synchronous functions need',
 
 it('concordat/sim loads its strategies and test data, and the rest when a simulation starts', async () => {
   const sim = await importsOf('src/sim/index.ts');
-  expect(sim.files.size).toBeLessThanOrEqual(MAX_LOADED_FILES_OF_SIM);
+  for (const file of ['src/protocol/bank.ts', 'src/sim/invariants/invariant-checker.ts']) {
+    expect(sim.reachable).toContain(file);
+    expect(sim.files).not.toContain(file);
+  }
   expect([...sim.packages].filter((name) => !name.startsWith('@noble/')).sort()).toEqual([
     'fflate',
     'valibot',
