@@ -1,4 +1,4 @@
-import { expectList, expectObject } from '../encoding/argument.js';
+import { expectList, expectObject, isObject } from '../encoding/argument.js';
 import { ConcordatError, isConcordatError } from '../encoding/error.js';
 import { type BlsError, coreVerify, decodePublicKey, POSSESSION_DST, publicKeyOf } from './core.js';
 import { type KeyWithProof, provenInBatch, type WeightedSum } from './possession.js';
@@ -72,7 +72,7 @@ export class ProvenKey {
 
   /** Whether `value` was constructed by this class. An object that only has the same shape does not count. */
   static is(value: unknown): value is ProvenKey {
-    return typeof value === 'object' && value !== null && #bytes in value;
+    return isObject(value) && #bytes in value;
   }
 
   /** A copy of the compressed key, 48 bytes. */

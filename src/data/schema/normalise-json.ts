@@ -1,9 +1,10 @@
 import * as v from 'valibot';
+import { isObject } from '../../crypto/encoding/argument.js';
 import { NAMED_STEPS, type NormaliseStep } from './field.js';
 
 /** Returns whether a value is an object other than null or an array. */
 export const isPlainObject = (input: unknown): input is Record<string, unknown> =>
-  typeof input === 'object' && input !== null && !Array.isArray(input);
+  isObject(input) && !Array.isArray(input);
 
 /**
  * Validates an object that is later read with `Object.entries`. Valibot's own `record` silently drops keys

@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { manifestDocument } from '../../consortium/manifest/documents.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { isObject } from '../../crypto/encoding/argument.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { existsSync } from '../../system/files.js';
 import type { readNode } from '../jobs/read-node.js';
@@ -80,4 +81,4 @@ function termsOf(manifest: Manifest): Record<string, unknown> {
 }
 
 const termText = (value: unknown): string =>
-  typeof value === 'object' && value !== null ? JSON.stringify(value) : String(value ?? 'none');
+  isObject(value) ? JSON.stringify(value) : String(value ?? 'none');
