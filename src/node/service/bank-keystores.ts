@@ -13,13 +13,8 @@ import { pathsIn, readInput } from '../../system/input.js';
 import { followLinks } from '../../system/output.js';
 import { eraseSecret } from '../oprf/share-file.js';
 import { sealedEpochs } from '../storage/result-folders.js';
-import { keystoreFile } from './config.js';
+import { keystoreFile, nextKeystore } from './config.js';
 import { bankFolder, bankNodes, type PartitionNode } from './partition-nodes.js';
-import type { ConsortiumConfiguration } from './reconfiguration.js';
-
-/** Returns the path of the keys that a bank has made for a rotation. They expire with the manifest in force. */
-export const nextKeystore = (successors: string, { chain }: ConsortiumConfiguration): string =>
-  join(successors, `after-${chain.epoch}.keystore.json`);
 
 /**
  * Returns every keystore that the nodes of a bank have: those in force, the next ones, and those that are not erased yet.

@@ -12,6 +12,7 @@ import {
   encryptKeystoreWith,
   expectOpenable,
   type Keystore,
+  MAX_OPENING_COST,
   type OpenedKeystore,
 } from '../../crypto/keys/keystore.js';
 import { nodeKeyDerivation } from '../../host/keys/key-derivation.js';
@@ -24,8 +25,8 @@ import { followLinks, replaceFile, SECRET_FILE, syncDirectory } from '../../syst
 import { randomBytes } from '../../system/random.js';
 import type { readNode } from '../jobs/read-node.js';
 import { isErased } from '../oprf/share-file.js';
-import { bankKeystores, isRotationPending, nextKeystore } from '../service/bank-keystores.js';
-import { keystoreFile } from '../service/config.js';
+import { bankKeystores, isRotationPending } from '../service/bank-keystores.js';
+import { keystoreFile, nextKeystore } from '../service/config.js';
 import { bankNodes, type PartitionNode } from '../service/partition-nodes.js';
 import { withStoresLocked } from '../storage/state-version.js';
 
@@ -120,10 +121,11 @@ async function rewrite(files: readonly string[], passwords: Passwords): Promise<
 
 async function openWithEither(file: string, { present, next }: Passwords): Promise<OpenedFile> {
   const keystore = readJson(file) as Keystore;
-  asInput(file, () => expectOpenable(keystore, {}));
+  const limits = { maxCost: MAX_OPENING_COST };
+  asInput(file, () => expectOpenable(keystore, limits));
   for (const password of [present, next])
     try {
-      const opened = await decryptKeystoreWith(nodeKeyDerivation, keystore, password);
+      const opened = await decryptKeystoreWith(nodeKeyDerivation, keystore, password, limits);
       return { ...opened, file, keystore, hasNextPassword: password === next };
     } catch (error) {
       if (!isConcordatError(error, 'KEYSTORE_NOT_OPENED')) throw error;

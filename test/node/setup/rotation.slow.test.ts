@@ -1,5 +1,4 @@
 import {
-  copyFileSync,
   existsSync,
   linkSync,
   mkdirSync,
@@ -224,9 +223,6 @@ describe('a rotation of a single bank', { timeout: 120_000 }, () => {
     renameSync(world.at('a'), world.at('other'));
     await world.command('node restore ./a.tar.gz --out ./a');
     world.copyReconfiguration('other', 'a', 1);
-    const refusal = await world.command(NEXT_KEYS, 2);
-    const [, named] = /(\S+) does not have the keys of the manifest in force/.exec(refusal)!;
-    copyFileSync(world.at('a/successors/after-0.keystore.json'), named!);
     await world.command('node check --config ./a/node.json');
   });
 
