@@ -18,6 +18,12 @@ const STABLE_CODES: Readonly<Record<string, readonly string[]>> = {
     'SOURCE_UNREADABLE',
   ],
   Reconciling: ['BANKS_LEFT_OUT', 'FUNCTION_FAILED', 'TOO_MANY_DIFFERENCES', 'TOO_MANY_FAULTS'],
+  'Creating and changing a consortium': [
+    'CHANGE_SUPERSEDED',
+    'CHANGE_WITHDRAWN',
+    'OPTION_INVALID',
+    'SETUP_OTHER_PROPOSAL',
+  ],
   'Opening a bank': ['CONFIG_INVALID', 'LOG_CORRUPT', 'LOG_LOCKED'],
   'Running a bank': [
     'BANK_CLOSED',

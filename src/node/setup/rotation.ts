@@ -123,7 +123,7 @@ export function expectNewFingerprint(consortium: ConsortiumConfiguration, finger
   const former = formerBanks(consortium).find((bank) => fingerprintOf(bank.id, bank) === fingerprint);
   if (former)
     usageError(
-      `this fingerprint is of keys that ${former.id} has used already. Ask for the fingerprint of its next keys`,
+      `this fingerprint is of keys that ${former.id} has used already. Ask for the fingerprint of its next keys, or of new ones in an empty folder if it joins again`,
     );
 }
 

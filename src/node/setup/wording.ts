@@ -22,6 +22,10 @@ interface Wording {
   readonly spell: Spelling;
   /** How to abandon a setup, and begin another. */
   readonly startAgain: string;
+  /** How to make a change again after another manifest has come into force. */
+  readonly changeAgain: string;
+  /** How to give a consent that was withdrawn. */
+  readonly consentAgain: string;
   /** How to go on without a member. */
   readonly replace: string;
   /** How to start a bank that has lost its write-ahead log. */
@@ -35,6 +39,8 @@ interface Wording {
 const FOR_OPERATORS: Wording = {
   spell: asOption,
   startAgain: 'all banks must start again in empty folders',
+  changeAgain: 'with an empty --exchange',
+  consentAgain: 'run the same command again',
   replace: REPLACE_ADVICE,
   lostLog: 'start the node once with --log lost',
   makeNextKeys: 'run `concordat node next-keys`',
@@ -44,6 +50,8 @@ const FOR_OPERATORS: Wording = {
 const FOR_PROGRAMS: Wording = {
   spell: asProperty,
   startAgain: 'all banks must start again with a new attempt',
+  changeAgain: 'with a new attempt',
+  consentAgain: 'repeat the call with consentAgain: true',
   replace: 'If a member is gone for good, replace it with a change that has both add and remove',
   lostLog: "call openBank with writeAheadLog: 'lost'",
   makeNextKeys: 'call createNextKeys',

@@ -127,7 +127,7 @@ it('a member and a joining bank that are killed at every write finish the change
   const admitted = await survive(programs.at('a/exchange'), add);
   await expect(
     changeConsortium({ ...setup, ...programs.node('a'), add: { ...b!, fingerprint: a!.fingerprint } }),
-  ).rejects.toThrow('b is already a member');
+  ).rejects.toMatchObject({ code: 'CHANGE_SUPERSEDED' });
   expect((await joining).result.consortiumId).toBe(admitted.result.consortiumId);
   expect(programs.rewritten).toEqual([]);
   await seal([first, await open(programs, 'b')]);

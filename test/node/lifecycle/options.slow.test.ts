@@ -85,7 +85,9 @@ it('a repeated setup never gives a bank that has lost its log an empty one', asy
   rmSync(programs.at('a/state'), { recursive: true });
   expect(await programs.introduce('a')).toEqual(banks);
   expect(await programs.create('a', banks)).toEqual(result);
-  await expect(programs.create('a', banks, { attempt: 'second' })).rejects.toThrow('this bank is set up');
+  await expect(programs.create('a', banks, { attempt: 'second' })).rejects.toMatchObject({
+    detail: { code: 'OPTION_INVALID', option: 'attempt' },
+  });
   await expect(openBank(programs.node('a'))).rejects.toThrow(/has no log.* writeAheadLog: 'lost'/);
   rmSync(result.config);
   await expect(programs.create('a', banks)).rejects.toThrow("writeAheadLog: 'lost'");

@@ -4,6 +4,7 @@ import { onTestFinished } from 'vitest';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { createConsortium, createKeys } from '../../../src/node/lifecycle/lifecycle.js';
 import type { Member } from '../../../src/node/lifecycle/types.js';
+import type { SetupStatus } from '../../../src/node/setup/courier.js';
 import { Folder } from '../../cli/folder.js';
 
 export const SCHEMA = defineSchema({
@@ -49,7 +50,7 @@ export class Programs extends Folder {
 
   /** Returns the options that all calls of an attempt share. */
   setup(attempt: string) {
-    const onStatus = (line: string) => void this.lines.push(line);
+    const onStatus = ({ text }: SetupStatus) => void this.lines.push(text);
     return { exchange: this.exchange, attempt, signal: this.#end.signal, onStatus };
   }
 
@@ -80,7 +81,7 @@ export class Programs extends Folder {
     call: (options: Pick<CreateOptions, 'signal' | 'onStatus'>) => Promise<unknown>,
   ) {
     const stop = new AbortController();
-    const onStatus = (text: string) => void (line.test(text) && stop.abort());
+    const onStatus = ({ text }: SetupStatus) => void (line.test(text) && stop.abort());
     const outcome = await call({ signal: stop.signal, onStatus }).catch((error) => error);
     if (outcome !== stop.signal.reason)
       throw new Error(`the call did not wait at ${line}`, { cause: outcome });

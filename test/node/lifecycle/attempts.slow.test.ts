@@ -1,0 +1,273 @@
+import { chmodSync, cpSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
+import { openBank } from '../../../src/node/bank/open-bank.js';
+import type { BankHandle } from '../../../src/node/bank/types.js';
+import {
+  backUpBank,
+  changeConsortium,
+  createKeys,
+  createNextKeys,
+  joinConsortium,
+  restoreBank,
+  withdrawConsent,
+} from '../../../src/node/lifecycle/lifecycle.js';
+import type { ChangeConsortiumOptions, Member } from '../../../src/node/lifecycle/types.js';
+import type { SetupStatus } from '../../../src/node/setup/courier.js';
+import { concordat } from '../../cli/built.js';
+import { freeAddresses, until } from '../service/world.js';
+import { type CreateOptions, Programs, SCHEMA } from './programs.js';
+
+const TERMS = { profile: 'shared', delta: 500 } as const;
+const TABLE = { name: 'ids', absence: 'vote', key: ['id'], fields: { id: { type: 'integer' } } } as const;
+const SECOND = defineSchema({ ...TABLE, version: 2 });
+const WITHDRAWN = { code: 'CHANGE_WITHDRAWN', message: expect.stringContaining('consentAgain') };
+const SUPERSEDED = { code: 'CHANGE_SUPERSEDED' };
+const refusalOf = (option: string) => ({ detail: { code: 'OPTION_INVALID', option } });
+const limit = (maxDifferences: number) => ({ terms: { maxDifferences } });
+
+/** A consortium under `shared`, whose banks can run. */
+class Consortium extends Programs {
+  banks: Member[] = [];
+  readonly running = new Map<string, BankHandle>();
+
+  async found(names: string, more: Partial<CreateOptions> = {}) {
+    const addresses = await freeAddresses(names.length);
+    this.banks = (await this.introduce(names)).map((member, i) => ({ ...member, address: addresses[i]! }));
+    return (await Promise.all([...names].map((bank) => this.repeat(bank, more))))[0]!;
+  }
+
+  repeat(bank: string, more: Partial<CreateOptions> = {}) {
+    return this.create(bank, this.banks, { terms: TERMS, ...more });
+  }
+
+  /** Opens the banks that do not run, and seals an epoch, after which the manifest can change. */
+  async seal(names: string): Promise<void> {
+    for (const bank of [...names].filter((each) => !this.running.has(each))) {
+      const handle = await openBank({ ...this.node(bank), records: () => [{ id: 7 }] });
+      onTestFinished(() => handle.close({ force: true }));
+      this.running.set(bank, handle);
+    }
+    const handles = [...names].map((bank) => this.running.get(bank)!);
+    await Promise.all(handles.map(async (handle) => handle.result(await handle.requestEpoch())));
+  }
+
+  async close(bank: string): Promise<void> {
+    await this.running.get(bank)!.close({ force: true });
+    this.running.delete(bank);
+  }
+
+  change(bank: string, attempt: string, options: Partial<ChangeConsortiumOptions>) {
+    return changeConsortium({ ...this.node(bank), ...this.setup(attempt), ...options });
+  }
+
+  /** Replaces a bank's folder by its backup, with the reconfigurations that the backup lacks. */
+  async restore(bank: string, archive: string): Promise<void> {
+    cpSync(this.at(`${bank}/successors`), this.at('later'), { recursive: true });
+    rmSync(this.at(bank), { recursive: true });
+    await restoreBank({ archive, folder: this.at(bank) });
+    for (const name of readdirSync(this.at('later')).filter((each) => each.endsWith('.succession.json')))
+      cpSync(this.at(`later/${name}`), this.at(`${bank}/successors/${name}`));
+  }
+}
+
+describe('start-up code', { timeout: 90_000 }, () => {
+  it('is refused with the first option that differs from the setup, but not after an edit of node.json', async () => {
+    const world = new Consortium();
+    const own = { epochs: { cron: '0 18 * * *' }, terms: { ...TERMS, statistics: 'none' } } as const;
+    const result = await world.found('ab', own);
+    const [a, b] = [world.banks[0]!, world.banks[1]!];
+    const others: [string, Partial<CreateOptions>][] = [
+      ['banks', { banks: [a] }],
+      ['banks', { banks: [a, { ...b, fingerprint: a.fingerprint }] }],
+      ['banks', { banks: [a, { ...b, address: 'b:1' }] }],
+      ['schema', { schema: SECOND }],
+      ['terms.delta', { terms: { ...own.terms, delta: 600 } }],
+      ['terms.statistics', { terms: TERMS }],
+      ['terms.reconcileFunction', { terms: { ...own.terms, reconcileFunction: 'prices@1' } }],
+      ['terms.disclosureRateLimit', { terms: { ...own.terms, disclosureRateLimit: 5 } }],
+      ['epochs', { epochs: { cron: '0 19 * * *' } }],
+      ['listen', { listen: '127.0.0.1:1' }],
+      ['attempt', { attempt: 'second' }],
+    ];
+    for (const [option, more] of others)
+      await expect(world.repeat('a', { ...own, ...more })).rejects.toMatchObject(refusalOf(option));
+    const { consortiumId, genesisId } = result;
+    await expect(
+      joinConsortium({ ...world.own('a'), ...world.setup('first'), consortiumId, genesisId }),
+    ).rejects.toMatchObject(refusalOf('consortiumId'));
+    await expect(createKeys({ ...world.own('a'), bank: 'b' })).rejects.toThrow('this bank is set up');
+
+    const edited = { ...JSON.parse(world.text('a/node.json')), peers: {}, epochs: { cron: '0 19 * * *' } };
+    writeFileSync(result.config, JSON.stringify(edited));
+    for (const more of [
+      {},
+      { banks: [b, a] },
+      { epochs: edited.epochs },
+      { terms: { ...own.terms, faults: 0 } },
+    ])
+      expect(await world.repeat('a', { ...own, ...more })).toEqual(result);
+  });
+
+  it('and finished attempts give their first results after a rotation and a restore, without keys', async () => {
+    const world = new Consortium();
+    const founded = await world.found('a');
+    await world.seal('a');
+    const rotate = { bank: 'a', fingerprint: await createNextKeys({ ...world.node('a'), kdfCost: 10 }) };
+    const rotated = await world.change('a', 'rotate', { rotate });
+    await world.seal('a');
+    await until(() => !existsSync(world.at('a/a.keystore.json')));
+    await backUpBank({ config: founded.config, archive: world.at('a.tgz') });
+    await world.close('a');
+    await world.restore('a', world.at('a.tgz'));
+    expect(await world.introduce('a')).toMatchObject([{ fingerprint: world.banks[0]!.fingerprint }]);
+    expect(await world.repeat('a')).toEqual(founded);
+    expect(await world.change('a', 'rotate', { rotate, password: 'wrong' })).toEqual(rotated);
+    // A job that makes the keys again gets other ones.
+    const next = { bank: 'a', fingerprint: await createNextKeys({ ...world.node('a'), kdfCost: 10 }) };
+    await expect(world.change('a', 'rotate', { rotate: next })).rejects.toMatchObject(SUPERSEDED);
+  });
+
+  it('accepts a folder that the commands created, if its options fit', async () => {
+    const world = new Consortium();
+    world.banks = [{ ...(await world.introduce('a'))[0]!, address: '127.0.0.1:7400' }];
+    chmodSync(world.write('password', world.own('a').password), 0o600);
+    world.write('schema.json', { ...TABLE, version: 1 });
+    world.write('export.csv', 'id\n1\n');
+    const file = world.write('terms.json', {
+      ...TERMS,
+      schema: 'schema.json',
+      banks: { a: '127.0.0.1:7400' },
+    });
+    const flags = ['--bank', 'a', '--data', 'export.csv', '--password-file', 'password'];
+    expect(await concordat(world.path, 'node', 'init', file, ...flags)).toMatchObject({ code: 0 });
+    expect(await world.introduce('a')).toMatchObject([{ fingerprint: world.banks[0]!.fingerprint }]);
+    expect(await world.repeat('a', { schema: SCHEMA })).toMatchObject({ firstEpoch: 0 });
+    await expect(world.repeat('a', { schema: SECOND })).rejects.toMatchObject(refusalOf('schema'));
+  });
+
+  it('can correct a fingerprint and an address within one attempt, but not the terms once it has revealed', async () => {
+    const world = new Consortium();
+    const [a, b] = (await world.introduce('ab')).map((member, i) => ({
+      ...member,
+      address: `host:${i + 1}`,
+    }));
+    world.banks = [a!, b!];
+    const seen: SetupStatus[] = [];
+    const waiting = world.repeat('b', { onStatus: (status) => void seen.push(status) });
+    await until(() => seen.length > 1);
+    const mistyped = [a!, { ...b!, fingerprint: '0'.repeat(64), address: 'host:9' }];
+    await world.stopAt(/do not have the fingerprint/, (stop) =>
+      world.repeat('a', { ...stop, banks: mistyped }),
+    );
+    expect((await world.repeat('a')).consortiumId).toBe((await waiting).consortiumId);
+    expect(world.text('a/node.json')).toContain('host:2');
+    expect(seen.slice(0, 2)).toMatchObject([{ kind: 'review' }, { kind: 'waiting', waitingFor: ['a'] }]);
+
+    const other = new Consortium();
+    other.banks = await other.introduce('ab');
+    const refusal = { code: 'SETUP_OTHER_PROPOSAL', message: expect.stringContaining('with a new attempt') };
+    await Promise.all([
+      expect(other.repeat('a', { terms: { ...TERMS, delta: 50 } })).rejects.toMatchObject(refusal),
+      expect(other.repeat('b')).rejects.toMatchObject(refusal),
+    ]);
+    await expect(other.repeat('a')).rejects.toMatchObject(refusal);
+  });
+});
+
+describe('a change', { timeout: 90_000 }, () => {
+  it('is made once for each attempt, also if it had nothing to change', async () => {
+    const world = new Consortium();
+    await world.found('a', { terms: { ...TERMS, maxDifferences: 500 } });
+    await world.seal('a');
+    const unneeded = await world.change('a', 'zero', limit(500));
+    const first = await world.change('a', 'one', limit(700));
+    expect(world.running.get('a')!.status().consortiumId).toBe(first.consortiumId);
+    await world.seal('a');
+    await world.change('a', 'two', { terms: { maxDifferences: 900, delta: 600 } });
+    expect(await world.change('a', 'zero', limit(500))).toEqual(unneeded);
+    expect(await world.change('a', 'one', limit(700))).toEqual(first);
+    for (const other of [
+      limit(500),
+      limit(900),
+      { terms: { delta: 500 } },
+      { ...limit(700), schema: SECOND },
+    ])
+      await expect(world.change('a', 'one', other)).rejects.toMatchObject(SUPERSEDED);
+  });
+
+  it('ends with a withdrawal at any stage, and consents again only when it is told to', async () => {
+    const world = new Consortium();
+    const { config } = await world.found('ab');
+    const consent = world.at('a/successors/after-0.manifest.json');
+    const early = expect(world.change('a', 'early', limit(500))).rejects.toMatchObject(WITHDRAWN);
+    expect([await withdrawConsent({ config }), await withdrawConsent({ config })]).toEqual([true, false]);
+    await early;
+
+    let isAsked = false;
+    const get = () => new Promise<null>(() => (isAsked = true));
+    const blocked = world.change('a', 'blocked', { ...limit(500), exchange: { ...world.exchange, get } });
+    await until(() => isAsked);
+    await withdrawConsent({ config });
+    await expect(blocked).rejects.toMatchObject(WITHDRAWN);
+
+    const other = world.change('b', 'late', limit(500));
+    await world.stopAt(/waiting for a quorum/, (stop) =>
+      world.change('a', 'late', { ...limit(500), ...stop }),
+    );
+    const text = world.text('a/successors/after-0.manifest.json');
+    rmSync(consent);
+    await expect(world.change('a', 'late', limit(500))).rejects.toMatchObject(WITHDRAWN);
+    expect(existsSync(consent)).toBe(false);
+    const again = world.change('a', 'late', { ...limit(500), consentAgain: true });
+    await until(() => existsSync(consent));
+    expect(world.text('a/successors/after-0.manifest.json')).toBe(text);
+    await world.seal('ab');
+    expect((await again).consortiumId).toBe((await other).consortiumId);
+  });
+
+  it('that waits for documents ends once another comes into force, and is found after a restore from that time', async () => {
+    const world = new Consortium();
+    const { config } = await world.found('ab');
+    await world.seal('ab');
+    const lone = expect(world.change('a', 'lone', limit(500))).rejects.toMatchObject(SUPERSEDED);
+    const rotate = { bank: 'a', fingerprint: await createNextKeys({ ...world.node('a'), kdfCost: 10 }) };
+    const rotating = world.change('a', '0123456', { rotate });
+    await until(() => [...world.documents.keys()].some((name) => name.startsWith('0123456/')));
+    await backUpBank({ config, archive: world.at('a.tgz') });
+    await world.change('b', '0123456', { rotate });
+    const rotated = await rotating;
+    await lone;
+    await world.close('a');
+    await world.restore('a', world.at('a.tgz'));
+    expect(await world.change('a', '0123456', { rotate })).toEqual(rotated);
+    await expect(world.change('a', 'lone', limit(500))).rejects.toMatchObject(SUPERSEDED);
+  });
+
+  it('readmits a bank only with new keys, and each of its folders keeps its own start-up options', async () => {
+    const world = new Consortium();
+    const founded = await world.found('abc');
+    const atOthers = async (attempt: string, options: Partial<ChangeConsortiumOptions>) =>
+      (await Promise.all([...'ab'].map((bank) => world.change(bank, attempt, options))))[0]!;
+    await world.seal('abc');
+    const removed = await atOthers('out', { remove: 'c' });
+    await world.close('c');
+    await world.seal('ab');
+    const former = world.banks[2]!;
+    // These may be keys that the bank has replaced because they were stolen.
+    expect(await createKeys(world.own('c'))).toBe(former.fingerprint);
+    await expect(world.change('a', 'in', { add: former })).rejects.toThrow('has used already');
+    const { consortiumId, genesisId } = removed;
+    const joining = { ...world.own('c'), ...world.setup('in'), consortiumId, genesisId };
+    await expect(joinConsortium(joining)).rejects.toThrow('use an empty folder');
+
+    const folder = world.at('c2');
+    const makeKeys = () => createKeys({ ...world.own('c'), folder, kdfCost: 10 });
+    const add = { ...former, fingerprint: await makeKeys() };
+    const [joined] = await Promise.all([joinConsortium({ ...joining, folder }), atOthers('in', { add })]);
+    expect(await makeKeys()).toBe(add.fingerprint);
+    expect(await joinConsortium({ ...joining, folder })).toEqual(joined);
+    expect(await world.repeat('a')).toEqual(founded);
+    expect(await atOthers('out', { remove: 'c' })).toEqual(removed);
+  });
+});
