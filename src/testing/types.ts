@@ -3,10 +3,10 @@
 
 import type { Profile, ProtocolParameters } from '../consortium/manifest/parameters.js';
 import type { ConcordatError } from '../crypto/encoding/error.js';
-import type { ReconcileFunction } from '../data/outcome/reconcile-function.js';
 import type { Schema } from '../data/schema/schema-types.js';
 import type { BankConfig } from '../node/bank/bank-config.js';
-import type { BankHandle, CompleteEpoch, OpenBankOptions, OwnRecords } from '../node/bank/types.js';
+import type { BankHandle, CompleteEpochOfEach, OpenBankOptions, OwnRecords } from '../node/bank/types.js';
+import type { ConsortiumTerms } from '../node/service/consortium-terms.js';
 import type { Logger } from '../node/service/logger.js';
 import type { RecordsRequest } from '../node/service/records-function.js';
 import type { StateMachine } from '../replication/core/operations/state-machine.js';
@@ -14,17 +14,21 @@ import type { AdversaryName, ExperimentalAdversaryName } from '../sim/adversarie
 import type { Adversary } from '../sim/adversaries/adversary.js';
 
 /**
- * The differences between a manifest and its successor. Each member lists banks by name.
+ * The differences between a manifest and its successor. Whatever it does not name stays as it is.
  * @category Testing
  * @stable
  */
-export interface ManifestChange<Name extends string = string> {
+export interface ManifestChange<Name extends string = string, S extends Schema = Schema> {
   /** The banks that join. */
   readonly add?: readonly Name[] | undefined;
   /** The banks that leave. */
   readonly remove?: readonly Name[] | undefined;
   /** The banks that get new keys. */
   readonly rotate?: readonly Name[] | undefined;
+  /** The new schema, which the option `schema` of the consortium must list. */
+  readonly schema?: S | undefined;
+  /** The terms that change, as for `changeConsortium`. The option `reconcileFunction` must list a function that they name. */
+  readonly terms?: Partial<ConsortiumTerms> | undefined;
 }
 
 /**
@@ -38,8 +42,11 @@ export interface TestConsortiumOptions<S extends Schema = Schema, Name extends s
    * this list a type that has their names too.
    */
   readonly banks: readonly Name[];
-  /** The schema of the records. Leave it out if the banks only run the log or take decisions. */
-  readonly schema?: S | undefined;
+  /**
+   * The schema of the records, or a list as for `openBank`. The consortium begins with the first. Leave it out if the banks only
+   * run the log or take decisions.
+   */
+  readonly schema?: S | readonly S[] | undefined;
   /**
    * The records, which a schema requires: an array that all banks hold; an object with each bank's array, or with its
    * `records` function of `openBank`; or one function for all banks. They are read again for each epoch, so a test may
@@ -66,10 +73,10 @@ export interface TestConsortiumOptions<S extends Schema = Schema, Name extends s
    */
   readonly parameters?: Partial<Omit<ProtocolParameters, 'reconcileFunction'>> | undefined;
   /**
-   * The reconcile function, which the manifest then names. Each bank calls it. The clock stands still while it works, unless it
-   * waits for `clock.advance`, or until its time limit has passed in real time.
+   * The reconcile function, or a list as for `openBank`. The consortium begins with the first. Each bank calls it.
+   * The clock stands still while it works, unless it waits for `clock.advance`, or until its time limit has passed in real time.
    */
-  readonly reconcileFunction?: ReconcileFunction<NoInfer<S>> | undefined;
+  readonly reconcileFunction?: OpenBankOptions<S>['reconcileFunction'];
   /**
    * The state machine of the replicated log. Without it the banks only take decisions.
    * @experimental
@@ -112,7 +119,7 @@ export interface TestConsortium<S extends Schema = Schema, Name extends string =
    * @throws `TEST_STALLED` with each bank's problems, if that takes more than `epochs.gatherMs` plus 300Δ of virtual time and the function's time limit;
    * `OPTION_INVALID` if an adversary of your own has thrown
    */
-  runEpoch(): Promise<CompleteEpoch<S>>;
+  runEpoch(): Promise<CompleteEpochOfEach<S>>;
   /** Cuts a bank's power. Writes that were not synced may be lost, and calls on its handle reject with `BANK_CLOSED`. */
   crash(bank: Name): void;
   /**
@@ -133,10 +140,10 @@ export interface TestConsortium<S extends Schema = Schema, Name extends string =
   /**
    * Replaces the manifest before the next epoch, with the consent of all operators, and starts the banks that join. A
    * consortium with a table must have sealed an epoch under its present manifest.
-   * @throws `OPTION_INVALID`; `TEST_STALLED`, after which the consent stands, and `restart` starts a joining bank once
-   * the others have switched
+   * @throws `OPTION_INVALID`; the error with which `changeConsortium` would refuse the change; `TEST_STALLED`, after which
+   * the consent stands, and `restart` starts a joining bank once the others have switched
    */
-  changeManifest(change: ManifestChange<Name>): Promise<void>;
+  changeManifest(change: ManifestChange<Name, S>): Promise<void>;
   /** Closes all banks, and frees their memory. `await using` calls it. */
   close(): Promise<void>;
 }

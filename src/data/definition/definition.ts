@@ -56,16 +56,21 @@ export type FieldDefinition = FieldSettings &
 
 /**
  * The argument of {@link defineSchema}. It has the same members as a `schema.json` file. The compiler infers the
- * type arguments: the name of the schema, its fields by name, and the names of its key fields.
+ * type arguments: the name of the schema, its fields by name, the names of its key fields, and its version.
  *
  * @category Parts of a schema
  * @stable
  */
-export interface SchemaDefinition<Name extends string, Fields, Key extends string> {
+export interface SchemaDefinition<
+  Name extends string,
+  Fields,
+  Key extends string,
+  Version extends number = number,
+> {
   /** The name of the schema, 1 to 64 bytes. */
   readonly name: Name;
   /** The version of the schema, from 1. */
-  readonly version: number;
+  readonly version: Version;
   /** Whether a bank that lacks a record votes for its absence (`vote`) or says nothing about it (`abstain`). */
   readonly absence: 'vote' | 'abstain';
   /** The names of the fields that identify a record. */
@@ -142,8 +147,9 @@ type OptionalNames<Fields> = {
 }[keyof Fields];
 
 /** The types that `defineSchema` infers from a definition. */
-export type InferredTypes<Name extends string, Fields, Key extends string> = Flatten<{
+export type InferredTypes<Name extends string, Fields, Key extends string, Version extends number> = Flatten<{
   name: Name;
+  version: Version;
   key: Key;
   row: { -readonly [N in keyof Fields]: ValueOf<Fields[N]> };
   input: Flatten<

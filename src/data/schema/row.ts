@@ -9,6 +9,9 @@ import type { FieldValue, Flatten, Instant, Refuse, Schema } from './schema-type
 import { didYouMean } from './spelling.js';
 import { checkValue, formatValue, parseValue, readValue, type Value, valueError } from './value.js';
 
+// `{ [_ in keyof S]: T }['name']` is the union of `T` for each schema in `S`. A conditional type would do the same, but the
+// compiler could not see through it in a program's own generic functions.
+
 /** The types that belong to a schema. */
 export type TypesOf<S extends Schema> = NonNullable<S['~types']>;
 
@@ -54,7 +57,9 @@ export type RowInput<S extends Schema = Schema> = TypesOf<S>['input'];
  * @category Schemas and rows
  * @stable
  */
-export type RowKey<S extends Schema = Schema> = Flatten<Pick<Row<S>, TypesOf<S>['key']>>;
+export type RowKey<S extends Schema = Schema> = {
+  [_ in keyof S]: Flatten<Pick<Row<S>, TypesOf<S>['key']>>;
+}['name'];
 
 /**
  * The key fields of a row, in any form that the library accepts.
@@ -63,10 +68,12 @@ export type RowKey<S extends Schema = Schema> = Flatten<Pick<Row<S>, TypesOf<S>[
  * @stable
  */
 export type KeyInput<S extends Schema = Schema> = {
-  readonly [Name in TypesOf<S>['key']]: Name extends keyof RowInput<S>
-    ? RowInput<S>[Name]
-    : FieldValue | number;
-};
+  [_ in keyof S]: {
+    readonly [Name in TypesOf<S>['key']]: Name extends keyof RowInput<S>
+      ? RowInput<S>[Name]
+      : FieldValue | number;
+  };
+}['name'];
 
 /**
  * A {@link Row} that has its key, but lacks the fields that stayed unresolved.
@@ -74,7 +81,12 @@ export type KeyInput<S extends Schema = Schema> = {
  * @category Schemas and rows
  * @stable
  */
-export type PartialRow<S extends Schema = Schema> = Flatten<RowKey<S> & Partial<Row<S>>>;
+export type PartialRow<S extends Schema = Schema> = {
+  [_ in keyof S]: Flatten<RowKey<S> & Partial<Row<S>>>;
+}['name'];
+
+/** The names of a schema's fields. For a union of schemas, it has the fields of each. */
+export type FieldName<S extends Schema> = { [_ in keyof S]: keyof Row<S> & string }['name'];
 
 /** The properties to skip although they are not fields: their names, or true for all. */
 export type IgnoredProperties = readonly string[] | true;
@@ -85,7 +97,7 @@ type UnknownNames<R, S extends Schema> = 0 extends 1 & R
   : R extends unknown
     ? Exclude<
         { [K in keyof R]-?: R[K] extends (...args: never) => unknown ? never : K }[keyof R] & string,
-        keyof Row<S>
+        FieldName<S>
       >
     : never;
 

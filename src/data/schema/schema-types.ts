@@ -36,6 +36,8 @@ export type FieldValue = bigint | string | boolean | Instant | null;
 export interface SchemaTypes {
   /** The name of the schema. */
   readonly name: string;
+  /** The version of the schema. */
+  readonly version: number;
   /** The names of the key fields. */
   readonly key: string;
   /** A row as the library returns it. */
@@ -81,7 +83,7 @@ export interface Schema<Types extends SchemaTypes = SchemaTypes> {
   /** The name of the schema, 1 to 64 bytes. */
   readonly name: string;
   /** The version of the schema, from 1 to 2^32 − 1. */
-  readonly version: number;
+  readonly version: Types['version'];
   /** Whether a bank that lacks a record votes for its absence (`vote`) or abstains (`abstain`). */
   readonly absence: AbsencePolicy;
   /** Names of the fields that identify a record, in the order in which they are hashed. */

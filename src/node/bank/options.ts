@@ -1,12 +1,15 @@
 import * as v from 'valibot';
 import { isObject } from '../../crypto/encoding/argument.js';
 import { formatJsonPath } from '../../crypto/encoding/error.js';
+import type { Schema } from '../../data/schema/schema-types.js';
 import { OWN_TRANSPORT } from '../../host/transport/types.js';
 import { usageError } from '../../system/errors.js';
 import { strictSection } from '../service/config.js';
 import type { OpenBankOptions } from './types.js';
 
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error'];
+
+const isSchema = (schema: unknown): boolean => isObject(schema) && ArrayBuffer.isView(schema.digest);
 
 const optionsSchema = strictSection({
   config: v.custom(
@@ -15,8 +18,8 @@ const optionsSchema = strictSection({
   ),
   schema: v.optional(
     v.custom(
-      (schema) => isObject(schema) && ArrayBuffer.isView(schema.digest),
-      'must come from defineSchema or parseSchema',
+      (schema) => (Array.isArray(schema) ? schema.length > 0 && schema.every(isSchema) : isSchema(schema)),
+      'must come from defineSchema or parseSchema, or be a list of one or more such schemas',
     ),
   ),
   records: v.optional(v.function('must be a function, which is called for each run')),
@@ -51,3 +54,7 @@ export function expectOptions(options: OpenBankOptions): void {
   );
   usageError(`openBank: ${mistakes.join('; ')}`);
 }
+
+/** Returns the option `schema` as a list, or undefined if the program accepts any schema. */
+export const schemasOf = ({ schema }: Pick<OpenBankOptions, 'schema'>): Schema[] | undefined =>
+  schema && [schema].flat();

@@ -1,7 +1,7 @@
 /** The feed behind `bank.apply`: it checks the changes that a program gives, and passes them on. */
 
 import { isDate } from 'node:util/types';
-import { numberingRows, rowValues } from '../../data/records/row-loader.js';
+import { numberingRows, type RowOptions, rowValues } from '../../data/records/row-loader.js';
 import { isRowObject, type KeyInput, type RowInput, readField } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema-types.js';
 import type { Value } from '../../data/schema/value.js';
@@ -39,6 +39,8 @@ export class ProgramFeed implements Feed {
   #sink: FeedSink | null = null;
   #watermark: number | null = null;
 
+  constructor(private readonly rowOptions: RowOptions = {}) {}
+
   follow(sink: FeedSink, signal: AbortSignal): Promise<void> {
     this.#sink = sink;
     if (this.#watermark !== null) sink.push([], this.#watermark);
@@ -57,7 +59,7 @@ export class ProgramFeed implements Feed {
       if (typeof changes !== 'object' || changes === null || !(Symbol.iterator in changes))
         usageError('the changes must be an array or another iterable');
       const time = watermark.getTime();
-      const valuesOf = rowValues(schema, {});
+      const valuesOf = rowValues(schema, this.rowOptions);
       const checked: FeedChange[] = [];
       const add = numberingRows((change: TableChange) =>
         checked.push(checkChange(schema, change, time, valuesOf)),

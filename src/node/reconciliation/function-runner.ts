@@ -5,9 +5,9 @@
 
 import { join } from 'node:path';
 import { inspect } from 'node:util';
-import { findFunction } from '../../consortium/manifest/find-function.js';
+import { findFunction, termsOfFunction } from '../../consortium/manifest/find-function.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { functionLabel } from '../../consortium/manifest/parameters.js';
+import { type FunctionTerms, functionLabel } from '../../consortium/manifest/parameters.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import {
   type CallResult,
@@ -19,7 +19,7 @@ import { schemaCodec } from '../../data/schema/schema.js';
 import type { MachineInput } from '../../protocol/machine/effects.js';
 import type { CallRequest, Output, SealedOutput } from '../../protocol/wire/effects.js';
 import { uncertifiedInWords } from '../../report/model/resolution-words.js';
-import { inputError } from '../../system/errors.js';
+import { inputError, usageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { replaceFile, SECRET_FILE } from '../../system/output.js';
 import { Subprocess } from '../../system/subprocess.js';
@@ -51,9 +51,32 @@ async function askChild(request: FunctionRequest, signal: AbortSignal): Promise<
 }
 
 /**
- * Checks that a node has the reconcile function that a manifest names, if it names one.
+ * Checks that the program has passed the reconcile function that a manifest names, or else that a module exists. It does not
+ * load the module, which can take a minute.
  * @param closures the program's functions, which take the place of the module
- * @throws `OPTION_INVALID`, `INPUT_UNREADABLE`
+ * @throws `USAGE_INVALID`, `INPUT_UNREADABLE`
+ */
+export function expectFunctionSource(
+  terms: FunctionTerms,
+  closures: NodeSetup['reconcileFunction'],
+  module: string,
+): void {
+  const wanted = functionLabel(terms);
+  const given = closures && [closures].flat().map(termsOfFunction).map(functionLabel);
+  if (given && !given.includes(wanted))
+    usageError(
+      `openBank’s option reconcileFunction has ${given.join(', ') || 'none'}, but the manifest names ${wanted}. Open the bank with that function too`,
+    );
+  if (!given && !existsSync(module))
+    inputError(
+      module,
+      `it is not there, but the manifest names the function ${wanted}. Put the agreed module there, or pass the function to openBank`,
+    );
+}
+
+/**
+ * Checks that a node has the reconcile function that a manifest names, if it names one.
+ * @throws as {@link expectFunctionSource}
  */
 export async function expectFunction(
   { parameters }: { readonly parameters?: Manifest['parameters'] | undefined },
@@ -62,12 +85,8 @@ export async function expectFunction(
 ): Promise<void> {
   const terms = parameters?.reconcileFunction;
   if (!terms) return;
-  if (closures) return void findFunction(closures, terms);
-  if (!existsSync(module))
-    inputError(
-      module,
-      `it is not there, but the manifest names the function ${functionLabel(terms)}. Put the agreed module there`,
-    );
+  expectFunctionSource(terms, closures, module);
+  if (closures) return;
   const [error] = (await askChild({ module, terms }, AbortSignal.timeout(LOAD_MS))).errors;
   if (error) inputError(module, (error as Error).message, {}, { cause: error });
 }

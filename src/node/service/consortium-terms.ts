@@ -6,7 +6,7 @@ import type { Profile, StatisticsMode } from '../../consortium/manifest/paramete
  * The terms that the banks sign, apart from the members and the schema. They mean the same as in `consortium.json`.
  *
  * @category Creating and changing a consortium
- * @experimental
+ * @stable
  */
 export interface ConsortiumTerms {
   /** The privacy profile. It can never be weakened. */
