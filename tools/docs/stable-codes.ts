@@ -19,6 +19,7 @@ const STABLE_CODES: Readonly<Record<string, readonly string[]>> = {
   ],
   Reconciling: ['BANKS_LEFT_OUT', 'FUNCTION_FAILED', 'TOO_MANY_DIFFERENCES', 'TOO_MANY_FAULTS'],
   'Creating and changing a consortium': [
+    'CHANGE_PENDING',
     'CHANGE_SUPERSEDED',
     'CHANGE_WITHDRAWN',
     'OPTION_INVALID',

@@ -3,6 +3,7 @@
 import { ConcordatError, isConcordatError, typeName } from '../../crypto/encoding/error.js';
 import { optionError } from '../option-error.js';
 import {
+  hasProperty,
   type IgnoredProperties,
   isRowObject,
   readField,
@@ -29,6 +30,12 @@ export interface RowOptions<Ignored extends IgnoredProperties = IgnoredPropertie
    * library returned, because a step such as `dropPrefix` or `replace` can change a value a second time.
    */
   readonly normalise?: boolean;
+  /**
+   * The fields that only some of a program's schemas have. Those that this schema lacks are skipped, but a row that has one
+   * must state all others. A renamed field would otherwise be read as null.
+   * @internal
+   */
+  readonly transitional?: readonly string[];
 }
 
 /**
@@ -78,19 +85,28 @@ export function rowLoader(
  */
 export function rowValues(
   schema: Schema,
-  { ignore = [], normalise = true }: RowOptions,
+  { ignore = [], normalise = true, transitional = [] }: RowOptions,
   readText: TextReader = normalise ? readValue : parseValue,
 ): (row: unknown) => Value[] {
   if (ignore !== true && !Array.isArray(ignore)) optionError('ignore', 'is neither a list of names nor true');
   if (typeof normalise !== 'boolean') optionError('normalise', 'is neither true nor false');
   // The schema's list is frozen, and V8 maps over a frozen array more slowly.
   const fields = [...schema.fields];
-  const known = ignore === true ? null : new Set([...fields.map(({ name }) => name), ...ignore]);
+  const names = fields.map(({ name }) => name);
+  const known = ignore === true ? null : new Set([...names, ...ignore, ...transitional]);
+  const skipped = transitional.filter((name) => !names.includes(name));
+  const needed = transitional.filter((name) => names.includes(name));
   return (row) => {
     if (!isRowObject(row)) return shapeError(`is of type ${typeName(row)}, not an object of fields`);
     if (known)
       for (const name of Object.keys(row))
         if (!known.has(name)) shapeError(`${quoteText(name)} ${unknownPropertyReason(schema, name)}`);
+    const other = skipped.find((name) => hasProperty(row, name));
+    const missing = other && needed.find((name) => !hasProperty(row, name));
+    if (missing)
+      shapeError(
+        `${quoteText(other)} is not in version ${schema.version} of the schema, and ${quoteText(missing)} is missing. Give both, with null if there is no value`,
+      );
     return fields.map((field) => readField(field, row, readText));
   };
 }

@@ -222,14 +222,19 @@ function fromTypedValue(field: Field, property: unknown): Value {
 }
 
 /**
- * Reads one field of a row. Inherited properties count, because the getters of a class are inherited, except
+ * Returns whether a row has a property. Inherited properties count, because the getters of a class are inherited, except
  * for those that every object has, such as `constructor`.
+ */
+export const hasProperty = (row: object, name: string): boolean =>
+  Object.hasOwn(row, name) || (name in row && !(name in Object.prototype));
+
+/**
+ * Reads one field of a row.
  * @throws `ValueError`
  */
 export function readField(field: Field, row: object, read: TextReader = readValue): Value {
   const { name } = field;
-  const isPresent = Object.hasOwn(row, name) || (name in row && !(name in Object.prototype));
-  if (isPresent) return fromFieldValue(field, (row as Record<string, unknown>)[name], read);
+  if (hasProperty(row, name)) return fromFieldValue(field, (row as Record<string, unknown>)[name], read);
   return field.optional ? null : valueError(name, 'is missing');
 }
 

@@ -32,25 +32,27 @@ import {
   latestConfiguration,
 } from '../service/reconfiguration.js';
 import type { Courier } from './courier.js';
-import type { Exchange } from './exchange.js';
 import { wordingOf } from './wording.js';
 
-/** The reasons why a change ends without coming into force. */
+/** The reasons why a change does not begin, or ends without coming into force. */
 export type ChangeError =
+  /** The bank consents to another change, which has not come into force yet. */
+  | { readonly code: 'CHANGE_PENDING' }
   /** The bank has withdrawn from the change, before or after it consented. */
   | { readonly code: 'CHANGE_WITHDRAWN' }
   /** Since the attempt began, a manifest has come into force that is not the result of this call's options. */
   | { readonly code: 'CHANGE_SUPERSEDED' };
 
 /** Returns the error for a change that has ended, with the remedy for an operator or for a program. */
-export function changeError(code: ChangeError['code'], caller: Pick<Exchange, 'courier'>) {
+export function changeError(code: ChangeError['code'], caller: Parameters<typeof wordingOf>[0]) {
   const { consentAgain, changeAgain } = wordingOf(caller);
-  return new ConcordatError<ChangeError>(
-    { code },
-    code === 'CHANGE_WITHDRAWN'
-      ? `this bank has withdrawn from the change. To consent after all, ${consentAgain}`
-      : `a manifest has come into force since this attempt began, from another attempt or from other options. If you still want this change, all banks must make it again, ${changeAgain}`,
-  );
+  const messages = {
+    CHANGE_PENDING:
+      'this bank consents to another change. Repeat that attempt until it is in force, or call withdrawConsent. Then repeat this call',
+    CHANGE_WITHDRAWN: `this bank has withdrawn from the change. To consent after all, ${consentAgain}`,
+    CHANGE_SUPERSEDED: `a manifest has come into force since this attempt began, from another attempt or from other options. If you still want this change, all banks must make it again, ${changeAgain}`,
+  };
+  return new ConcordatError<ChangeError>({ code }, messages[code]);
 }
 
 type MemberNode = Awaited<ReturnType<typeof readNode>>;
@@ -71,16 +73,20 @@ export class ChangeAttempt {
 
   /**
    * Continues an attempt, or begins it under the manifest in force.
-   * @param isMade returns whether that manifest has made the change already, and so is the result of a new attempt
+   * @param begin is called for a new attempt, and returns whether that manifest has made the change already, and so is its result
+   * @throws `CHANGE_PENDING`, because a standing consent would replace that result, or keep the attempt from giving its own
    */
   constructor(
     private readonly node: MemberNode,
-    private readonly caller: { readonly courier: Courier },
-    isMade: () => boolean,
+    private readonly caller: { readonly courier: Pick<Courier, 'attempt'> },
+    begin: () => boolean,
   ) {
     const record = join(attemptsFolder(node), `${caller.courier.attempt}.json`);
     const { epoch } = node.consortium.chain;
-    if (!existsSync(record)) createUnlessTaken(record, { epoch, wasMade: isMade() });
+    if (!existsSync(record)) {
+      if (existsSync(this.#consent)) throw changeError('CHANGE_PENDING', caller);
+      createUnlessTaken(record, { epoch, wasMade: begin() });
+    }
     this.record = readJsonAs(recordShape, record);
     this.#usedConsent = usedConsentFile(record);
   }
@@ -103,10 +109,12 @@ export class ChangeAttempt {
 
   /**
    * Gives the attempt's consent with `write`. The record of that comes second, so that a crash cannot look like a withdrawal.
-   * @throws as {@link expectPending}
+   * @throws as {@link expectPending}; `CHANGE_PENDING` if another attempt has consented first
    */
   consent(consortiumId: Uint8Array, write: () => void): void {
     this.expectPending();
+    const standing = consentIn(this.#consent);
+    if (standing && standing !== toHex(consortiumId)) throw changeError('CHANGE_PENDING', this.caller);
     write();
     createUnlessTaken(this.#usedConsent, { consortiumId: toHex(consortiumId) });
     // Another process may have withdrawn the attempt since the check, and found no consent to delete.
@@ -148,7 +156,7 @@ function createUnlessTaken(path: string, json: object): boolean {
 }
 
 /** Removes a file, and returns whether it existed. */
-function removeDurably(file: string): boolean {
+export function removeDurably(file: string): boolean {
   if (!existsSync(file)) return false;
   asOutput(file, () => {
     rmSync(file, { force: true });

@@ -57,6 +57,10 @@ class Consortium extends Programs {
     this.running.delete(bank);
   }
 
+  nextKeys(bank: string, attempt: string): Promise<string> {
+    return createNextKeys({ ...this.node(bank), attempt, kdfCost: 10 });
+  }
+
   change(bank: string, attempt: string, options: Partial<ChangeConsortiumOptions>) {
     return changeConsortium({ ...this.node(bank), ...this.setup(attempt), ...options });
   }
@@ -113,7 +117,7 @@ describe('start-up code', { timeout: 90_000 }, () => {
     const world = new Consortium();
     const founded = await world.found('a');
     await world.seal('a');
-    const rotate = { bank: 'a', fingerprint: await createNextKeys({ ...world.node('a'), kdfCost: 10 }) };
+    const rotate = { bank: 'a', fingerprint: await world.nextKeys('a', 'rotate') };
     const rotated = await world.change('a', 'rotate', { rotate });
     await world.seal('a');
     await until(() => !existsSync(world.at('a/a.keystore.json')));
@@ -123,9 +127,7 @@ describe('start-up code', { timeout: 90_000 }, () => {
     expect(await world.introduce('a')).toMatchObject([{ fingerprint: world.banks[0]!.fingerprint }]);
     expect(await world.repeat('a')).toEqual(founded);
     expect(await world.change('a', 'rotate', { rotate, password: 'wrong' })).toEqual(rotated);
-    // A job that makes the keys again gets other ones.
-    const next = { bank: 'a', fingerprint: await createNextKeys({ ...world.node('a'), kdfCost: 10 }) };
-    await expect(world.change('a', 'rotate', { rotate: next })).rejects.toMatchObject(SUPERSEDED);
+    expect(await world.nextKeys('a', 'rotate')).toBe(rotate.fingerprint);
   });
 
   it('accepts a folder that the commands created, if its options fit', async () => {
@@ -231,7 +233,7 @@ describe('a change', { timeout: 90_000 }, () => {
     const { config } = await world.found('ab');
     await world.seal('ab');
     const lone = expect(world.change('a', 'lone', limit(500))).rejects.toMatchObject(SUPERSEDED);
-    const rotate = { bank: 'a', fingerprint: await createNextKeys({ ...world.node('a'), kdfCost: 10 }) };
+    const rotate = { bank: 'a', fingerprint: await world.nextKeys('a', '0123456') };
     const rotating = world.change('a', '0123456', { rotate });
     await until(() => [...world.documents.keys()].some((name) => name.startsWith('0123456/')));
     await backUpBank({ config, archive: world.at('a.tgz') });

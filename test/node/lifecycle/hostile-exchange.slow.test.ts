@@ -116,7 +116,7 @@ it('a bank does not sign a rotation if its next keys were replaced while it wait
   const programs = new Programs();
   const banks = await programs.introduce('ab');
   await Promise.all(banks.map(({ bank }) => programs.create(bank, banks)));
-  const makeKeys = () => createNextKeys({ ...programs.node('a'), kdfCost: 10 });
+  const makeKeys = () => createNextKeys({ ...programs.node('a'), attempt: 'rotate', kdfCost: 10 });
   const rotate = { bank: 'a', fingerprint: await makeKeys() };
   const change = (bank: string) =>
     changeConsortium({ ...programs.setup('rotate'), ...programs.node(bank), rotate }).catch(String);

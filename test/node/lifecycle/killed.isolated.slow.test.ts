@@ -141,7 +141,9 @@ it('a bank that is killed at every write of its rotation seals with the new keys
   const running = await open(programs, 'a');
   await seal([running]);
   await running.close();
-  const keys = await survive(programs.at('a'), () => createNextKeys({ ...programs.node('a'), kdfCost: 10 }));
+  const keys = await survive(programs.at('a'), () =>
+    createNextKeys({ ...programs.node('a'), attempt: 'rotate', kdfCost: 10 }),
+  );
   const rotate = { bank: 'a', fingerprint: keys.result };
   const options = { ...programs.setup('rotate'), ...programs.node('a'), rotate };
   const { kills } = await survive(programs.at('a'), () =>

@@ -197,7 +197,7 @@ describe('a rotation of a single bank', { timeout: 120_000 }, () => {
   it('makes no keys under a password that the node does not have', async () => {
     const world = await OperatedWorld.create('a');
     const options = { config: world.at('a/node.json'), password: 'another password', kdfCost: 10 };
-    await expect(createNextKeys(options)).rejects.toThrow('a.keystore.json');
+    await expect(createNextKeys({ ...options, attempt: 'one' })).rejects.toThrow('a.keystore.json');
     expect(await keysAt(world, 'a')).toEqual({ files: ['a/a.keystore.json'], isPending: false });
   });
 
@@ -403,7 +403,12 @@ describe('under the private profile', { timeout: 400_000 }, () => {
     const exchange = { put: documents.set.bind(documents), get: documents.get.bind(documents) };
     const configOf = (bank: string) => world.at(`${bank}/node.json`);
     rmSync(world.at('a/a.keystore.json'));
-    const fingerprint = await createNextKeys({ config: configOf('a'), lostKeys: true, kdfCost: 10 });
+    const fingerprint = await createNextKeys({
+      config: configOf('a'),
+      attempt: 'one',
+      lostKeys: true,
+      kdfCost: 10,
+    });
     const rotate = { bank: 'a', fingerprint };
     await world.start('bcd');
     await Promise.all(
