@@ -47,8 +47,11 @@ export type ChangeError =
 export function changeError(code: ChangeError['code'], caller: Parameters<typeof wordingOf>[0]) {
   const { consentAgain, changeAgain } = wordingOf(caller);
   const messages = {
-    CHANGE_PENDING:
-      'this bank consents to another change. Repeat that attempt until it is in force, or call withdrawConsent. Then repeat this call',
+    CHANGE_PENDING: [
+      'this bank consents to another change.',
+      'Repeat that attempt until it is in force, or call withdrawConsent.',
+      'Then repeat this call',
+    ].join(' '),
     CHANGE_WITHDRAWN: `this bank has withdrawn from the change. To consent after all, ${consentAgain}`,
     CHANGE_SUPERSEDED: `a manifest has come into force since this attempt began, from another attempt or from other options. If you still want this change, all banks must make it again, ${changeAgain}`,
   };
