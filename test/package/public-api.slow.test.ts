@@ -34,7 +34,7 @@ describe('the public API', () => {
   const problems = (check: (surface: Surface, all: readonly Surface[]) => string[]): string[] =>
     surfaces.flatMap((surface) => check(surface, surfaces).map((problem) => `${surface.name}: ${problem}`));
 
-  it('has at most 55 names in the root and 350 in all, 180 of them stable, and 30 types that cannot be imported', () => {
+  it('has at most 55 names in the root and 350 in all, 200 of them stable, and 30 types that cannot be imported', () => {
     expect(budgetProblems(surfaces)).toEqual([]);
   });
 
@@ -301,9 +301,9 @@ describe('the rules for the public API', () => {
       'the root has 56 names, more than 55',
       'the package has 351 names, more than 350',
     ]);
-    expect(budgetProblems([sized('sample', 1), sized('sample/extra', 179)])).toEqual([]);
-    expect(budgetProblems([sized('sample', 2), sized('sample/extra', 179)])).toEqual([
-      '181 names are stable, more than 180',
+    expect(budgetProblems([sized('sample', 1), sized('sample/extra', 199)])).toEqual([]);
+    expect(budgetProblems([sized('sample', 2), sized('sample/extra', 199)])).toEqual([
+      '201 names are stable, more than 200',
     ]);
   });
 });

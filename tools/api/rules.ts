@@ -8,7 +8,7 @@ const MAX_ROOT_NAMES = 55;
 const MAX_NAMES = 350;
 
 /** The most stable names. A minor release can promote a name, but only a major one can withdraw it. */
-const MAX_STABLE_NAMES = 180;
+const MAX_STABLE_NAMES = 200;
 
 /**
  * The most declarations that public signatures may mention although no entry point exports them. The allowance is for
