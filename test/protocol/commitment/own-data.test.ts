@@ -1,4 +1,4 @@
-import { beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { compareBytes, fromHex, joinBytes, uint64 } from '../../../src/crypto/encoding/bytes.js';
 import { ORDER } from '../../../src/crypto/groups/babyjubjub.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
@@ -96,6 +96,17 @@ describe('the statistics commitment', () => {
     expect(values).toEqual([]);
     expect(pedersen.verify(own.statisticsCommitment('none'), [], blinding)).toBe(true);
     expect(own.statisticsCommitment('none')).not.toEqual(own.statisticsCommitment('on'));
+  });
+
+  it('is computed once, and is gone when the secret is erased', () => {
+    const data = new OwnData(wholeClaims(dataset), vault, at());
+    const statistics = vi.spyOn(data, 'statistics');
+    data.statisticsCommitment('on').fill(0);
+    expect(data.statisticsCommitment('on')).toEqual(own.statisticsCommitment('on'));
+    expect(statistics).toHaveBeenCalledTimes(1);
+
+    data.erase();
+    expect(() => data.statisticsCommitment('on')).toThrow(/erased/);
   });
 
   it('has a different blinding for each epoch and vault', () => {
