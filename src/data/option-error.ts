@@ -1,3 +1,4 @@
+import { isObject } from '../crypto/encoding/argument.js';
 import { ConcordatError } from '../crypto/encoding/error.js';
 import type { Schema } from './schema/schema.js';
 import { didYouMean } from './schema/spelling.js';
@@ -25,8 +26,7 @@ export function expectKnownOptions<O extends object>(
   options: O,
   known: Readonly<Record<keyof O, true | 'internal'>>,
 ): void {
-  if (typeof options !== 'object' || options === null || Array.isArray(options))
-    optionError('options', 'is not an object');
+  if (!isObject(options) || Array.isArray(options)) optionError('options', 'is not an object');
   const names = Object.keys(known).filter((name) => known[name as keyof O] === true);
   for (const name of Object.keys(options))
     if (!Object.hasOwn(known, name))

@@ -3,6 +3,7 @@
  * between rows and the positional `Value`s of the core. No conversion rounds, or guesses a unit or a time zone.
  */
 
+import { isObject } from '../../crypto/encoding/argument.js';
 import { typeName } from '../../crypto/encoding/error.js';
 import type { Field } from './field.js';
 import type { FieldValue, Flatten, Instant, Refuse, Schema } from './schema-types.js';
@@ -259,7 +260,7 @@ export function keyTexts(schema: Schema, row: unknown): string[] {
 
 /** Returns whether a value can be a row. Lists, maps and promises cannot: their contents are not properties. */
 export function isRowObject(row: unknown): row is object {
-  if (typeof row !== 'object' || row === null) return false;
+  if (!isObject(row)) return false;
   return !['Array', 'Map', 'Promise'].includes(typeName(row));
 }
 
