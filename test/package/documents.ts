@@ -14,6 +14,13 @@ export function markdownFiles(): string[] {
 /** The text of a file of the project. */
 export const textOf = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 
+/** Returns the numbers in a text as they are written, such as `6,999` and `8.6`, so that a test need not quote a sentence. */
+export const figuresIn = (text: string): string[] => text.match(/\d+(?:[.,]\d+)*/g) ?? [];
+
+/** Returns the paragraphs of a Markdown text, without its fenced blocks. */
+export const paragraphsOf = (markdown: string): string[] =>
+  markdown.replaceAll(/^```[\s\S]*?^```$/gm, '').split(/\n{2,}/);
+
 /** A fenced block of a Markdown text. */
 export interface Block {
   /** The first word after the fence. */

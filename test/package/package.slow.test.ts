@@ -16,7 +16,7 @@ import {
   transpiled,
   typeErrors,
 } from './consumer.js';
-import { examplesIn, snippets, textOf } from './documents.js';
+import { examplesIn, figuresIn, paragraphsOf, snippets, textOf } from './documents.js';
 import { Installed, PACKAGE } from './installed.js';
 
 const run = promisify(execFile);
@@ -47,7 +47,8 @@ describe('the packed package', () => {
   });
 
   it('is not larger than docs/reference/dependencies.md says', () => {
-    expect(textOf('docs/reference/dependencies.md')).toContain('Concordat itself takes less than 10 MB');
+    const [, opening] = paragraphsOf(textOf('docs/reference/dependencies.md'));
+    expect(figuresIn(opening!)).toContain('10');
     expect(project.unpackedSize).toBeLessThan(10_000_000);
   });
 
