@@ -10,6 +10,8 @@ import { formatTable, type Table } from './table.js';
 
 const INTRODUCTION = `# What the cryptography costs
 
+Each section names the version at which it was measured. The speed of the machine varied by up to a factor of two between runs, so compare times only within one table.
+
 \`npm run bench\` measured this and wrote this section. The machine:
 
 ${describeMachine()}

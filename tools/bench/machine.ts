@@ -28,14 +28,19 @@ function versions(): string[] {
   return PEERS.map((name) => `${name} ${pinned[name] ?? '(not pinned)'}`);
 }
 
-/** Describes the hardware and the runtime in Markdown, without anything that identifies the machine. */
+/**
+ * Describes the hardware and the versions of Node.js and Concordat in Markdown, without anything that identifies the
+ * machine. Figures thus keep the version at which they were measured.
+ */
 export function describeHost(): string {
   const processors = cpus();
   const memory = Math.round(totalmem() / 2 ** 30);
+  const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
   return [
     `- Processor: ${processors[0]?.model.trim() ?? 'unknown'}, ${processors.length} cores; ${memory} GiB of memory`,
     `- System: ${platform()}, ${arch()}`,
     `- Node ${process.versions.node}, V8 ${process.versions.v8}, OpenSSL ${process.versions.openssl}`,
+    `- Concordat ${version}`,
   ].join('\n');
 }
 
