@@ -25,6 +25,10 @@ export function wrongType(argument: string, expected: string): never {
 export const isObject = (value: unknown): value is Record<PropertyKey, unknown> =>
   typeof value === 'object' && value !== null;
 
+/** Returns whether a value is an iterable object. A string does not count. */
+export const isIterable = (value: unknown): value is Iterable<unknown> =>
+  isObject(value) && Symbol.iterator in value;
+
 /**
  * Returns `value` if it is an object that has the named methods.
  * @throws {@link ArgumentError}

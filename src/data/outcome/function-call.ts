@@ -3,7 +3,7 @@
  * output into the canonical bytes of an answer. The function may be the host's own closure, or run in another process.
  */
 
-import { isObject } from '../../crypto/encoding/argument.js';
+import { isIterable } from '../../crypto/encoding/argument.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { type Codec, encode, list, nullable, struct, text } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isError } from '../../crypto/encoding/error.js';
@@ -109,8 +109,7 @@ export function resultOf(schema: Schema, { keys }: FunctionCall, output: unknown
   );
   const errors: unknown[] = [];
   try {
-    if (!isObject(output) || !(Symbol.iterator in output))
-      valueError('output', 'is not a list of { row } or { key, unresolved }');
+    if (!isIterable(output)) valueError('output', 'is not a list of { row } or { key, unresolved }');
     for (const item of output as Iterable<Record<string, unknown>>) {
       const unresolved = typeof item?.unresolved === 'string' ? item.unresolved : null;
       const values = readPartialRow(schema, unresolved === null ? item?.row : item.key);

@@ -1,7 +1,7 @@
 /** The feed behind `bank.apply`: it checks the changes that a program gives, and passes them on. */
 
 import { isDate } from 'node:util/types';
-import { isObject } from '../../crypto/encoding/argument.js';
+import { isIterable } from '../../crypto/encoding/argument.js';
 import { numberingRows, type RowOptions, rowValues } from '../../data/records/row-loader.js';
 import { isRowObject, type KeyInput, type RowInput, readField } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema-types.js';
@@ -57,8 +57,7 @@ export class ProgramFeed implements Feed {
   apply(schema: Schema, changes: Iterable<TableChange>, watermark: Date): void {
     try {
       if (!isTime(watermark)) usageError('the watermark must be a valid Date');
-      if (!isObject(changes) || !(Symbol.iterator in changes))
-        usageError('the changes must be an array or another iterable');
+      if (!isIterable(changes)) usageError('the changes must be an array or another iterable');
       const time = watermark.getTime();
       const valuesOf = rowValues(schema, this.rowOptions);
       const checked: FeedChange[] = [];
