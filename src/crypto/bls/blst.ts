@@ -57,8 +57,8 @@ export interface BlstModule {
  * JavaScript checks and copies around it have no such guarantee.
  *
  * The package exposes no pairing, and its domain separation tag is fixed to that of signatures. Proofs of possession are
- * therefore made, hashed and paired in JavaScript, which is not constant-time; blst validates and sums those of a batch. blst validates points only on request; this adapter validates
- * each point once, when it decodes it.
+ * therefore made, hashed and paired in JavaScript, which is not constant-time; blst validates and sums those of a batch.
+ * blst validates points only on request; this adapter validates each point once, when it decodes it.
  * @param blst the module `@chainsafe/blst`
  */
 export function blstBls(blst: BlstModule): Bls {

@@ -32,7 +32,8 @@ const byNewest = (a: Dated, b: Dated): number =>
  *
  * A newer value with at most f supporters loses to an older one, or leaves the field unresolved. That is the
  * price of not trusting any single bank's clock. Ties go to more supporters, then to more exact claimants; a
- * remaining tie is unresolved, unless the numbers are within tolerance: then the smallest wins. Undated claims count for nothing, and null is an ordinary value.
+ * remaining tie is unresolved, unless the numbers are within tolerance: then the smallest wins.
+ * Undated claims count for nothing, and null is an ordinary value.
  *
  * Withheld versions count for nothing either. Up to f withheld holders may all be Byzantine, so the field is
  * still decided, or they could block it. The second guarantee then covers only the honest banks whose

@@ -103,8 +103,9 @@ export function removeBaseStore(path: string): void {
  * any number may read. SQLite keeps two more files beside it, whose names end in `-wal` and `-shm`. The caches take
  * about 40 MB at most.
  *
- * Opening for writing checks the whole file, and every page is checked again when it is read. A read that finds damage throws, and marks the file. Opening it for writing
- * again then renames it to `NAME.damaged-N` and starts an empty store, into which a new `Bank` fetches its base.
+ * Opening for writing checks the whole file, and every page is checked again when it is read. A read that finds damage
+ * throws, and marks the file. Opening it for writing again then renames it to `NAME.damaged-N` and starts
+ * an empty store, into which a new `Bank` fetches its base.
  * A file that is too damaged to be opened for writing is replaced in the same way.
  *
  * @throws `LOG_FOREIGN`, `LOG_FAILED` or `SQLITE_PACKAGE_MISSING`. Later failures of the disk are

@@ -12,12 +12,14 @@ header button { background: var(--card); }
 .scroll { position: relative; }
 .title { display: flex; flex-wrap: wrap; align-items: center; gap: .3rem 1rem; margin: 1rem 0 .3rem; } .title h1 { margin: 0; }
 #node { outline: none; overflow-wrap: anywhere; } #node[data-stale] { filter: grayscale(1); }
-#alarm:not(:empty), .callout { margin: .8rem 0 0; padding: .6rem 1rem; background: var(--card); border: 1px solid var(--red); border-left-width: .35rem; border-radius: .4rem; }
+#alarm:not(:empty), .callout { margin: .8rem 0 0; padding: .6rem 1rem; background: var(--card);
+  border: 1px solid var(--red); border-left-width: .35rem; border-radius: .4rem; }
 #alarm { margin: 0; position: sticky; top: .5rem; z-index: 2; }
 #entry { max-width: 30rem; margin: 12vh auto; } #entry label { display: block; font-weight: 600; }
 #entry input { width: 100%; margin: .3rem 0 1rem; padding: .5rem .7rem; border-color: var(--soft); }
 button.main { background: var(--blue); border-color: var(--blue); color: var(--card); font-weight: 600; padding: .4rem 1rem; }
-button.link { border: 0; background: none; color: var(--blue); text-align: left; padding: 0; min-height: 24px; margin-right: .8rem; text-decoration: underline; text-underline-offset: .2em; }
+button.link { border: 0; background: none; color: var(--blue); text-align: left; padding: 0; min-height: 24px;
+  margin-right: .8rem; text-decoration: underline; text-underline-offset: .2em; }
 button[aria-disabled="true"] { background: none; border-color: var(--line); color: var(--soft); cursor: default; }
 .actions { display: flex; flex-wrap: wrap; align-items: center; gap: .5rem .8rem; margin: 1rem 0 0; font-size: .9rem; }
 .steps { display: grid; grid-auto-flow: column; grid-auto-columns: 1fr; gap: .4rem; list-style: none; margin: 1rem 0; padding: 0; }
@@ -31,7 +33,8 @@ dialog { max-width: min(28rem, 90vw); padding: 1.4rem; background: var(--card); 
 @media (min-width: 60rem) { .number + :not(.number) { padding-left: 2rem; } td[data-title="Key"] { min-width: 10.5rem; } }
 #working { width: 40rem; max-width: 94vw; overflow-wrap: anywhere; } #work-said { margin-top: .8rem; font-weight: 600; } #work-title { outline: none; }
 #working ul, #ledger ul { margin: .3rem 0; padding-left: 1.2rem; font-size: .9rem; } #working h3, #ledger h3 { margin: 1rem 0 0; }
-#working select { font: inherit; padding: .25rem; } label.wide { display: block; margin-top: .8rem; font-size: .9rem; } label.wide input { display: block; width: 100%; }
+#working select { font: inherit; padding: .25rem; }
+label.wide { display: block; margin-top: .8rem; font-size: .9rem; } label.wide input { display: block; width: 100%; }
 .filters { margin-bottom: .8rem; } .filters [aria-pressed="true"] { background: var(--blue); border-color: var(--blue); color: var(--card); }
 dialog::backdrop { background: rgb(0 0 0 / .55); }
 @media screen and (max-width: 40rem) {
