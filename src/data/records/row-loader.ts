@@ -30,12 +30,6 @@ export interface RowOptions<Ignored extends IgnoredProperties = IgnoredPropertie
    * library returned, because a step such as `dropPrefix` or `replace` can change a value a second time.
    */
   readonly normalise?: boolean;
-  /**
-   * The fields that only some of a program's schemas have. Those that this schema lacks are skipped, but a row that has one
-   * must state all others. A renamed field would otherwise be read as null.
-   * @internal
-   */
-  readonly transitional?: readonly string[];
 }
 
 /**
@@ -48,6 +42,12 @@ export interface AsyncRowOptions<Ignored extends IgnoredProperties = IgnoredProp
   extends RowOptions<Ignored> {
   /** Stops the reading, even while the source is stalled. The promise then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
+}
+
+/** The options of a {@link rowLoader}. */
+export interface LoaderOptions extends RowOptions {
+  /** The schemas that a program has listed, such as those before and after a change. A row may have the fields of any of them. */
+  readonly listed?: readonly Schema[] | undefined;
 }
 
 /** Wraps `add` so that it counts its calls from 0, and reports an invalid value with the number of its row. */
@@ -71,7 +71,7 @@ export function numberingRows<R>(add: (row: R) => void): (row: R) => void {
  */
 export function rowLoader(
   schema: Schema,
-  options: RowOptions,
+  options: LoaderOptions,
   add: (values: readonly Value[]) => void,
 ): (row: unknown) => void {
   const valuesOf = rowValues(schema, options);
@@ -85,29 +85,52 @@ export function rowLoader(
  */
 export function rowValues(
   schema: Schema,
-  { ignore = [], normalise = true, transitional = [] }: RowOptions,
+  { ignore = [], normalise = true, listed = [] }: LoaderOptions,
   readText: TextReader = normalise ? readValue : parseValue,
 ): (row: unknown) => Value[] {
   if (ignore !== true && !Array.isArray(ignore)) optionError('ignore', 'is neither a list of names nor true');
   if (typeof normalise !== 'boolean') optionError('normalise', 'is neither true nor false');
+
   // The schema's list is frozen, and V8 maps over a frozen array more slowly.
   const fields = [...schema.fields];
-  const names = fields.map(({ name }) => name);
-  const known = ignore === true ? null : new Set([...names, ...ignore, ...transitional]);
-  const skipped = transitional.filter((name) => !names.includes(name));
-  const needed = transitional.filter((name) => names.includes(name));
+  const known = ignore === true ? null : new Set([...[schema, ...listed].flatMap(fieldNames), ...ignore]);
+  const expectBothNames = renameCheck(schema, listed);
+
   return (row) => {
     if (!isRowObject(row)) return shapeError(`is of type ${typeName(row)}, not an object of fields`);
-    if (known)
+    if (known) {
       for (const name of Object.keys(row))
         if (!known.has(name)) shapeError(`${quoteText(name)} ${unknownPropertyReason(schema, name)}`);
-    const other = skipped.find((name) => hasProperty(row, name));
-    const missing = other && needed.find((name) => !hasProperty(row, name));
-    if (missing)
-      shapeError(
-        `${quoteText(other)} is not in version ${schema.version} of the schema, and ${quoteText(missing)} is missing. Give both, with null if there is no value`,
-      );
+    }
+    expectBothNames?.(row);
     return fields.map((field) => readField(field, row, readText));
+  };
+}
+
+const fieldNames = ({ fields }: Schema): string[] => fields.map(({ name }) => name);
+
+/**
+ * Returns a check against renamed fields, or null if the schema has every listed field. Suppose that version 2 renames the optional
+ * field `comment` to `note`, and a program still gives `comment`. That would be skipped, and `note` would be read as null. So a row
+ * that has a skipped field must state each field of the schema that another listed one lacks.
+ */
+function renameCheck(schema: Schema, listed: readonly Schema[]): ((row: object) => void) | null {
+  const own = fieldNames(schema);
+  const lists = listed.map(fieldNames);
+  const skipped = [...new Set(lists.flat())].filter((name) => !own.includes(name));
+  const needed = own.filter((name) => lists.some((list) => !list.includes(name)));
+  if (skipped.length === 0) return null;
+
+  return (row) => {
+    const given = skipped.find((name) => hasProperty(row, name));
+    const missing = needed.find((name) => !hasProperty(row, name));
+    if (given === undefined || missing === undefined) return;
+    shapeError(
+      [
+        `${quoteText(given)} is not in version ${schema.version} of the schema, and ${quoteText(missing)} is missing.`,
+        'Give both, with null if there is no value',
+      ].join(' '),
+    );
   };
 }
 

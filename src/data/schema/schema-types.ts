@@ -36,7 +36,7 @@ export type FieldValue = bigint | string | boolean | Instant | null;
 export interface SchemaTypes {
   /** The name of the schema. */
   readonly name: string;
-  /** The version of the schema. */
+  /** The version of the schema, as a literal type if the definition has one. */
   readonly version: number;
   /** The names of the key fields. */
   readonly key: string;

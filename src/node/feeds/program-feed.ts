@@ -2,7 +2,7 @@
 
 import { isDate } from 'node:util/types';
 import { isIterable } from '../../crypto/encoding/argument.js';
-import { numberingRows, type RowOptions, rowValues } from '../../data/records/row-loader.js';
+import { numberingRows, rowValues } from '../../data/records/row-loader.js';
 import { isRowObject, type KeyInput, type RowInput, readField } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema-types.js';
 import type { Value } from '../../data/schema/value.js';
@@ -40,7 +40,8 @@ export class ProgramFeed implements Feed {
   #sink: FeedSink | null = null;
   #watermark: number | null = null;
 
-  constructor(private readonly rowOptions: RowOptions = {}) {}
+  /** @param listed the program's schemas. Rows may have the fields of all, because a program cannot know when the manifest changes. */
+  constructor(private readonly listed?: readonly Schema[]) {}
 
   follow(sink: FeedSink, signal: AbortSignal): Promise<void> {
     this.#sink = sink;
@@ -59,7 +60,7 @@ export class ProgramFeed implements Feed {
       if (!isTime(watermark)) usageError('the watermark must be a valid Date');
       if (!isIterable(changes)) usageError('the changes must be an array or another iterable');
       const time = watermark.getTime();
-      const valuesOf = rowValues(schema, this.rowOptions);
+      const valuesOf = rowValues(schema, { listed: this.listed });
       const checked: FeedChange[] = [];
       const add = numberingRows((change: TableChange) =>
         checked.push(checkChange(schema, change, time, valuesOf)),

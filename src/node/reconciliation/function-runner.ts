@@ -63,15 +63,25 @@ export function expectFunctionSource(
 ): void {
   const wanted = functionLabel(terms);
   const given = closures && [closures].flat().map(termsOfFunction).map(functionLabel);
-  if (given && !given.includes(wanted))
+
+  // A node's log would word `OPTION_INVALID` as a flag of the command line.
+  if (given && !given.includes(wanted)) {
     usageError(
-      `openBank’s option reconcileFunction has ${given.join(', ') || 'none'}, but the manifest names ${wanted}. Open the bank with that function too`,
+      [
+        `openBank’s option reconcileFunction has ${given.join(', ') || 'none'}, but the manifest names ${wanted}.`,
+        'Open the bank with that function too',
+      ].join(' '),
     );
-  if (!given && !existsSync(module))
+  }
+  if (!given && !existsSync(module)) {
     inputError(
       module,
-      `it is not there, but the manifest names the function ${wanted}. Put the agreed module there, or pass the function to openBank`,
+      [
+        `it is not there, but the manifest names the function ${wanted}.`,
+        'Put the agreed module there, or pass the function to openBank',
+      ].join(' '),
     );
+  }
 }
 
 /**

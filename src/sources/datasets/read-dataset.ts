@@ -5,7 +5,7 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { DigestCache } from '../../data/paged/digest-cache.js';
 import { RecordSorter } from '../../data/paged/record-sorter.js';
 import { type Dataset, throwDuplicateKey } from '../../data/records/dataset.js';
-import { type AsyncRowOptions, loadAsync, rowLoader } from '../../data/records/row-loader.js';
+import { type LoaderOptions, loadAsync, rowLoader } from '../../data/records/row-loader.js';
 import { decodeRecord, formatKey, writeKey, writeRecord } from '../../data/schema/record.js';
 import { redactKey } from '../../data/schema/redaction.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -52,11 +52,11 @@ export async function readDataset(
 export function loadDataset(
   schema: Schema,
   rows: AsyncIterable<unknown> | Iterable<unknown>,
-  options: ScratchOptions & AsyncRowOptions,
+  options: ScratchOptions & Pick<LoaderOptions, 'listed'> & { readonly signal?: AbortSignal },
 ): Promise<Dataset> {
   return withSorter(schema, options, async (sorter) => {
     let count = 0;
-    const load = rowLoader(schema, options, (values) =>
+    const load = rowLoader(schema, { listed: options.listed }, (values) =>
       sorter.bins.add(writeRecord(schema, values), writeKey(schema, values), count++),
     );
     await loadAsync(rows, load, options.signal);

@@ -7,6 +7,7 @@ import { inspect, promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { utf8 } from '../../../src/crypto/encoding/bytes.js';
+import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
@@ -158,9 +159,10 @@ describe('an embedded bank', () => {
     await until(() => world.bank('d').status().problems.length === 0);
     await world.bank('d').requestEpoch();
     await world.bank('a').requestEpoch();
-    // Bank d expects the old schema, so it offers no rows under the new one.
-    await until(() => world.errors.length > 0);
-    expect(world.errors[0]).toMatchObject({ bank: 'd', error: { code: 'SCHEMA_MISMATCH' } });
+    // Bank d expects the old schema. It has followed the other three, but offers no rows under the new one.
+    const mismatch = () => world.errors.find(({ error }) => isConcordatError(error, 'SCHEMA_MISMATCH'));
+    await until(() => mismatch() !== undefined);
+    expect(mismatch()!.bank).toBe('d');
     await world.bank('d').close();
     await world.open('d');
     const [second] = await world.seal(1);

@@ -26,6 +26,8 @@ describe('openBank refuses', () => {
     [{ records: ROWS }, 'options.records must be a function'],
     [{ config: new URL('file:///node.json') }, 'options.config must be the path'],
     [{ schema: { name: 'x' } }, 'options.schema must come from defineSchema'],
+    [{ schema: [] }, 'or be a list of one or more such schemas'],
+    [{ schema: [{ name: 'x' }] }, 'options.schema must come from defineSchema'],
     [{ transport: { links() {} } }, 'options.transport must come from tlsTransport or secureTransport'],
     [{ logger: console.log }, 'options.logger must have the methods'],
     [{ writeAheadLog: 'init' }, 'options.writeAheadLog must be new or lost'],
@@ -61,6 +63,7 @@ describe('openBank refuses', () => {
     const fields = { k: { type: 'integer' }, v: { type: 'integer' } } as const;
     const other = defineSchema({ name: 'x', version: 1, absence: 'abstain', key: ['k'], fields });
     await expect(world.open('a', { schema: other })).rejects.toMatchObject({ code: 'SCHEMA_MISMATCH' });
+    await expect(world.open('a', { schema: [other] })).rejects.toMatchObject({ code: 'SCHEMA_MISMATCH' });
     expect(existsSync(world.at('a/state/from-0'))).toBe(false);
   });
 

@@ -22,13 +22,18 @@ const PATIENCE_MS = 60_000;
 
 interface Options
   extends Pick<ClusterOptions['terms'], 'profile' | 'oprf' | 'schema' | 'parameters'>,
-    Partial<Pick<ClusterOptions, 'suite' | 'deal' | 'machine' | 'onLog' | 'onError'>> {
+    Partial<
+      Pick<
+        ClusterOptions,
+        'suite' | 'deal' | 'machine' | 'onLog' | 'onError' | 'records' | 'schemas' | 'functionOf'
+      >
+    > {
   readonly banks?: string;
   readonly delta?: number;
   readonly config?: Partial<BankConfig>;
 }
 
-/** A cluster that ends with its test. Each bank's name is one letter. Without a `suite`, signatures are simulated. */
+/** A cluster that ends with its test. Each bank's name is one letter, and `records` replaces its file. Without a `suite`, signatures are simulated. */
 export class TableCluster extends Cluster {
   /** The log events of all banks. */
   readonly events: string[] = [];
@@ -48,16 +53,22 @@ export class TableCluster extends Cluster {
     machine,
     onLog,
     onError,
+    ...program
   }: Options = {}) {
     super({
       ...(suite ? { suite } : simulatedSignatures()),
       banks: [...banks],
       deal,
       machine,
+      ...program,
       terms: { schema, profile, oprf, parameters: { delta, statistics: 'none', ...parameters } },
       random: new Random(1),
       startTime: Date.UTC(2026, 0, 1),
-      configOf: () => ({ data: { source: 'data.csv' }, epochs: { gatherMs: 5000 }, ...config }),
+      configOf: () => ({
+        ...(!program.records && { data: { source: 'data.csv' } }),
+        epochs: { gatherMs: 5000 },
+        ...config,
+      }),
       onLog: (bank, level, event, fields) => {
         this.events.push(event);
         onLog?.(bank, level, event, fields);
