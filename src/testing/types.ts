@@ -14,7 +14,8 @@ import type { AdversaryName, ExperimentalAdversaryName } from '../sim/adversarie
 import type { Adversary } from '../sim/adversaries/adversary.js';
 
 /**
- * The differences between a manifest and its successor. Whatever it does not name stays as it is.
+ * The differences between a manifest and its successor. Whatever it does not name stays as it is. `Name` is the union of the banks'
+ * names, and `S` that of their schemas.
  * @category Testing
  * @stable
  */
@@ -140,8 +141,9 @@ export interface TestConsortium<S extends Schema = Schema, Name extends string =
   /**
    * Replaces the manifest before the next epoch, with the consent of all operators, and starts the banks that join. A
    * consortium with a table must have sealed an epoch under its present manifest.
-   * @throws `OPTION_INVALID`; the error with which `changeConsortium` would refuse the change; `TEST_STALLED`, after which
-   * the consent stands, and `restart` starts a joining bank once the others have switched
+   * Changes accumulate, and the handles in `banks` stay valid. Unlike `changeConsortium`, one call can add, remove and rotate several banks.
+   * @throws `OPTION_INVALID`, also for a schema or a function that the banks were not given; the error with which `changeConsortium`
+   * refuses such members or terms; `TEST_STALLED`, after which the consent stands, and `restart` starts a joining bank once the others have switched
    */
   changeManifest(change: ManifestChange<Name, S>): Promise<void>;
   /** Closes all banks, and frees their memory. `await using` calls it. */
