@@ -1,10 +1,12 @@
 import { execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import ts from 'typescript';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freeAddresses } from '../node/service/world.js';
-import { CONSUMERS, transpiled, typeErrors } from './consumer.js';
+import { CONSUMERS, typeErrors } from './consumer.js';
+import { blocksOf, textOf } from './documents.js';
 import { Installed } from './installed.js';
 
 let project: Installed;
@@ -35,25 +37,53 @@ function run(program: string, ...args: string[]) {
   return promisify(execFile)(process.execPath, ['--import', './guard.mjs', program, ...args], options);
 }
 
-it('a strict TypeScript program takes a private consortium through its whole life', {
-  timeout: 300_000,
-}, async () => {
-  const code = readFileSync(join(import.meta.dirname, 'whole-life.ts.txt'), 'utf8');
-  const consumer = { options: { ...CONSUMERS.nodenext!.options, skipLibCheck: true }, onNode: true };
-  expect(typeErrors(project, [project.write('life.ts', code)], consumer)).toEqual([]);
-  const { stdout, stderr } = await run(
-    project.write('life.mjs', transpiled(code)),
-    ...(await freeAddresses(5)),
-  );
-  expect(stderr).toBe('');
-  expect(stdout.trim().split('\n')).toEqual([
-    '0: created, with a b c d',
-    '1: joined, with a b c d e',
-    '2: removed, with a b c e',
-    '3: new schema, with a b c e',
-    '4: withdrawn and rotated, with a b c e',
-    '5: restored, with a c e',
-  ]);
+/** Returns the casts, non-null assertions, uses of `any` and suppressed errors in a program. */
+function escapesOfTypes(code: string): string[] {
+  const found: string[] = code.match(/@ts-[\w-]+/g) ?? [];
+  const visit = (node: ts.Node): void => {
+    const isCast = ts.isAssertionExpression(node) && !ts.isConstTypeReference(node.type);
+    if (isCast || ts.isNonNullExpression(node) || node.kind === ts.SyntaxKind.AnyKeyword) {
+      found.push(node.getText());
+    }
+    ts.forEachChild(node, visit);
+  };
+  visit(ts.createSourceFile('program.mts', code, ts.ScriptTarget.Latest, true));
+  return found;
+}
+
+describe('the example of a whole life', () => {
+  const copies: string[] = [];
+  const { options: strict } = CONSUMERS.nodenext!;
+  beforeAll(() => {
+    const folder = join(project.root, 'examples/lifecycle');
+    for (const name of readdirSync(folder)) {
+      copies.push(project.write(name, readFileSync(join(folder, name), 'utf8')));
+    }
+  });
+
+  it('compiles strictly, without a cast', () => {
+    const options = { ...strict, skipLibCheck: true, allowImportingTsExtensions: true };
+    expect(copies).toHaveLength(4);
+    expect(typeErrors(project, copies, { options, onNode: true })).toEqual([]);
+    expect(copies.flatMap((file) => escapesOfTypes(readFileSync(file, 'utf8')))).toEqual([]);
+    expect(escapesOfTypes('f(a as B, c!, [1] as const); let d: any;')).toEqual(['a as B', 'c!', 'any']);
+  });
+
+  it('mirrors every epoch, and prints what its guide says', { timeout: 300_000 }, async () => {
+    const compilerOptions = { ...strict, noEmit: false, rewriteRelativeImportExtensions: true };
+    for (const fileName of copies) {
+      const { outputText } = ts.transpileModule(readFileSync(fileName, 'utf8'), {
+        compilerOptions,
+        fileName,
+      });
+      writeFileSync(fileName.replace(/mts$/, 'mjs'), outputText);
+    }
+    const { stdout, stderr } = await run('main.mjs', ...(await freeAddresses(5)));
+
+    const blocks = blocksOf(textOf('docs/guides/change-a-service.md'));
+    expect(stderr).toMatch(/^(RECORDS_LEFT_OUT: .* west .*\n)+$/);
+    expect(stdout).toBe(blocks.find(({ language }) => language === 'text')!.code);
+  });
 });
 
 it('the example of the embedding tutorial creates four banks', async () => {

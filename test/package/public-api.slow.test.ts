@@ -52,7 +52,7 @@ describe('the public API', () => {
 
   it('has every name that a document or an example imports', () => {
     const examples = readdirSync(join(ROOT, 'examples'), { recursive: true, encoding: 'utf8' })
-      .filter((name) => name.endsWith('.mjs'))
+      .filter((name) => /\.m[jt]s$/.test(name))
       .map((name) => join('examples', name));
     const found = [...markdownFiles(), ...examples].flatMap((file) =>
       importProblems(codeOf(file), surfaces).map((problem) => `${file}: ${problem}`),
@@ -72,14 +72,13 @@ describe('the public API', () => {
     const pages = markdownFiles().filter((file) => /^(README|docs.tutorials)/.test(file));
     const examples = pages
       .filter((file) => file !== 'README.md')
-      .flatMap((file) => textOf(file).match(/examples\/[\w/-]+\.mjs/g) ?? []);
-    expect(examples).toContain('examples/embedded/bank.mjs');
+      .flatMap((file) => textOf(file).match(/examples\/[\w/-]+\.m[jt]s/g) ?? []);
+    expect(examples).toContain('examples/embedded/setup.mjs');
+    expect(examples).toContain('examples/lifecycle/main.mts');
     const found = [...pages, ...examples].flatMap((file) =>
       tutorialProblems(codeOf(file), surfaces).map((problem) => `${file}: ${problem}`),
     );
-    // The functions that create a consortium are experimental until somebody else has built on them, and the tutorial says so.
-    const isOfSetup = (problem: string) => /^examples.embedded.setup.*create(Keys|Consortium)/.test(problem);
-    expect(found.filter((problem) => !isOfSetup(problem))).toEqual([]);
+    expect(found).toEqual([]);
   });
 
   it('has a runnable example on every function and class of the root, on every stable function of verify, crypto and sim, and on the main names of each subpath', () => {

@@ -14,7 +14,7 @@ import { fingerprintOf } from '../setup/membership.js';
  * A consent to a change of manifest that was pending when a backup was made. It counts again once the restored bank starts.
  *
  * @category Creating and changing a consortium
- * @experimental
+ * @stable
  */
 export interface RestoredConsent {
   /** The path of the file that gives the consent. Deleting it withdraws the consent, as {@link withdrawConsent} does. */
