@@ -1,6 +1,7 @@
 // The seals that appear twice among the vectors: by themselves, and inside a receipt, where a verifier may check less.
 
 import { genesisChain } from '../../../src/consortium/manifest/chain.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Seal } from '../../../src/protocol/seal/seal.js';
 import type { Consortium } from '../../../src/virtual/consortium.js';
 import { basic, bytesOf, consortiumOf, four, pair, range, solo, ten, three } from '../signing.js';
@@ -51,6 +52,11 @@ export const UNUSUAL_QUORUMS: readonly (readonly [string, string, Consortium, Se
     { executors: range(10) },
   ],
 ];
+
+/** Returns the bytes of a resolved seal in which the flag before the resolution is 2. */
+export function withResolutionFlagOf2(canonical: string, { signature }: Seal): string {
+  return canonical.replace(`${toHex(signature)}01`, `${toHex(signature)}02`);
+}
 
 /** A seal with exactly one fault. */
 interface FaultySeal {
@@ -155,6 +161,25 @@ export function faultySeals(root: Uint8Array): FaultySeal[] {
       ...plain,
       commit: { ...plain.commit, [member]: value },
     });
+  for (const [member, value] of Object.entries({
+    run: 1_767_225_600_000,
+    parent: other,
+    commonRecords: 201,
+  })) {
+    forged(`changed-header-${member}`, COMMIT, `The header's "${member}" was changed after signing.`, {
+      ...plain,
+      header: { ...plain.header, [member]: value },
+    });
+  }
+  const dealt = sealOf(four, { root, ...slices(range(4), range(4)) });
+  forged('changed-holdings', COMMIT, 'The roots of the slices were changed after signing.', {
+    ...dealt,
+    agreed: { ...dealt.agreed, holdings: range(4).map((dealer) => ({ dealer, root: other })) },
+  });
+  forged('changed-summed', COMMIT, 'The summed banks were removed after signing.', {
+    ...dealt,
+    agreed: { ...dealt.agreed, summed: [] },
+  });
 
   signed('few-executors', RESULT, 'Only f + 1 banks signed the result.', { executors: [0, 1] });
   for (const consortium of [pair, three, ten]) {
