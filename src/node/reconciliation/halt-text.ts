@@ -7,6 +7,12 @@ const MAX_HALT_LENGTH = 400;
 
 const RUNBOOK = 'docs/guides/runbook.md';
 
+/** The fact that a node reports once the other banks have left its release behind, even while no epoch is due. */
+export const OUTDATED = 'the other banks have moved to a protocol that this node’s release does not run';
+
+/** The action that follows {@link OUTDATED}. */
+export const UPGRADE = 'Upgrade Concordat, and restart the node';
+
 /** The remedy and the fact of each cause. BANKS stands for the banks to which the cause applies. */
 export const HALT_CAUSES = {
   'logs-lost': ['recover', 'too few banks may sign, because the write-ahead log is lost at BANKS'],
@@ -30,6 +36,7 @@ export const HALT_CAUSES = {
   'too-different': ['reduce-differences', 'this bank differs on too many keys from BANKS'],
   'table-full': ['reduce-differences', 'the banks together differ on more keys than the manifest allows'],
   'not-requested': ['request', 'it has not been requested at BANKS'],
+  outdated: ['upgrade', OUTDATED],
   'not-switched': ['inspect', 'a new manifest is signed, but this node or its replicated log cannot switch'],
   unknown: ['inspect', 'this node cannot tell why'],
 } as const;
@@ -47,6 +54,7 @@ const ACTIONS = {
   'reduce-differences':
     'Correct any wrong export. If all are right, every operator runs `concordat node change --max-differences N`, with N well above the present LIMIT.',
   request: 'Request the epoch there with `POST /epochs`, or give all banks one schedule and correct clocks.',
+  upgrade: `${UPGRADE}. See docs/guides/upgrade.md.`,
   inspect: `Compare the problems and logged errors of all nodes. If they show no cause, see "An epoch is halted" in ${RUNBOOK}.`,
 };
 
