@@ -11,17 +11,31 @@ import { PREVIOUS_CLI, PREVIOUS_VERSION, usePreviousRelease } from './previous-r
 
 usePreviousRelease();
 
-it('the previous release’s backup is restored, with its seals and its ledger', async () => {
+type Command = (folder: string, ...args: string[]) => Promise<string>;
+
+const previous: Command = async (cwd, ...args) =>
+  execFileSync(process.execPath, [PREVIOUS_CLI, ...args], { cwd, encoding: 'utf8' });
+
+const current: Command = async (cwd, ...args) => {
+  const { code, stdout, stderr } = await concordat(cwd, ...args);
+  expect(code, stderr).toBe(0);
+  return stdout;
+};
+
+it.each([
+  ['this release restores a backup of the previous one', previous, current],
+  ['the previous release restores a backup of this one', current, previous],
+])('%s, with its seals and its ledger', async (_, writer, reader) => {
   const folder = new Folder();
   onTestFinished(() => folder.remove());
-  const run = (line: string) => concordat(folder.path, ...line.split(' '));
+  const run = (line: string) => reader(folder.path, ...line.split(' '));
   const release = RELEASES.find(({ version }) => version === PREVIOUS_VERSION)!;
   unpackFolders(readFileSync(join(release.folder, 'nodes.zip')), folder.path);
-  execFileSync(process.execPath, [PREVIOUS_CLI, 'node', 'backup', '../west.tgz'], { cwd: folder.at('west') });
+  await writer(folder.path, 'node', 'backup', 'west.tgz', '--config', 'west/node.json');
 
-  expect(await run('node restore west.tgz --out new')).toMatchObject({ code: 0 });
+  await run('node restore west.tgz --out new');
   expect(readLostLogs(folder.at('new/state'))).toContain(0);
   const history = 'verify --history new/results --manifest new/manifest.json --successors new/successors';
-  expect((await run(history)).stdout).toContain('2 seals');
-  expect((await run('breaks list --config new/node.json')).stdout).toContain('nora');
+  expect(await run(history)).toContain('2 seals');
+  expect(await run('breaks list --config new/node.json')).toContain('nora');
 });

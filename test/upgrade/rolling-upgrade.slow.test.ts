@@ -1,5 +1,5 @@
 // Follows docs/guides/upgrade.md with four real nodes, from a build of the previous release to this one.
-// Each suite is a story whose tests run in order: the guide as it is written, an upgrade with faults, and a recovery.
+// Each suite is a story whose tests run in order: the guide as it is written, an upgrade with faults and a rollback, and a recovery.
 
 import { execFileSync } from 'node:child_process';
 import { chmodSync, readdirSync, rmSync } from 'node:fs';
@@ -35,7 +35,8 @@ import {
   useStory,
 } from './story.js';
 
-const SUCCESSOR = 'north/successors/after-0.manifest.json';
+const FIRST_SUCCESSOR = 'successors/after-0.manifest.json';
+const DELTA_CHANGE = 'node change --config $BANK/node.json --delta 600';
 const TOKEN = 'a-token-of-more-than-32-characters';
 /** Operations are expensive, so they are rare, except that every epoch, switch of release and change of terms prompts some. */
 const SUBMISSION_PAUSE_MS = 10_000;
@@ -177,16 +178,20 @@ async function createConsortium(profile: 'shared' | 'private', absence = 'vote')
   for (const [bank, api] of apis) submitters.add(bank, api);
 }
 
-/** Runs `node change` at all banks, and waits until their nodes have switched to the new manifest. */
+/** Runs `node change` at all banks, each with the release of its node, and waits until the nodes have switched to the new manifest. */
 async function changeTerms(line: string): Promise<void> {
   const countSwitches = () => logged('listening').length;
   const before = countSwitches();
-  await Promise.all(BANKS.map((bank) => outputOf(start(NEW, line, bank))));
+  await Promise.all(BANKS.map((bank) => outputOf(start(nodes.get(bank)!.release, line, bank))));
   await until(() => {
     submitters.submitNow();
     return countSwitches() === before + BANKS.length;
   });
 }
+
+/** Runs a subcommand of `breaks` at west, and returns its output. */
+const runLedger = (release: Release, line: string): Promise<string> =>
+  outputOf(start(release, `breaks ${line} --config west/node.json`));
 
 /** Ends the submissions, and checks that every scheduled epoch and operation took effect once, with no bank accused. */
 async function expectNothingLost(): Promise<void> {
@@ -254,10 +259,21 @@ describe('a rolling upgrade from the shared profile to the guarded one', { timeo
     await expectService(OLD, OLD, OLD, OLD);
   });
 
-  it.each(BANKS)('continues after the upgrade of %s', async (bank) => {
+  async function upgrade(bank: string): Promise<void> {
     await switchRelease(NEW, bank);
     await expectService(...BANKS.map((_, i) => (i <= BANKS.indexOf(bank) ? NEW : OLD)));
+  }
+
+  it.each(['north', 'south'])('continues after the upgrade of %s', upgrade);
+
+  it('changes the terms while two banks have each release', async () => {
+    await changeTerms(DELTA_CHANGE);
+    for (const bank of BANKS) {
+      expect(folder.json(`${bank}/${FIRST_SUCCESSOR}`)).toMatchObject({ parameters: { delta: 600 } });
+    }
   });
+
+  it.each(['east', 'west'])('continues under the new terms after the upgrade of %s', upgrade);
 
   it('keeps a row that two banks hold', async () => {
     expect(await agreedAccounts()).toEqual(['1', '2', '3', '4', '5']);
@@ -275,7 +291,7 @@ describe('a rolling upgrade from the shared profile to the guarded one', { timeo
 
   it('has lost no scheduled epoch and no operation, and nobody is accused', expectNothingLost);
 
-  it('leaves one history across the upgrade and the change', async () => {
+  it('leaves one history across the upgrade and the changes', async () => {
     expect(await outputOf(start(NEW, historyLine!, 'north'))).toContain(`${scheduled.length} seals`);
   });
 
@@ -284,12 +300,37 @@ describe('a rolling upgrade from the shared profile to the guarded one', { timeo
   });
 });
 
-describe('a rolling upgrade under the private profile', { tags: 'long', timeout: 300_000 }, () => {
+describe('a rolling upgrade and rollback under the private profile', {
+  tags: 'long',
+  timeout: 300_000,
+}, () => {
   useScheduledStory();
+
+  /** One of west's breaks. Every epoch has it again. */
+  let breakId: string;
+
+  async function rollBack(bank: string): Promise<void> {
+    await switchRelease(OLD, bank);
+    await expectService(...BANKS.map((_, i) => (i <= BANKS.indexOf(bank) ? OLD : NEW)));
+  }
 
   it('begins with a consortium that the old release has created', async () => {
     await createConsortium('private');
     await expectService(OLD, OLD, OLD, OLD);
+  });
+
+  it('has a break that the old release has assigned', async () => {
+    const people = [];
+    for (const name of ['nora', 'nils']) {
+      const { key } = JSON.parse(await outputOf(start(OLD, `breaks person ${name}.pem --json`)));
+      people.push({ name, key, may: ['propose', 'approve'] });
+    }
+    folder.write('people.json', people);
+    await runLedger(OLD, 'policy people.json');
+
+    const { breaks } = JSON.parse(await runLedger(OLD, 'list --json'));
+    breakId = breaks[0].id;
+    await runLedger(OLD, `assign ${breakId} --to nora --key nils.pem`);
   });
 
   it('refuses to start the new release while the old one runs on the folder', async () => {
@@ -351,16 +392,35 @@ describe('a rolling upgrade under the private profile', { tags: 'long', timeout:
     }
   });
 
-  it('changes the terms, and keeps the table and the OPRF key', async () => {
+  it('keeps the ledger, to which the new release adds', async () => {
+    expect(await runLedger(NEW, `show ${breakId}`)).toContain('nora');
+    await runLedger(NEW, `comment ${breakId} --comment after-the-upgrade --key nora.pem`);
+    await outputOf(start(NEW, 'node backup upgraded.tgz --config west/node.json'));
+  });
+
+  it.each(['north', 'south'])('continues after the rollback of %s', rollBack);
+
+  it('changes the terms while two banks have each release, and keeps the table and the OPRF key', async () => {
     const first = scheduled.length;
-    await changeTerms('node change --config $BANK/node.json --delta 600');
-    await expectService(NEW, NEW, NEW, NEW);
+    await changeTerms(DELTA_CHANGE);
+    await expectService(OLD, OLD, NEW, NEW);
     const before = folder.json('north/manifest.json');
-    const after = folder.json(SUCCESSOR);
+    const after = folder.json(`north/${FIRST_SUCCESSOR}`);
     expect(after).toMatchObject({ profile: 'private', oprf: before.oprf, parameters: { delta: 600 } });
     // A successor that started empty would have a store of bases of its own.
     expect(readdirSync(folder.at(`north/state/from-${first}`))).not.toContain('bases');
-    expect(await outputOf(start(NEW, checkLine!, 'north'))).toContain(checkOutput);
+    expect(await outputOf(start(NEW, checkLine!, 'east'))).toContain(checkOutput);
+  });
+
+  it.each(['east', 'west'])('continues under the new terms after the rollback of %s', rollBack);
+
+  it('leaves a ledger and a backup of the new release that the old one reads', async () => {
+    await outputOf(start(OLD, 'node restore upgraded.tgz --out restored'));
+    for (const config of ['west/node.json', 'restored/node.json']) {
+      await outputOf(start(OLD, `breaks verify --config ${config}`));
+      const shown = await outputOf(start(OLD, `breaks show ${breakId} --config ${config}`));
+      expect(shown).toContain('after-the-upgrade');
+    }
   });
 
   it('has lost no scheduled epoch and no operation, and nobody is accused', expectNothingLost);
