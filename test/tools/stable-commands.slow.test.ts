@@ -1,0 +1,31 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import { descendantsOf, fullProgram } from '../../tools/docs/commands.js';
+import { build } from '../cli/built.js';
+import { textOf } from '../package/documents.js';
+
+beforeAll(() => build());
+
+/** Returns the names in the item of the page's list that has this label. */
+function listed(label: string): string[] {
+  const [, item] = textOf('docs/reference/library.md').split(`- **${label}:**`);
+  return item!.split('\n')[0]!.match(/(?<=`)[a-z-]+(?=`)/g)!;
+}
+
+describe('the promise about the command line', () => {
+  it('calls each command either stable or experimental', async () => {
+    const commands = (await fullProgram()).commands.map((command) => command.name());
+    const promised = [...listed('Stable commands'), ...listed('Experimental commands')];
+    expect(promised.sort()).toEqual(commands.sort());
+  });
+
+  it('names only options that exist', async () => {
+    const commands = descendantsOf(await fullProgram());
+    const optionsOf = (some: typeof commands) =>
+      some.flatMap(({ options }) => options.map(({ long }) => long));
+    const verify = commands.filter((command) => command.name() === 'verify');
+    expect(optionsOf(commands)).toEqual(
+      expect.arrayContaining(listed('Experimental options of any command')),
+    );
+    expect(optionsOf(verify)).toEqual(expect.arrayContaining(listed('Experimental options of `verify`')));
+  });
+});
