@@ -43,9 +43,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        node: [20, 22, 24]
+        node: [20, 22, 24, 26]
     # In this image .ci/run is root, so it installs PostgreSQL, SoftHSM and Chromium itself.
-    # Each job compares its Node.js with the same Deno and Bun, and skips the two versions that the other jobs test.
+    # Each job compares its Node.js with the same Deno and Bun, and skips the versions that the other jobs test.
     container:
       image: node:${{ matrix.node }}-bookworm
       options: --init

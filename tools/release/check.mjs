@@ -1,5 +1,6 @@
 // `node tools/release/check.mjs TAG OWNER/NAME`: refuses a release whose Git tag, repository or changelog disagrees with the
-// package.json in the current folder. Otherwise it prints the npm tag under which to publish, as an output of a workflow step.
+// package.json in the current folder, or whose README says that it is unpublished. Otherwise it prints the npm tag under which
+// to publish, as an output of a workflow step.
 import { readFileSync } from 'node:fs';
 
 const [tag, repositoryName] = process.argv.slice(2);
@@ -12,6 +13,11 @@ if (tag !== `v${version}`) problems.push(`The tag is ${tag}, but package.json ha
 if (repository?.url !== url) problems.push(`Provenance needs "repository.url" in package.json to be ${url}.`);
 if (headings[0] !== `## ${version}`)
   problems.push(`The first entry of CHANGELOG.md must be "## ${version}".`);
+if (/not\s+on\s+npm\s+yet/i.test(readFileSync('README.md', 'utf8'))) {
+  problems.push(
+    'README.md becomes the page on npm. Replace "not on npm yet" and its commands with `npm install`.',
+  );
+}
 if (problems.length > 0) {
   console.error(problems.join('\n'));
   process.exit(1);
