@@ -99,6 +99,9 @@ export class FileCalls {
     const entry = this.#entryAt(from);
     const replaced = findEntry(root, to);
     if (replaced instanceof DiskDirectory && replaced.entries.size > 0) throwSystemError('ENOTEMPTY', to);
+    // As on Windows, a file that is open cannot be replaced.
+    const isOpen = [...this.#descriptors.values()].some((opened) => opened.entry === replaced);
+    if (isOpen) throwSystemError('EPERM', to);
     const source = directoryAt(root, dirname(from));
     const target = directoryAt(root, dirname(to));
     this.device.beforeChange(to, false);

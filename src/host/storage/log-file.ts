@@ -71,6 +71,8 @@ function encodeHeader({ kind, consortiumId, bank }: LogIdentity): Uint8Array {
 export class LogFile {
   #failure: unknown = null;
   #busy = false;
+  /** The file that the last replacement closed. It is still the current one if that replacement failed. */
+  #closedFile: OpenFile | null = null;
 
   private constructor(
     private readonly fs: FileSystem,
@@ -190,12 +192,15 @@ export class LogFile {
   /** Atomically replaces all records: after a crash, the file has either the old or the new ones. */
   replace(records: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void> {
     return this.#exclusively(async () => {
-      const written = await LogFile.#write(this.fs, this.path, this.identity, records);
-      const old = this.file;
+      const { fs, path, identity, file: old } = this;
+      // Windows does not rename over a file that is open.
+      const written = await LogFile.#write(fs, path, identity, records, async () => {
+        await fileOperation(path, 'close', () => old.close());
+        this.#closedFile = old;
+      });
       this.file = written.file;
       this.chain = written.chain;
       this.end = written.end;
-      await fileOperation(this.path, 'close', () => old.close());
     });
   }
 
@@ -234,7 +239,7 @@ export class LogFile {
       { code: 'LOG_CLOSED', path },
       `${path}: the log is closed`,
     );
-    await fileOperation(path, 'close', () => this.file.close());
+    if (this.file !== this.#closedFile) await fileOperation(path, 'close', () => this.file.close());
   }
 
   /**
@@ -270,6 +275,7 @@ export class LogFile {
     path: string,
     identity: LogIdentity,
     records: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+    beforeRename?: () => Promise<void>,
   ): Promise<LogFile> {
     const next = `${path}.next`;
     const file = await fileOperation(next, 'create', () => fs.open(next, 'empty'));
@@ -286,11 +292,13 @@ export class LogFile {
       await write(encodeHeader(identity));
       for await (const record of records) await write(record);
       await fileOperation(next, 'fsync', () => file.sync());
+      await beforeRename?.();
       await fileOperation(path, 'rename', () => fs.rename(next, path));
       await fileOperation(path, 'fsync', () => fs.syncDirectory(dirname(path)));
       return new LogFile(fs, path, identity, file, chain, end);
     } catch (error) {
-      await file.close();
+      // A failure to close must not hide the first error.
+      await file.close().catch(() => {});
       throw error;
     }
   }
