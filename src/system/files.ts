@@ -6,6 +6,9 @@ import { facility } from './platform.js';
 
 export const fileCalls = facility<Partial<Record<keyof typeof fs, unknown>>>(fs);
 
+/** Windows cannot sync a directory, and leaves names to its file system's journal. A simulated disk always can. */
+export const canSyncDirectories = (): boolean => process.platform !== 'win32' || fileCalls() !== fs;
+
 type FileCall = (...parameters: unknown[]) => unknown;
 
 /** The functions of `node:fs`. Each looks up the file system in force when it is called. */

@@ -111,11 +111,12 @@ export function syncEntry(entry: DiskEntry): void {
 /** Returns the entry at a path, if there is one. */
 export function findEntry(root: DiskDirectory, path: string): DiskEntry | undefined {
   let entry: DiskEntry | undefined = root;
-  for (const name of (path.startsWith(sep) && !path.includes('..') ? path : resolve(path))
-    .split(sep)
-    .slice(1))
-    if (name !== '' && name !== '.')
-      entry = entry instanceof DiskDirectory ? entry.entries.get(name) : undefined;
+  // A path of Windows may have both kinds of separator, so there it is always resolved.
+  const isResolved = sep === '/' && path.startsWith(sep) && !path.includes('..');
+  for (const name of (isResolved ? path : resolve(path)).split(sep).slice(1)) {
+    if (name === '' || name === '.') continue;
+    entry = entry instanceof DiskDirectory ? entry.entries.get(name) : undefined;
+  }
   return entry;
 }
 

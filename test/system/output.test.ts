@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import {
+import fs, {
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -10,22 +10,27 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { join, parse } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import {
   expectDirectory,
   expectFile,
   expectNoInput,
+  makeDirectory,
   writeDirectory,
   writeFile,
 } from '../../src/system/output.js';
 import { build, ROOT } from '../cli/built.js';
+import { imitatePlatform, LACKS_SIGNALS, LACKS_SPECIAL_FILES, LACKS_SYMBOLIC_LINKS } from '../platform.js';
 
 let root: string;
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'concordat-output-'));
 });
-afterEach(() => rmSync(root, { recursive: true, force: true }));
+afterEach(() => {
+  vi.restoreAllMocks();
+  rmSync(root, { recursive: true, force: true });
+});
 
 const read = (name: string): string => readFileSync(join(root, name), 'utf8');
 function* failing(): Generator<string> {
@@ -74,23 +79,27 @@ describe('an output directory', () => {
     expect(readdirSync(join(root, 'out'))).toEqual(['a.csv']);
   });
 
-  it('is whole when a signal to stop comes while it is written', () => {
-    const script = `
+  it.skipIf(LACKS_SIGNALS)(
+    'is whole when a signal to stop comes while it is written',
+    () => {
+      const script = `
       import { writeDirectory } from ${JSON.stringify(join(ROOT, 'dist/system/output.js'))};
       function* slow() { process.kill(process.pid, 'SIGTERM'); yield 'first'; yield 'second'; }
       writeDirectory(${JSON.stringify(join(root, 'out'))}, new Map([['a.csv', slow()], ['b.csv', 'b']]));
       setTimeout(() => {}, 20_000);`;
-    build();
-    const { status, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', script], {
-      encoding: 'utf8',
-    });
-    expect([status, stderr]).toEqual([
-      143,
-      'concordat: stopped by SIGTERM after the output was written whole\n',
-    ]);
-    expect(readdirSync(root)).toEqual(['out']);
-    expect([read('out/a.csv'), read('out/b.csv')]).toEqual(['firstsecond', 'b']);
-  }, 120_000);
+      build();
+      const { status, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', script], {
+        encoding: 'utf8',
+      });
+      expect([status, stderr]).toEqual([
+        143,
+        'concordat: stopped by SIGTERM after the output was written whole\n',
+      ]);
+      expect(readdirSync(root)).toEqual(['out']);
+      expect([read('out/a.csv'), read('out/b.csv')]).toEqual(['firstsecond', 'b']);
+    },
+    120_000,
+  );
 
   it('stays as it was when a file cannot be written', () => {
     writeDirectory(join(root, 'out'), new Map([['a.csv', 'old']]));
@@ -137,7 +146,7 @@ describe('an output directory', () => {
     expect(readdirSync(root)).toEqual([]);
   });
 
-  it('is written through a symbolic link', () => {
+  it.skipIf(LACKS_SYMBOLIC_LINKS)('is written through a symbolic link', () => {
     mkdirSync(join(root, 'real'));
     symlinkSync(join(root, 'real'), join(root, 'out'));
     writeDirectory(join(root, 'out'), new Map([['a.csv', 'x']]));
@@ -157,7 +166,6 @@ describe('an output directory', () => {
   it('is refused if an input file would be overwritten, even through a symbolic link', () => {
     mkdirSync(join(root, 'out'));
     writeFileSync(join(root, 'out/result.csv'), 'mine');
-    symlinkSync(join(root, 'out/result.csv'), join(root, 'bank.csv'));
     const expectNone =
       (...inputs: string[]) =>
       () =>
@@ -166,8 +174,11 @@ describe('an output directory', () => {
           ['result.csv', 'other.csv'],
           inputs.map((name) => join(root, name)),
         );
-    for (const input of ['out/result.csv', 'bank.csv'])
-      expect(expectNone(input)).toThrow('it is an input and would be overwritten');
+    expect(expectNone('out/result.csv')).toThrow('it is an input and would be overwritten');
+    if (!LACKS_SYMBOLIC_LINKS) {
+      symlinkSync(join(root, 'out/result.csv'), join(root, 'bank.csv'));
+      expect(expectNone('bank.csv')).toThrow('it is an input and would be overwritten');
+    }
     writeFileSync(join(root, 'out/notes.csv'), 'mine');
     expect(expectNone('out/notes.csv', 'absent.csv')).not.toThrow();
   });
@@ -189,7 +200,7 @@ describe('an output file', () => {
     expect(readdirSync(root)).toEqual(['report.html']);
   });
 
-  it('never takes the place of a pipe, or of a device', () => {
+  it.skipIf(LACKS_SPECIAL_FILES)('never takes the place of a pipe, or of a device', () => {
     execFileSync('mkfifo', [join(root, 'pipe')]);
     for (const path of [join(root, 'pipe'), '/dev/null'])
       for (const refused of [() => expectFile(path), () => writeFile(path, 'x')])
@@ -206,5 +217,37 @@ describe('an output file', () => {
     expect(() => expectFile(join(root, 'absent/report.html'))).toThrow('its directory does not exist');
     expect(() => writeFile(join(root, 'absent/report.html'), 'x')).toThrow('its directory does not exist');
     expect(existsSync(join(root, 'absent'))).toBe(false);
+  });
+});
+
+describe('under the rules of Windows', () => {
+  /** Makes a file behave as if Excel had it open: it can be neither moved nor replaced. */
+  function holdOpen(path: string): void {
+    const rename = fs.renameSync;
+    const held = fs.realpathSync(path);
+    vi.spyOn(fs, 'renameSync').mockImplementation((from, to) => {
+      if (from !== held && to !== held) return rename(from, to);
+      throw Object.assign(new Error(), { code: from === held ? 'EBUSY' : 'EPERM', syscall: 'rename' });
+    });
+    imitatePlatform('win32');
+  }
+
+  it('a file that another program has open is named with the remedy, and the old result stays whole', () => {
+    const filesWith = (text: string) => new Map(['a.csv', 'breaks.csv'].map((name) => [name, text]));
+    writeDirectory(join(root, 'out'), filesWith('old'));
+    holdOpen(join(root, 'out/breaks.csv'));
+
+    const advice = /breaks\.csv: .*Excel has it open, close it/;
+    expect(() => writeDirectory(join(root, 'out'), filesWith('new'))).toThrow(advice);
+    expect(() => writeFile(join(root, 'out/breaks.csv'), 'new')).toThrow(advice);
+    expect(readdirSync(join(root, 'out')).map((name) => read(`out/${name}`))).toEqual(['old', 'old']);
+  });
+
+  it('the root of a drive, which cannot be created, can be the parent of an output directory', () => {
+    vi.spyOn(fs, 'mkdirSync').mockImplementation(() => {
+      throw Object.assign(new Error('EPERM'), { code: 'EPERM' });
+    });
+    expect(makeDirectory(parse(root).root)).toBeUndefined();
+    expect(() => makeDirectory(root)).toThrow('EPERM');
   });
 });

@@ -1,6 +1,6 @@
-import { dirname, resolve } from 'node:path';
+import { dirname, resolve, toNamespacedPath } from 'node:path';
 import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
-import { asyncFiles, constants } from '../../system/files.js';
+import { asyncFiles, canSyncDirectories, constants } from '../../system/files.js';
 import { isForeignDirectory, SECRET_FOLDER } from '../../system/output.js';
 import { openBaseStore, type StoredBases } from './base-store.js';
 
@@ -56,13 +56,14 @@ export interface FileSystem {
 export const nodeFileSystem: FileSystem = {
   async makeDirectory(path) {
     const made = await asyncFiles().mkdir(path, { recursive: true, mode: SECRET_FOLDER });
-    const top = made === undefined ? null : dirname(resolve(made));
+    // On Windows, Node.js may return the path with the prefix \\?\.
+    const top = made === undefined ? null : toNamespacedPath(dirname(resolve(made)));
     let isMade = top !== null;
     for (let level = dirname(resolve(path)); ; level = dirname(level)) {
       await nodeFileSystem.syncDirectory(level).catch((error: NodeJS.ErrnoException) => {
         if (isMade || !isForeignDirectory(error)) throw error;
       });
-      if (level === top) isMade = false;
+      if (toNamespacedPath(level) === top) isMade = false;
       if (level === dirname(level)) return;
     }
   },
@@ -102,8 +103,7 @@ export const nodeFileSystem: FileSystem = {
   link: (from, to) => asyncFiles().link(from, to),
   remove: (path) => asyncFiles().unlink(path),
   async syncDirectory(path) {
-    // Windows cannot sync a directory; its file system journal makes names durable.
-    if (process.platform === 'win32') return;
+    if (!canSyncDirectories()) return;
     const directory = await asyncFiles().open(path, constants.O_RDONLY);
     await directory.sync().finally(() => directory.close());
   },
