@@ -4,7 +4,7 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 export type LinkError =
   /** The named option or argument, such as `peers.north` or `limits.silenceMs`, is invalid. */
   | { readonly code: 'LINK_OPTION'; readonly option: string }
-  /** This version of Bun or Deno cannot make the TLS connections between banks. */
+  /** This version of Bun or Deno, or OpenSSL in FIPS mode, cannot make the TLS connections between banks. */
   | { readonly code: 'LINK_RUNTIME'; readonly runtime: string; readonly version: string }
   /** The port cannot be opened. */
   | { readonly code: 'LINK_LISTEN'; readonly address: string }

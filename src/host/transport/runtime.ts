@@ -1,3 +1,5 @@
+import { getFips } from 'node:crypto';
+import { generateCertificate } from './certificate.js';
 import { linkError } from './link-error.js';
 
 /**
@@ -19,5 +21,19 @@ export function expectTlsRuntime(versions: NodeJS.Dict<string> = process.version
         { code: 'LINK_RUNTIME', runtime, version },
         `${runtime} ${version} cannot make the TLS connections between banks. Use Node.js, or ${runtime} ${first} or later.`,
       );
+  }
+  if (getFips()) expectEd25519(versions.openssl ?? 'unknown');
+}
+
+/** Refuses a FIPS provider that lacks Ed25519, as that of RHEL 9 does. */
+function expectEd25519(version: string): void {
+  try {
+    generateCertificate();
+  } catch (cause) {
+    const message = [
+      `OpenSSL ${version} is in FIPS mode and refuses Ed25519, which the TLS connections between banks need.`,
+      'Run the node outside FIPS mode, or with a FIPS provider that has Ed25519.',
+    ].join(' ');
+    throw linkError({ code: 'LINK_RUNTIME', runtime: 'OpenSSL', version }, message, cause);
   }
 }
