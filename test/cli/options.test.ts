@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import {
   assignments,
   commandLine,
@@ -10,6 +10,7 @@ import {
   wholeNumber,
 } from '../../src/cli/options.js';
 import { anyText } from '../any-text.js';
+import { imitatePlatform } from '../platform.js';
 
 describe('a whole number', () => {
   it.each([
@@ -87,7 +88,26 @@ describe('names, choices and assignments', () => {
   });
 });
 
-describe('a command to paste', () => {
+describe('a command to paste on Windows', () => {
+  it.each([
+    ['examples/bank-01.csv', 'examples/bank-01.csv'],
+    ['0.5%', '0.5%'],
+    ['in\\a.csv', '"in\\a.csv"'],
+    ['id,day', '"id,day"'],
+    ["Zoë's 50% & more!.csv", `"Zoë's 50% & more!.csv"`],
+    ['\\\\server\\c$\\a.csv', '"\\\\server\\c$\\a.csv"'],
+    ['my results\\', '"my results\\\\"'],
+    ['$HOME `a`', '"`$HOME ``a``"'],
+    ['a\u202fb', '"a$([char]::ConvertFromUtf32(8239))b"'],
+  ])('writes %j as %s', (word, quoted) => {
+    imitatePlatform('win32');
+    expect(shellQuoted(word)).toBe(quoted);
+  });
+});
+
+describe('a command to paste into a POSIX shell', () => {
+  beforeEach(() => imitatePlatform('linux'));
+
   it('leaves plain words alone and quotes the rest', () => {
     expect(shellQuoted('examples/bank-01.csv')).toBe('examples/bank-01.csv');
     expect(shellQuoted("it's; rm -rf $HOME")).toBe(`'it'\\''s; rm -rf $HOME'`);

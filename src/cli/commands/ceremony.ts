@@ -17,6 +17,7 @@ import { cacheDevelopmentZkey } from '../../zk/prover/development-zkey.js';
 import { addUnlockOptions, withKeystore } from '../keystore.js';
 import { type JsonFlag, printFacts, printLines, warn, withJsonFailure } from '../output.js';
 import { progressOn } from '../progress.js';
+import { inputFiles } from '../wildcard.js';
 
 const banksOf = (files: readonly string[]) => files.map((file) => readSetupFile(file, ['keys']).keys);
 
@@ -33,7 +34,7 @@ export function define(command: Command): void {
       .option('--json', 'print the state of the ceremony as JSON');
 
   subcommand('start', 'Start a ceremony for the given banks.')
-    .argument('<keys...>', 'the public-key files of all banks')
+    .argument('<keys...>', 'the public-key files of all banks', inputFiles)
     .requiredOption(
       '--beacon-source <text>',
       'describes the future public random values that will close the two phases',
@@ -61,7 +62,7 @@ export function define(command: Command): void {
   });
 
   subcommand('verify', 'Verify every step so far.')
-    .argument('<keys...>', 'your own copies of all banks’ public-key files')
+    .argument('<keys...>', 'your own copies of all banks’ public-key files', inputFiles)
     .action((folder: string, files: string[], flags: JsonFlag) =>
       run(folder, flags, (options) => verifyCeremony(options, banksOf(files))),
     );

@@ -29,6 +29,7 @@ import { expectFile, writeFile } from '../../system/output.js';
 import { type JsonFlag, printPage, withJsonFailure } from '../output.js';
 import { type Progress, progressOn } from '../progress.js';
 import { SETTINGS } from '../settings.js';
+import { inputFiles } from '../wildcard.js';
 
 interface ManifestFlags extends Settings, JsonFlag {
   readonly schema?: string;
@@ -56,7 +57,7 @@ const proposalOptions = (): Option[] => [
  * signatures.
  */
 export function define(command: Command): void {
-  command.argument('<file...>', 'public-key files, a proposal, reveals and signatures');
+  command.argument('<file...>', 'public-key files, a proposal, reveals and signatures', inputFiles);
   for (const option of proposalOptions()) command.addOption(option);
   command
     .option('--out <manifest.json>', 'where to write the manifest', 'manifest.json')

@@ -11,6 +11,7 @@ import { jsonText } from '../../system/json-file.js';
 import { expectNew, PUBLIC_FILE, writeNewFiles } from '../../system/output.js';
 import { names, wholeNumber } from '../options.js';
 import { type JsonFlag, printLines } from '../output.js';
+import { inputFiles } from '../wildcard.js';
 
 /** `concordat schema`: writes a first schema file, inferred from samples or ready-made. */
 export function define(command: Command): void {
@@ -21,7 +22,7 @@ export function define(command: Command): void {
       .option('--out <schema.json>', 'write the schema to this new file (default: print it)')
       .option('--json', 'print the schema even with --out');
   add('infer', 'Infer a schema. It cannot be used until you answer its questions.')
-    .argument('<file...>', 'one sample for each bank, from any kind of source')
+    .argument('<file...>', 'one sample for each bank, from any kind of source', inputFiles)
     .option('--key <column,…>', 'the columns that identify a row (default: propose some)', names)
     .option('--name <name>', 'name of the schema', 'records')
     .option(
