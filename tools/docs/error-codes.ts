@@ -21,9 +21,9 @@ const NOT_CODES = [
 
 /** Returns the text of every TypeScript file in `src`, by its path. It omits the generated list, which would keep removed codes alive. */
 export function readSources(): Map<string, string> {
-  const paths = readdirSync('src', { recursive: true, encoding: 'utf8' }).filter(
-    (path) => path.endsWith('.ts') && `src/${path}` !== CODES_FILE,
-  );
+  const paths = readdirSync('src', { recursive: true, encoding: 'utf8' })
+    .map((path) => path.replaceAll('\\', '/'))
+    .filter((path) => path.endsWith('.ts') && `src/${path}` !== CODES_FILE);
   return new Map(paths.sort().map((path) => [`src/${path}`, readFileSync(`src/${path}`, 'utf8')]));
 }
 

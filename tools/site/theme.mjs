@@ -22,7 +22,8 @@ export function load(app) {
     Renderer.EVENT_BEGIN,
     ({ project, outputDirectory }) => {
       for (const document of project.documents) {
-        const entry = listed.find(({ name }) => name === document.name);
+        // On Windows, TypeDoc's names have backslashes.
+        const entry = listed.find(({ name }) => name === document.name.replaceAll('\\', '/'));
         if (entry) entry.document = Object.assign(document, { name: entry.title });
         else logger.warn(`${document.name}.md is in neither docs/contents.md nor docs/auditors.md`);
       }
