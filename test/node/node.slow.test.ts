@@ -13,6 +13,7 @@ import { ConfigurationHistory } from '../../src/protocol/seal/configuration-hist
 import type { SealedOutput } from '../../src/protocol/wire/effects.js';
 import { type LogEntry, logEntryCodec } from '../../src/protocol/wire/write-ahead-log.js';
 import { Disk, systemError } from '../host/storage/disk.js';
+import { expectMode } from '../platform.js';
 import { consortium, type Fixture, type Packet, sampleDataset } from '../protocol/fixtures/network.js';
 import { signedIn } from '../protocol/fixtures/signed.js';
 import { CalledNode } from './called-node.js';
@@ -75,9 +76,8 @@ describe('nodes with files', () => {
       sizes.push((await stat(join(folder, 'bank-0', 'log'))).size);
     }
     expect(Math.max(...sizes)).toBeLessThan(1.5 * Math.min(...sizes));
-    for (const name of ['log', 'history', 'lock'])
-      expect((await stat(join(folder, 'bank-0', name))).mode & 0o777, name).toBe(0o600);
-    expect((await stat(join(folder, 'bank-0'))).mode & 0o777).toBe(0o700);
+    for (const name of ['log', 'history', 'lock']) expectMode(join(folder, 'bank-0', name), 0o600);
+    expectMode(join(folder, 'bank-0'), 0o700);
     // Twice at once is refused; after the end of one, not.
     const { manifest, secrets, suite } = fixture;
     const second = {

@@ -1,5 +1,5 @@
 import { existsSync, statSync } from 'node:fs';
-import { dirname, join, normalize } from 'node:path';
+import { join, posix } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { ROOT } from '../cli/built.js';
 import { blocksOf, markdownFiles, textOf } from './documents.js';
@@ -27,7 +27,7 @@ function anchors(markdown: string): Set<string> {
 function broken(file: string, link: string): string | null {
   if (/^https?:/.test(link)) return null;
   const [path = '', anchor] = link.split('#');
-  const target = path === '' ? file : normalize(join(dirname(file), path));
+  const target = path === '' ? file : posix.join(posix.dirname(file), path);
   if (!existsSync(join(ROOT, target))) return `${file}: ${link}: there is no ${target}`;
   if (anchor === undefined) return null;
   const isDocument = target.endsWith('.md') && statSync(join(ROOT, target)).isFile();
@@ -53,7 +53,7 @@ describe('the documentation', () => {
     const reached = new Set(
       markdownFiles().flatMap((file) =>
         [...prose(textOf(file)).matchAll(/\]\(([^)\s#]+\.md)/g)].map(([, path]) =>
-          normalize(join(dirname(file), path!)),
+          posix.join(posix.dirname(file), path!),
         ),
       ),
     );

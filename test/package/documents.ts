@@ -1,13 +1,13 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, sep } from 'node:path';
 import { ROOT } from '../cli/built.js';
 
 /** Every Markdown file for people, relative to the project's directory. */
 export function markdownFiles(): string[] {
   const under = (folder: string): string[] =>
     readdirSync(join(ROOT, folder), { recursive: true })
-      .map((name) => join(folder, String(name)))
-      .filter((name) => name.endsWith('.md') && !name.startsWith(join('docs', 'api')));
+      .map((name) => `${folder}/${String(name).replaceAll(sep, '/')}`)
+      .filter((name) => name.endsWith('.md') && !name.startsWith('docs/api'));
   return ['README.md', 'CONTRIBUTING.md', ...under('docs'), ...under('examples')].sort();
 }
 
@@ -52,7 +52,7 @@ export interface Snippet {
 /** Every TypeScript file of `src`. */
 const sources = (): string[] =>
   readdirSync(join(ROOT, 'src'), { recursive: true })
-    .map((name) => join('src', String(name)))
+    .map((name) => `src/${String(name).replaceAll(sep, '/')}`)
     .filter((name) => name.endsWith('.ts'))
     .sort();
 

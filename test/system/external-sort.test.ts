@@ -5,6 +5,7 @@ import { utf8 } from '../../src/crypto/encoding/bytes.js';
 import { sortTexts } from '../../src/system/external-sort.js';
 import { anyText } from '../any-text.js';
 import { Folder } from '../cli/folder.js';
+import { LACKS_DELETION_OF_OPEN_FILES } from '../platform.js';
 
 function useTemporaryFolder(path: string): void {
   for (const name of ['TMPDIR', 'TEMP']) vi.stubEnv(name, path);
@@ -51,8 +52,9 @@ describe('sortTexts', () => {
     texts.push(`${'5'.repeat(200_000)}\n`);
     const sorted = sortTexts(keyed(texts), 150_000);
     const first = sorted.next().value;
-    expect(readdirSync(folder.path)).toEqual([]);
+    if (!LACKS_DELETION_OF_OPEN_FILES) expect(readdirSync(folder.path)).toEqual([]);
     const pieces = [first, ...sorted];
+    expect(readdirSync(folder.path)).toEqual([]);
     expect(joined(pieces)).toBe(joined(texts.toSorted()));
     expect(pieces.length).toBeGreaterThan(5);
     expect(pieces.filter((piece) => !piece.endsWith('\n'))).toEqual([]);

@@ -1,13 +1,14 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import * as files from '../../src/system/files.js';
 import { expectPermissions } from '../../src/system/input.js';
+import { LACKS_MODES } from '../platform.js';
 
 afterEach(() => {
   vi.restoreAllMocks();
   vi.unstubAllEnvs();
 });
 
-describe.skipIf(process.platform === 'win32')('a secret of a node that is not root', () => {
+describe.skipIf(LACKS_MODES)('a secret of a node that is not root', () => {
   const checkOf = (uid: number, mode: number) => () => {
     vi.spyOn(process as Required<typeof process>, 'geteuid').mockReturnValue(1000);
     vi.spyOn(files, 'statSync').mockReturnValue({ uid, mode } as never);

@@ -5,6 +5,7 @@ import { text } from 'node:stream/consumers';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { build, ROOT } from '../cli/built.js';
 import { textOf } from '../package/documents.js';
+import { LACKS_SIGNALS } from '../platform.js';
 
 beforeAll(() => build());
 
@@ -23,7 +24,7 @@ const SIGNALLER = `
     for (const signal of ['SIGUSR1', 'SIGUSR2']) process.kill(process.pid, signal);
   }, 5);`;
 
-describe.skipIf(process.platform === 'win32')('a signal from log rotation', () => {
+describe.skipIf(LACKS_SIGNALS)('a signal from log rotation', () => {
   it.for([
     'cli/main.js',
     'node/temporal/job-process.js',

@@ -6,6 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { ROOT } from '../cli/built.js';
 
 import { textOf } from '../package/documents.js';
+import { LACKS_POSIX_SHELL } from '../platform.js';
 
 /** Runs `.ci/nightly` with an `npm` that only prints how it was called, and returns the lines of its output. */
 function nightly(argument: string, variables: Record<string, string> = {}): string[] {
@@ -18,8 +19,7 @@ function nightly(argument: string, variables: Record<string, string> = {}): stri
   return execFileSync(join(ROOT, '.ci/nightly'), [argument], { env, encoding: 'utf8' }).split('\n');
 }
 
-// Windows lacks Bash.
-describe.skipIf(process.platform === 'win32')('the nightly run', () => {
+describe.skipIf(LACKS_POSIX_SHELL)('the nightly run', () => {
   it('has a part for the fast tests without their cache', () => {
     // The workflow makes a job of each listed part.
     expect(nightly('--list')).toContain('uncached-tests');

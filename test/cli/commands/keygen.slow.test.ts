@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { PassThrough } from 'node:stream';
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { askHidden } from '../../../src/cli/secret-input.js';
@@ -7,6 +7,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { deriveSecrets, generateMnemonic, publicKeys } from '../../../src/crypto/keys/keys.js';
 import { decryptKeystore } from '../../../src/crypto/keys/keystore.js';
 import { writeNewFiles } from '../../../src/system/output.js';
+import { expectMode } from '../../platform.js';
 import { build, concordat as inProcess, spawned } from '../built.js';
 import { Folder } from '../folder.js';
 
@@ -33,8 +34,7 @@ describe('the built `concordat keygen`', () => {
     const ran = spawned(folder.path, 'keygen', '--id', 'bank-a', '--words', '24');
     expect(ran).toMatchObject({ code: 0, stderr: expect.stringContaining('no terminal') });
     expect(readdirSync(folder.path).sort()).toEqual(['bank-a.keystore.json', 'bank-a.pub.json', 'shares']);
-    if (process.platform !== 'win32')
-      expect(statSync(folder.at('bank-a.keystore.json')).mode & 0o777).toBe(0o600);
+    expectMode(folder.at('bank-a.keystore.json'), 0o600);
     expect(folder.json('bank-a.keystore.json')).toMatchObject({
       crypto: { kdf: { params: { n: 2 ** 18 } } },
       version: 4,

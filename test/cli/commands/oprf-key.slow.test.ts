@@ -1,4 +1,4 @@
-import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { openKeystore } from '../../../src/cli/keystore.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
@@ -8,6 +8,7 @@ import { eraseShare, readShare, shareFile, writeShare } from '../../../src/node/
 import { readManifestFile } from '../../../src/node/service/reconfiguration.js';
 import { alterShare, signDealing } from '../../formats/forgeries.js';
 import { blocksOf, textOf } from '../../package/documents.js';
+import { expectMode, LACKS_MODES } from '../../platform.js';
 import { concordat, refusal } from '../built.js';
 import { Folder } from '../folder.js';
 import { banks, password, schema } from './setup-fixture.js';
@@ -88,8 +89,8 @@ describe('the setup in the guide', () => {
     expect(named('', 'shares')).toHaveLength(4);
     expect(readFileSync(file, 'utf8')).not.toContain(toHex(read()));
     expect(() => read(other)).toThrow('another keystore');
-    if (process.platform !== 'win32') {
-      expect(statSync(shareFile(created.at('shares'), terms, 'bank-a')).mode & 0o777).toBe(0o600);
+    if (!LACKS_MODES) {
+      expectMode(shareFile(created.at('shares'), terms, 'bank-a'), 0o600);
       chmodSync(file, 0o644);
       expect(read).toThrow('others have access');
     }

@@ -1,11 +1,12 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, renameSync, rmSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { build, concordat, refusal } from '../../cli/built.js';
 import { freeAddresses, PASSWORD, World } from '../../node/service/world.js';
 import { blocksOf, textOf } from '../../package/documents.js';
+import { expectMode } from '../../platform.js';
 import { BUNDLED_CLI } from '../../runner/bundled-cli.js';
 import { createTokens, hasSoftHsm, MODULE, PIN } from './softhsm.js';
 
@@ -163,7 +164,7 @@ describe.skipIf(!hasSoftHsm)('a private consortium in which north has a token', 
     await must(ENROL);
     expect(world.text('north.backup.json')).toBe(backup);
     expect(world.json('north/north.keystore.json').format).toBe('concordat-token-keystore');
-    expect(statSync(world.at('north/north.keystore.json')).mode & 0o077).toBe(0);
+    expectMode(world.at('north/north.keystore.json'), 0, 0o077);
     await must(CHECK);
   });
 

@@ -2,6 +2,7 @@ import { chmodSync } from 'node:fs';
 import { afterAll, expect, it } from 'vitest';
 import { readTokenKeystore } from '../../../src/host/pkcs11/token-keystore.js';
 import { Folder } from '../../cli/folder.js';
+import { LACKS_MODES } from '../../platform.js';
 
 const folder = new Folder();
 afterAll(() => folder.remove());
@@ -26,12 +27,9 @@ it.each([{ module: 'vendor.so' }, { version: '1' }, { wrapped: '0' }, { pin: '12
     expect(() => read({ ...KEYSTORE, ...change })).toThrow(`"${Object.keys(change)[0]}" is damaged`),
 );
 
-it.skipIf(process.platform === 'win32')(
-  'names no library that another user could have chosen or changed',
-  () => {
-    expect(() => read(KEYSTORE, 0o660)).toThrow('its mode is 660');
-    const open = folder.write('open.so', '');
-    chmodSync(open, 0o666);
-    expect(() => read({ ...KEYSTORE, module: open })).toThrow('anybody may change it');
-  },
-);
+it.skipIf(LACKS_MODES)('names no library that another user could have chosen or changed', () => {
+  expect(() => read(KEYSTORE, 0o660)).toThrow('its mode is 660');
+  const open = folder.write('open.so', '');
+  chmodSync(open, 0o666);
+  expect(() => read({ ...KEYSTORE, module: open })).toThrow('anybody may change it');
+});

@@ -18,6 +18,7 @@ import { expectBaseStore, isMarkedDamaged, openBaseStore } from '../../../src/ho
 import { build, ROOT } from '../../cli/built.js';
 import { PRIVATE, range, SHARED, Table, transfer } from '../../data/base/base-fixture.js';
 import { CHANGE_RECORD, damageBases, FIRST_BLOCK } from '../../node/storage/damage-bases.js';
+import { expectMode } from '../../platform.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'concordat-bases-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -45,7 +46,7 @@ describe('bases on disk', () => {
     for (const table of expected) table.with(reopened.get(table.base.summary.root)).check();
     expected[2]!.with(reopened.latest);
     reopened.close();
-    if (process.platform !== 'win32') expect(statSync(path).mode & 0o777).toBe(0o600);
+    expectMode(path, 0o600);
   });
 
   it('show a reader its own base while they are written, or fail once it is pruned', () => {

@@ -1,3 +1,4 @@
+import { sep } from 'node:path';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import type { WireRecordFormat } from '../../../src/data/oprf/wire-record.js';
 import type { StoredBases } from '../../../src/host/storage/base-store.js';
@@ -12,6 +13,9 @@ interface Content {
   /** As it is on stable storage. */
   durable: Uint8Array;
 }
+
+/** Spells a path as tests do, since Windows accepts both separators. */
+const nameOf = (path: string): string => path.replaceAll(sep, '/');
 
 /** An error as Node throws it. */
 export function systemError(code: string): Error {
@@ -38,11 +42,11 @@ export class Disk implements FileSystem {
   async open(path: string, how: 'existing' | 'empty'): Promise<OpenFile> {
     if (how === 'empty') {
       this.#step('create', path);
-      const old = this.#names.get(path);
+      const old = this.#names.get(nameOf(path));
       if (old) old.bytes = new Uint8Array(0);
-      else this.#names.set(path, { bytes: new Uint8Array(0), durable: new Uint8Array(0) });
+      else this.#names.set(nameOf(path), { bytes: new Uint8Array(0), durable: new Uint8Array(0) });
     }
-    const content = this.#names.get(path);
+    const content = this.#names.get(nameOf(path));
     if (!content) throw systemError('ENOENT');
     return {
       size: async () => content.bytes.length,
@@ -72,26 +76,26 @@ export class Disk implements FileSystem {
   }
 
   async exists(path: string): Promise<boolean> {
-    return this.#names.has(path);
+    return this.#names.has(nameOf(path));
   }
 
   async rename(from: string, to: string): Promise<void> {
     this.#step('rename', to);
-    const content = this.#names.get(from);
+    const content = this.#names.get(nameOf(from));
     if (!content) throw systemError('ENOENT');
-    this.#names.delete(from);
-    this.#names.set(to, content);
+    this.#names.delete(nameOf(from));
+    this.#names.set(nameOf(to), content);
   }
 
   async link(from: string, to: string): Promise<void> {
-    if (this.#names.has(to)) throw systemError('EEXIST');
+    if (this.#names.has(nameOf(to))) throw systemError('EEXIST');
     this.#step('link', to);
-    this.#names.set(to, this.#names.get(from)!);
+    this.#names.set(nameOf(to), this.#names.get(nameOf(from))!);
   }
 
   async remove(path: string): Promise<void> {
     this.#step('remove', path);
-    if (!this.#names.delete(path)) throw systemError('ENOENT');
+    if (!this.#names.delete(nameOf(path))) throw systemError('ENOENT');
   }
 
   async syncDirectory(path: string): Promise<void> {
@@ -106,12 +110,12 @@ export class Disk implements FileSystem {
 
   /** What a file has; a test may put something else there. */
   content(path: string): Uint8Array {
-    return this.#names.get(path)!.bytes;
+    return this.#names.get(nameOf(path))!.bytes;
   }
 
   put(path: string, bytes: Uint8Array): void {
-    this.#names.set(path, { bytes, durable: bytes });
-    this.#durableNames.set(path, this.#names.get(path)!);
+    this.#names.set(nameOf(path), { bytes, durable: bytes });
+    this.#durableNames.set(nameOf(path), this.#names.get(nameOf(path))!);
   }
 
   /** The machine stops. What was not durable is there, is not, or is there in part, as `kept` says of each file. */
@@ -125,6 +129,6 @@ export class Disk implements FileSystem {
 
   #step(operation: string, path: string): number | undefined {
     this.operations++;
-    return this.fault(operation, path, this.operations);
+    return this.fault(operation, nameOf(path), this.operations);
   }
 }

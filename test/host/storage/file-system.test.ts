@@ -21,7 +21,7 @@ describe('a directory', () => {
     const sync = vi.spyOn(nodeFileSystem, 'syncDirectory');
     await nodeFileSystem.makeDirectory(join(root, 'a', 'b', 'c'));
     const synced = sync.mock.calls.map(([path]) => relative(root, path));
-    expect(synced.slice(0, 3)).toEqual(['a/b', 'a', '']);
+    expect(synced.slice(0, 3)).toEqual([join('a', 'b'), 'a', '']);
     expect(await nodeFileSystem.exists(join(root, 'a', 'b', 'c'))).toBe(true);
   });
 

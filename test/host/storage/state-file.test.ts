@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { u53 } from '../../../src/crypto/encoding/encoding.js';
 import { StateFile, withStateFile } from '../../../src/host/storage/state-file.js';
 import { Folder } from '../../cli/folder.js';
+import { expectMode, LACKS_DELETION_OF_OPEN_FILES } from '../../platform.js';
 
 /** Returns more than SQLite's cache holds, so that an unfinished write reaches the file. */
 const large = (byte: number) => Array.from({ length: 20 }, () => new Uint8Array(2 ** 20).fill(byte));
@@ -25,7 +26,7 @@ it('is created by the first write, for its owner only, and can be read while it 
     state.set('number', u53, number);
     expect(numberIn(folder.path)).toBe(number);
   }
-  for (const name of readdirSync(folder.path)) expect(statSync(folder.at(name)).mode & 0o077).toBe(0);
+  for (const name of readdirSync(folder.path)) expectMode(folder.at(name), 0, 0o077);
 });
 
 it('keeps nothing of a transaction that a crash or a full disk interrupts', () => {
@@ -61,6 +62,7 @@ it.each([
   state.close();
   damage();
   expect(() => [...state.pieces('text')]).toThrow('node.sqlite: it is truncated or damaged; remove it');
+  if (LACKS_DELETION_OF_OPEN_FILES) state.close();
   rmSync(state.path);
   state.set('number', u53, 1);
   expect(numberIn(folder.path)).toBe(1);

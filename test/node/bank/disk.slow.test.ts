@@ -4,6 +4,7 @@ import { manifestDocument } from '../../../src/consortium/manifest/documents.js'
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { ResultWriter } from '../../../src/node/reconciliation/result-writer.js';
 import { ledgerAt } from '../../cli/commands/breaks-fixture.js';
+import { expectMode } from '../../platform.js';
 import { bankFiles } from '../../report/files/bank-files.js';
 import { BANKS, founded, freeAddresses, KEYS, until } from '../service/world.js';
 import { EmbeddedWorld } from './embedded-world.js';
@@ -87,7 +88,7 @@ it('an unchanged epoch with 1,000 open breaks keeps at most 10 kB, and pruning k
     const served = await (await fetch(`http://${listen}/epochs/4/${name}`, { headers })).text();
     expect(served === [...files.get(name)!].join(''), name).toBe(true);
   }
-  expect(statSync(world.at('a/state/breaks/node.sqlite')).mode & 0o077).toBe(0);
+  expectMode(world.at('a/state/breaks/node.sqlite'), 0, 0o077);
 
   await world.closeAll();
   rmSync(world.at('a/results/observations'), { recursive: true });

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, rmSync, statSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { inspect, promisify } from 'node:util';
@@ -23,6 +23,7 @@ import { verifyReceipt, verifySeal } from '../../../src/verify.js';
 import { createConsortium, keysFrom } from '../../../src/virtual/consortium.js';
 import { Random } from '../../../src/virtual/random.js';
 import { build, ROOT } from '../../cli/built.js';
+import { expectMode } from '../../platform.js';
 import { COUNTING_MACHINE } from '../service/ledger-api.js';
 import { BANKS, founded, freeAddresses, KEYS, MANIFEST, PASSWORD, suite, until } from '../service/world.js';
 import { EmbeddedWorld, ROWS, schema } from './embedded-world.js';
@@ -81,7 +82,7 @@ describe('an embedded bank', () => {
     expect((await verifySeal(result!.manifest, result!.seal)).inputs).toEqual(BANKS);
     const { epoch, run } = records.mock.lastCall![0];
     expect([epoch, run.getTime() % 60_000, run.getTime() >= minute]).toEqual([0, 0, true]);
-    expect(statSync(world.at('a/results/000000')).mode & 0o007).toBe(0);
+    expectMode(world.at('a/results/000000'), 0, 0o007);
 
     const bank = world.bank('a');
     const claimOf = async (k: number, absent = false) =>

@@ -1,25 +1,35 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
+import { afterEach, beforeEach, expect, it } from 'vitest';
 import { StateFile, withStateFile } from '../../../src/host/storage/state-file.js';
 import { LineHistory } from '../../../src/node/ledger/line-history.js';
 import { Folder } from '../../cli/folder.js';
 
 let folder: Folder;
-const history = () => new LineHistory(folder.path);
+let latest: LineHistory | undefined;
+/** Returns a history that has read nothing yet, and closes the one before it. */
+function history(): LineHistory {
+  latest?.close();
+  latest = new LineHistory(folder.path);
+  return latest;
+}
 /** Reads the file as the history does, which tolerates damage to single versions. */
 class UncheckedFile extends StateFile {
   protected override checksWhole = false;
 }
 function versions(): string[] {
   const file = new UncheckedFile(folder.path);
-  onTestFinished(() => file.close());
-  return file.names();
+  const names = file.names();
+  file.close();
+  return names;
 }
 beforeEach(() => {
   folder = new Folder();
   history().write(0, null, [...'aabc']);
 });
-afterEach(() => folder.remove());
+afterEach(() => {
+  latest?.close();
+  folder.remove();
+});
 
 it('writes nothing for the same lines in another order, and only the changes otherwise', () => {
   expect(history().write(1, 0, [...'caba']).changedIn).toBe(0);

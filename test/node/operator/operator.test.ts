@@ -1,5 +1,5 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
-import { chmodSync, cpSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, cpSync, rmSync, utimesSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { Readable } from 'node:stream';
 import { register } from 'prom-client';
@@ -11,6 +11,7 @@ import { serveOperator } from '../../../src/node/operator/server.js';
 import { describePendingChange } from '../../../src/node/service/pending-change.js';
 import { writeEvidenceFile } from '../../../src/node/storage/evidence-file.js';
 import { replicationRoutes } from '../../../src/replication/node/replication-api.js';
+import { expectMode, LACKS_MODES } from '../../platform.js';
 import { HOSTILE, served, TOKEN } from './served.js';
 
 const NativeResponse = globalThis.Response;
@@ -196,10 +197,10 @@ describe('a node over HTTP', () => {
   it('makes a token for its owner alone, and takes no short or public one', () => {
     const file = bank.folder.at('token');
     expect(readToken(file)).toBe(readToken(file));
-    expect(statSync(file).mode & 0o777).toBe(0o600);
+    expectMode(file, 0o600);
     expect(() => readToken(bank.folder.write('token', 'short'))).toThrow(/32 or more/);
     chmodSync(bank.folder.write('token', TOKEN), 0o644);
-    expect(() => readToken(file)).toThrow(/other users/);
+    if (!LACKS_MODES) expect(() => readToken(file)).toThrow(/other users/);
   });
 });
 
@@ -213,6 +214,8 @@ describe('the view', () => {
   ])('flags a long, damaged or differing %s (%#)', async (name, text, expected) => {
     cpSync(bank.folder.at('000000'), bank.folder.at('000001'), { recursive: true });
     bank.folder.write(`000001/${name}`, text);
+    // The page caches an epoch by the time of its seal, which a copy keeps on Windows.
+    utimesSync(bank.folder.at('000001/seal.json'), new Date(), new Date());
     expect(await view()).toContain(expected);
     expect(await view()).not.toContain('<img');
   });

@@ -1,6 +1,6 @@
 // The reconcile function of `concordat node`, which a module exports, among four real processes.
 
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -11,6 +11,7 @@ import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { formatProblem } from '../../../src/node/service/config.js';
 import { verifySeal } from '../../../src/verify.js';
 import { build } from '../../cli/built.js';
+import { expectMode } from '../../platform.js';
 import { NodeProcesses } from './node-processes.js';
 import { BANKS, founded, KEYS, until } from './world.js';
 
@@ -154,7 +155,7 @@ it('seals the next epoch whatever the function does in its process, and tells ev
   expect(isRunning(callsAt('a')[0]!)).toBe(false);
   expect(world.text('b/state/function-errors.txt')).toContain('its process ended with 3');
   expect(world.text('c/state/function-errors.txt')).toContain('confidential undefined');
-  expect(statSync(world.at('c/state/function-errors.txt')).mode & 0o077).toBe(0);
+  expectMode(world.at('c/state/function-errors.txt'), 0, 0o077);
 });
 
 it('refuses to start without the function that the manifest names', async () => {

@@ -1,4 +1,4 @@
-import { readdirSync, statSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { OprfElementCache } from '../../../src/data/oprf/element-cache.js';
@@ -15,6 +15,7 @@ import { OprfParticipant } from '../../../src/protocol/oprf/participant.js';
 import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
 import { type Consortium, createConsortium, keysFrom } from '../../../src/virtual/consortium.js';
 import { Random } from '../../../src/virtual/random.js';
+import { expectMode } from '../../platform.js';
 import { wholeClaims } from '../oprf/harness.js';
 import { BANKS, KEYS, MANIFEST, suite, until, World } from './world.js';
 
@@ -122,7 +123,7 @@ describe('nodes under the private profile', () => {
       /concordat_oprf_key_version 2.*concordat_oprf_outputs_cached 2/s.test(await world.metricsOf('b')),
     );
     expect(readdirSync(world.at('a/shares'))).toHaveLength(1);
-    expect(statSync(world.at('a/state/oprf/witnesses')).mode & 0o077).toBe(0);
+    expectMode(world.at('a/state/oprf/witnesses'), 0, 0o077);
 
     const token = 'a1'.repeat(32);
     const server = await serveOperator({

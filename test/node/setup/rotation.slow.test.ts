@@ -5,7 +5,6 @@ import {
   readdirSync,
   renameSync,
   rmSync,
-  statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
@@ -22,6 +21,7 @@ import { fingerprintOf } from '../../../src/node/setup/membership.js';
 import { reusedKeyProblem } from '../../../src/node/setup/rotation.js';
 import { build } from '../../cli/built.js';
 import { textOf } from '../../package/documents.js';
+import { expectMode } from '../../platform.js';
 import { BANKS, freeAddresses, newKeys, PASSWORD, suite, until } from '../service/world.js';
 import { expectedTable, OperatedWorld } from './operated-world.js';
 
@@ -86,7 +86,7 @@ describe('a rotation among four banks', { timeout: 300_000 }, () => {
     expect(await keysAt(world, 'a')).toEqual(ROTATED);
     expect((await keysAt(world, 'b')).files).toEqual(['b/b.keystore.json']);
     const keystore = readdirSync(world.at('a/successors')).find((name) => name.endsWith('.keystore.json'));
-    expect(statSync(world.at(`a/successors/${keystore}`)).mode & 0o777).toBe(0o600);
+    expectMode(world.at(`a/successors/${keystore}`), 0o600);
 
     await world.command(BACKUP);
     expect(JSON.parse(await world.command(`${VERIFY} --json`))).toMatchObject({ reconfigurations: [1] });
