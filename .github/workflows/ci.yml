@@ -65,7 +65,7 @@ jobs:
       # Everything else runs on the image's own Node.js. The script fetches the vectors and installs tools/ci-packages.
       - run: PATH="/usr/local/bin:$PATH" .ci/run --tests-only
 
-  # .ci/run needs Debian, so these jobs run only the example and fast tests.
+  # .ci/run needs Debian, so these jobs run none of the slow tests.
   macos:
     name: macOS
     runs-on: macos-latest
@@ -85,7 +85,7 @@ jobs:
   windows:
     name: Windows
     runs-on: windows-latest
-    timeout-minutes: 30
+    timeout-minutes: 45
     defaults:
       run: { shell: bash }
     steps:
@@ -95,5 +95,7 @@ jobs:
       - run: npm ci
       - run: npm start
       - run: node tools/vectors/fetch.mjs
-      # Tests of nodes, files and commands assume POSIX file modes, signals and named pipes.
-      - run: npm test -- test/{crypto,data,consortium,protocol,replication/core,sim}/ test/reconcile.test.ts
+      - run: npm test
+      - run: node tools/platforms/analyst-on-windows.mjs
+      - run: node tools/platforms/two-nodes.mjs
+      - run: npm run docs
