@@ -81,8 +81,9 @@ describe('the example of a whole life', () => {
     const { stdout, stderr } = await run('main.mjs', ...(await freeAddresses(5)));
 
     const blocks = blocksOf(textOf('docs/guides/change-a-service.md'));
-    expect(stderr).toMatch(/^(RECORDS_LEFT_OUT: .* west .*\n)+$/);
     expect(stdout).toBe(blocks.find(({ language }) => language === 'text')!.code);
+    // The restored bank reports the epochs that the others seal without it.
+    expect(stderr).toMatch(/^((RECORDS_LATE|RECORDS_LEFT_OUT): .*\n)+$/);
   });
 });
 
