@@ -1,0 +1,182 @@
+// Copies of a statement that differ in what no amount shows: their texts, and the balances of accounts without entries.
+import { afterAll, describe, expect, it } from 'vitest';
+import { parseSchema, reconcile } from '../../../../src/index.js';
+import { bankStatementSchema, defineDialect, openSource, readSource } from '../../../../src/sources/index.js';
+import { compare } from '../../../cli/commands/own-files.js';
+import { Folder } from '../../../cli/folder.js';
+
+const folder = new Folder();
+afterAll(() => folder.remove());
+
+/** A bank's file, and its dialect. */
+type Copy = string | readonly [text: string, dialect: object];
+
+function extensionOf(text: string): string {
+  if (text.startsWith('<')) return 'xml';
+  if (text.startsWith('01,')) return 'bai';
+  return text.startsWith(':20:') ? 'sta' : 'csv';
+}
+
+/** Returns the fields with a break, and what was not compared. The banks are called a, b and so on. */
+async function verdictOn(definition: object, ...copies: Copy[]) {
+  const schema = parseSchema(definition);
+  const datasets = [];
+  for (const [i, copy] of copies.entries()) {
+    const [text, dialect] = typeof copy === 'string' ? [copy, {}] : copy;
+    const bank = 'abcdef'[i]!;
+    const path = folder.write(`${bank}.${extensionOf(text)}`, text);
+    const source = await openSource(path, { dialect: defineDialect(dialect) });
+    datasets.push([bank, (await readSource(schema, source)).dataset] as const);
+  }
+
+  const { breaks, notCompared } = await reconcile({ schema, datasets: Object.fromEntries(datasets) });
+  return {
+    fields: breaks.map(({ field }) => field).sort(),
+    doubts: notCompared.map(({ bank, keys, cause }) => `${bank} ${keys} ${cause}`),
+  };
+}
+
+const mt940 = (account: string, opening: string, closing: string, entry = '', day = 4): string =>
+  `:20:S\n:25:${account}\n:28C:${day}\n:60F:${opening[0]}300303EUR${opening.slice(1)},\n${entry}:62F:${closing[0]}30030${day}EUR${closing.slice(1)},\n-\n`;
+const busy = (rest = 'NONREF//B1'): string => mt940('111', 'C100', 'C40', `:61:3003040304D60,NTRF${rest}\n`);
+const quiet = (balance = 'C940', account = '222', day = 4): string =>
+  mt940(account, balance, balance, '', day);
+
+const money = (amount: number, side = 'CRDT'): string =>
+  `<Amt Ccy="EUR">${amount}</Amt><CdtDbtInd>${side}</CdtDbtInd>`;
+const balance = (code: string, amount: number): string =>
+  `<Bal><Tp><CdOrPrtry><Cd>${code}</Cd></CdOrPrtry></Tp>${money(amount)}</Bal>`;
+const statement = (account: string, opening: number, closing: number, entry = ''): string =>
+  `<Stmt><Acct><Id><IBAN>${account}</IBAN></Id></Acct>${balance('OPBD', opening)}${balance('CLBD', closing)}${entry}</Stmt>`;
+
+/** Returns the entry of {@link busy} as camt.053, with these details of its transaction, followed by other statements. */
+function camt(details: string, others = ''): string {
+  const entry = [
+    `<Ntry>${money(60, 'DBIT')}<Sts>BOOK</Sts><BookgDt><Dt>2030-03-04</Dt></BookgDt>`,
+    `<AcctSvcrRef>B1</AcctSvcrRef><NtryDtls><TxDtls>${details}</TxDtls></NtryDtls></Ntry>`,
+  ].join('');
+  const body = `<BkToCstmrStmt>${statement('111', 100, 40, entry)}${others}</BkToCstmrStmt>`;
+  return `<Document xmlns="urn:iso:std:iso:20022:tech:xsd:camt.053.001.02">${body}</Document>`;
+}
+
+describe('a copy that has lost its texts', () => {
+  const WHOLE = busy('INV-1//B1\n:86:Rent for March');
+
+  it.each([2, 3, 6])('has breaks among %i copies of an MT940', async (banks) => {
+    const { fields } = await verdictOn(bankStatementSchema('mt940'), busy(), ...Array(banks - 1).fill(WHOLE));
+    expect(fields).toEqual(['information', 'owner_reference']);
+  });
+
+  it.each([
+    ['<AddtlTxInf>Rent</AddtlTxInf>', ['information']],
+    ['<RmtInf><Strd><AddtlRmtInf>Rent</AddtlRmtInf></Strd></RmtInf>', ['information']],
+    ['<RmtInf><Ustrd>Rent</Ustrd></RmtInf>', ['information', 'remittance']],
+    ['<RltdPties><Cdtr><Nm>Rent</Nm></Cdtr></RltdPties>', ['creditor']],
+    ['<Refs><EndToEndId>Rent</EndToEndId></Refs>', ['owner_reference']],
+  ])('has a break in camt if it lacks or changes %s', async (details, expected) => {
+    const schema = bankStatementSchema('camt053');
+    for (const other of ['', details.replace('Rent', 'Salary')]) {
+      expect((await verdictOn(schema, camt(details), camt(other))).fields).toEqual(expected);
+    }
+    expect(await verdictOn(schema, camt(details), camt(details))).toEqual({ fields: [], doubts: [] });
+  });
+
+  it('agrees under the schema without texts', async () => {
+    expect((await verdictOn(bankStatementSchema('statement'), WHOLE, busy())).fields).toEqual([]);
+  });
+
+  it('still abstains under version 1 of the ready schema, which a consortium may have signed', async () => {
+    const current = bankStatementSchema('mt940');
+    const fields = Object.entries(current.fields as Record<string, { optional?: true }>).map(
+      ([name, field]) => [name, field.optional ? { ...field, empty: 'abstain' } : field],
+    );
+    const earlier = { ...current, version: 1, fields: Object.fromEntries(fields) };
+    expect(current.version).toBe(2);
+    expect((await verdictOn(earlier, WHOLE, busy())).fields).toEqual([]);
+  });
+});
+
+describe('an account without entries', () => {
+  const SCHEMA = bankStatementSchema('statement');
+  const USUAL = busy() + quiet();
+  const RICHER = busy() + quiet('C900940');
+  const BOTH = ['a 1 quiet-account', 'b 1 quiet-account'];
+
+  const mirrored = mt940('111', 'D100', 'D40', ':61:3003040304C60,NTRFNONREF//B1\n');
+  const NEGATE = { negate: ['amount', 'day_opening_balance'] };
+  const LEDGER = 'account,currency,booked,reference,amount\n111,EUR,2030-03-04,B1,-60\n';
+  const NO_BALANCE = { day_opening_balance: '' };
+
+  function bai2(cents: number): string {
+    const accounts = `03,111,EUR,010,10000,,/\n16,475,6000,,B1,,/\n49,16000,3/\n03,222,EUR,015,${cents},,/\n49,${cents},2/\n`;
+    const total = 16_000 + cents;
+    return `01,A,B,300305,0700,1,,,2/\n02,B,A,1,300304,,EUR,2/\n${accounts}98,${total},2,7/\n99,${total},1,9/\n`;
+  }
+
+  it.each<[string, Copy, string[]]>([
+    ['has another balance', RICHER, BOTH],
+    ['has another balance in camt', camt('', statement('222', 940.01, 940.01)), BOTH],
+    ['has another balance in BAI2', bai2(94_001), BOTH],
+    ['has the opposite sign after `negate`', [mirrored + quiet('C940'), NEGATE], BOTH],
+    ['lacks it', busy(), ['a 1 quiet-account']],
+    ['has a balance that jumps', USUAL + quiet('C1', '222', 5), ['a 1 quiet-account']],
+    ['selects a day', [RICHER, { where: ['booked = 2030-03-04'] }], BOTH],
+  ])('is listed if the other copy %s', async (_, other, doubts) => {
+    expect(await verdictOn(SCHEMA, USUAL, other)).toEqual({ fields: [], doubts });
+  });
+
+  it.each<[string, Copy]>([
+    ['is equal', USUAL],
+    ['has a statement for each day', USUAL + quiet('C940', '222', 5)],
+    ['is camt', camt('', statement('222', 940, 940))],
+    ['is BAI2', bai2(94_000)],
+    ['is mirrored', [mirrored + quiet('D940'), NEGATE]],
+    [
+      'spells it differently',
+      [busy() + quiet('C940', 'CH222'), { normalise: { account: [{ dropPrefix: 'CH' }] } }],
+    ],
+    ['is a ledger', [LEDGER, { constants: { ...NO_BALANCE, value_date: '', reversal: '' } }]],
+    ['accepts the loss', [RICHER, { constants: NO_BALANCE }]],
+    [
+      'has another one that a condition excludes',
+      [USUAL + quiet('C1', '333'), { where: ['account != 333'] }],
+    ],
+  ])('is not listed if the other copy %s', async (_, other) => {
+    expect(await verdictOn(SCHEMA, USUAL, other)).toEqual({ fields: [], doubts: [] });
+  });
+
+  it.each([3, 6])('is listed if one of %i copies has another balance', async (banks) => {
+    expect((await verdictOn(SCHEMA, RICHER, ...Array(banks - 1).fill(USUAL))).doubts).toHaveLength(banks);
+  });
+
+  it('may be missing under "abstain", but may not have another balance', async () => {
+    const schema = { ...SCHEMA, absence: 'abstain' };
+    expect((await verdictOn(schema, USUAL, busy())).doubts).toEqual([]);
+    expect((await verdictOn(schema, USUAL, RICHER)).doubts).toEqual(BOTH);
+  });
+
+  it('is not listed under a schema without balances', async () => {
+    const { day_opening_balance: _, ...fields } = SCHEMA.fields as Record<string, object>;
+    expect((await verdictOn({ ...SCHEMA, fields }, USUAL, RICHER)).doubts).toEqual([]);
+  });
+
+  it('is excluded by a condition on its column, even if no field reads that column', async () => {
+    const { account: _, ...fields } = SCHEMA.fields as Record<string, object>;
+    const schema = { ...SCHEMA, fields, key: (SCHEMA.key as string[]).slice(1) };
+    const selection = { where: ['account = 111'] };
+    expect((await verdictOn(schema, USUAL, RICHER)).doubts).toEqual(BOTH);
+    expect((await verdictOn(schema, [USUAL, selection], [RICHER, selection])).doubts).toEqual([]);
+  });
+
+  it('fails the gate with its lines, until the advice leaves it out', async () => {
+    const files = { 'a.sta': USUAL, 'b.sta': RICHER, 'schema.json': SCHEMA };
+    const { code, said } = await compare(files, ['--schema=schema.json']);
+    expect(code).toBe(1);
+    expect(said).not.toContain('✔');
+    expect(said).toContain('1 account of a');
+    expect(said).toContain('a.sta:11, b.sta:11');
+
+    const condition = /--where "(.*?)"/.exec(said)![1]!.replace('NUMBER', '222');
+    expect((await compare(files, ['--schema=schema.json', '--where', condition])).code).toBe(0);
+  });
+});
