@@ -10,7 +10,7 @@ import type { Dialect } from '../dialects/dialect.js';
 import type { SourceRow } from '../source-row.js';
 import { readCellAt } from '../table/cell.js';
 import { meets } from '../table/row-filter.js';
-import { fieldStem } from './layout.js';
+import type { SampledRows } from './column.js';
 
 /** A field of each type that a condition can have, in the order in which they are tried. */
 const { fields: TYPES } = parseSchema({
@@ -30,15 +30,15 @@ const { fields: TYPES } = parseSchema({
 /** Returns a function that says whether a row meets a condition. It returns null if only the schema can tell. */
 export function conditionTest(
   condition: string,
-  columns: readonly string[],
+  { columns, fields }: Pick<SampledRows, 'columns' | 'fields'>,
   dialect: Dialect,
 ): (row: SourceRow) => boolean | null {
   const { name, operator, values } = parseCondition(condition)!;
-  const named = columns.findIndex((header) => columnKey(header) === columnKey(name));
-  const column = named >= 0 ? named : columns.findIndex((header) => fieldStem(header) === name);
+  const named = fields.indexOf(name);
+  const column = named >= 0 ? named : columns.findIndex((header) => columnKey(header) === columnKey(name));
   const parsedAs = (type: Field) => unlessRefused(() => values.map((text) => parseValue(type, text)));
   if (column < 0 || condition.includes('{asOf}')) return () => null;
-  const field = { ...(TYPES.find(parsedAs) ?? TYPES.at(-1)!), name };
+  const field = { ...(TYPES.find(parsedAs) ?? TYPES.at(-1)!), name: fields[column]! };
   const wanted = parsedAs(field) ?? values;
   return (row) => {
     if (row.cells.length !== columns.length) return true;

@@ -1,0 +1,87 @@
+// Follows what the commands advise about files in different notations.
+import { describe, expect, it } from 'vitest';
+import { concordat } from '../built.js';
+import { compare, runOn } from './own-files.js';
+
+/** Returns a table of six rows, whose column `v` depends on the row's number. */
+const table = (cellOf: (row: number) => string): string =>
+  `id,name,v\n${[1, 2, 3, 4, 5, 6].map((row) => `K${row},x,"${cellOf(row)}"\n`).join('')}`;
+
+describe('a field that differs in every row', () => {
+  it.each([
+    ['#.00', '$#.00'],
+    ['-#.50', '(#,5)'],
+    ['#.00', '#00'],
+    ['2030-03-0#T10:00:00Z', '2030-03-0#T11:00:00+01:00'],
+    ['de ab c#', 'DEABC#'],
+  ])('is not to be ignored if the files write %s and %s', async (a, b) => {
+    const { said } = await compare({
+      'a.csv': table((row) => a.replace('#', String(row))),
+      'b.csv': table((row) => b.replace('#', String(row === 6 ? 9 : row))),
+    });
+    expect(said).toContain('different notations');
+    expect(said).not.toContain('--ignore');
+  });
+
+  it('may be ignored if it is a load time', async () => {
+    const loadedAt = (time: string) => table((row) => `2030-03-04 ${time}:0${row}`);
+    expect((await compare({ 'a.csv': loadedAt('10:15'), 'b.csv': loadedAt('10:17') })).said).toContain(
+      '--ignore v',
+    );
+  });
+
+  it('has breaks that no notation explains if its currencies differ', async () => {
+    const { said } = await compare({
+      'a.csv': table((row) => `$${row}`),
+      'b.csv': table((row) => `€${row}`),
+    });
+    expect(said).not.toContain('Check the notation');
+    expect(said).toContain('correct the records');
+  });
+});
+
+it('the advice leads from amounts with a dollar sign to the one that is wrong', async () => {
+  const files = {
+    'a.csv': table((row) => `${row}.00`),
+    'b.csv': table((row) => `$${row === 6 ? 9000 : row}.00`),
+  };
+  const { said, folder, breaks } = await compare(files);
+  expect(said).toMatch(/Check the notation of v.*concordat schema infer/);
+
+  const infer = () => concordat(folder.path, 'schema', 'infer', '--out', 'schema.json', 'a.csv', 'b.csv');
+  const [, dialect, path] = /save (.*) as (\S+), and infer again/.exec((await infer()).stdout)!;
+  const draft = folder.text('schema.json');
+  folder.write(path!, dialect!);
+  expect((await infer()).stdout).toContain('schema.json.replaced');
+  expect(folder.text('schema.json.replaced')).toBe(draft);
+
+  folder.alter('schema.json', { questions: [] });
+  await concordat(folder.path, 'reconcile', '--schema', 'schema.json', 'a.csv', 'b.csv');
+  expect(breaks()).toEqual(['K6 v']);
+});
+
+describe("pandas' default JSON, which is an object of columns,", () => {
+  function frame(rows: number): object {
+    const column = (cellOf: (row: number) => unknown) => ({
+      ...Array.from({ length: rows }, (_, row) => cellOf(row)),
+    });
+    return { id: column((row) => `P${row}`), amount: column((row) => row) };
+  }
+  const fields = { id: { type: 'string' }, amount: { type: 'integer' } };
+  const schema = { name: 'x', version: 1, absence: 'vote', key: ['id'], fields };
+
+  it.each([
+    [2, ['reconcile', '--key=id']],
+    [2, ['reconcile', '--schema=schema.json']],
+    [2, ['schema', 'infer']],
+    [2, ['schema', 'infer', '--key=id']],
+    [10_000, ['reconcile', '--key=id']],
+    [100_000, ['reconcile', '--key=id']],
+  ])('gets its remedy with %i rows from %j', async (rows, command) => {
+    const { said } = await runOn(
+      { 'a.json': frame(rows), 'b.json': frame(rows), 'schema.json': schema },
+      ...command,
+    );
+    expect(said).toMatch(/orient=\\?"records/);
+  });
+});
