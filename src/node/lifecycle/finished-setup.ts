@@ -7,7 +7,6 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
-import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { optionError } from '../../data/option-error.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { configurationsUpTo } from '../../protocol/seal/reconfiguration-document.js';
@@ -17,16 +16,20 @@ import { readNode } from '../jobs/read-node.js';
 import { configSchema, type NodeConfig } from '../service/config.js';
 import type { Settings } from '../service/consortium-rules.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
-import { fingerprintOf, hasAllowances } from '../setup/membership.js';
+import { fingerprintIn, hasAllowances } from '../setup/membership.js';
 import { expectNotSetUp, setupRecordFile } from '../setup/node-folder.js';
 import { type ProposedTerms, proposedTerms } from '../setup/terms.js';
 import { asProperty } from '../setup/wording.js';
 import type { Member } from './types.js';
 
+const recordShape = v.object({ attempt: v.string(), config: configSchema });
+
 /** A bank that is set up, with the configuration that created it or last admitted it. */
 export interface FinishedSetup {
   readonly config: NodeConfig;
   readonly admitted: ConsortiumConfiguration;
+  /** The attempt and the first `node.json`, or null if the commands or 1.0.0-rc.6 set the folder up. */
+  readonly record: v.InferOutput<typeof recordShape> | null;
 }
 
 /**
@@ -37,49 +40,53 @@ export async function finishedSetupIn(folder: string, bank: string): Promise<Fin
   const file = join(folder, 'node.json');
   if (!existsSync(file)) return null;
   const { config, consortium } = await readNode(file);
+
   const isMember = (each?: ConsortiumConfiguration): boolean => (each?.manifest.indexOf(bank) ?? -1) >= 0;
   const admitted = configurationsUpTo(consortium).findLast(
     (each) => isMember(each) && !isMember(each.previous),
   );
   if (!admitted || config.bank !== bank) expectNotSetUp(folder);
-  return { config, admitted: admitted! };
-}
 
-/** Returns the fingerprint that a manifest gives a bank, or null. */
-export function fingerprintIn(manifest: Manifest, bank: string): string | null {
-  const keys = manifest.banks[manifest.indexOf(bank)];
-  return keys ? fingerprintOf(bank, keys) : null;
+  const recordFile = setupRecordFile(config.successors);
+  const record = existsSync(recordFile) ? readJsonAs(recordShape, recordFile) : null;
+  return { config, admitted: admitted!, record };
 }
 
 /** Refuses the first option for which `matches` is false. */
 export function expectAsSetUp(matches: Readonly<Record<string, boolean>>): void {
-  for (const [option, isSame] of Object.entries(matches))
-    if (!isSame)
-      optionError(
-        option,
-        'is not what this bank was set up with. Repeat the original options. For a change, call changeConsortium or edit node.json; to create or join anew, use an empty folder',
-      );
+  const option = Object.keys(matches).find((name) => !matches[name]);
+  if (option === undefined) return;
+  optionError(
+    option,
+    [
+      'is not what this bank was set up with.',
+      'Repeat the original options.',
+      'For a change, call changeConsortium or edit node.json.',
+      'To create or join a consortium anew, use an empty folder',
+    ].join(' '),
+  );
 }
 
-/** Returns, for each option of `createConsortium` that the banks sign, whether it leads to this first manifest. */
-export function matchFounding(
-  { manifest, previous }: ConsortiumConfiguration,
+/** Refuses the first option of `createConsortium` that the banks sign, and that does not lead to the bank's first manifest. */
+export function expectSameManifest(
+  { admitted: { manifest, previous }, record }: FinishedSetup,
   banks: readonly Member[],
   schema: Schema,
   settings: Settings,
-): Record<string, boolean> {
+): void {
   const isListed = ({ bank, fingerprint }: Member): boolean => fingerprintIn(manifest, bank) === fingerprint;
-  expectAsSetUp({ banks: !previous && banks.length === manifest.size && banks.every(isListed) });
-  const asked = termsOf(proposedTerms(settings, { schema, banks: manifest.banks, spell: asProperty }));
-  // Without this term, the commands derive it from the banks' records.
-  asked.disclosureRateLimit ??= manifest.parameters.disclosureRateLimit;
-  const signed = Object.entries(termsOf({ ...manifest.body, profile: manifest.profile }));
-  const terms = signed.map(([name, value]) => [`terms.${name}`, asked[name] === value]);
-  return {
+  expectAsSetUp({
+    banks: !previous && banks.length === manifest.size && banks.every(isListed),
     schema: isDeepStrictEqual(schema.digest, manifest.schema.digest),
-    ...Object.fromEntries(terms),
-    'terms.oprfAllowances': hasAllowances(manifest, settings),
-  };
+  });
+
+  const asked = termsOf(proposedTerms(settings, { schema, banks: manifest.banks, spell: asProperty }));
+  // Without this term, the commands derive it from the banks' records. A program states none, so it has no such limit.
+  if (!record) asked.disclosureRateLimit ??= manifest.parameters.disclosureRateLimit;
+  const signed = termsOf({ ...manifest.body, profile: manifest.profile });
+  for (const [name, value] of Object.entries(signed))
+    expectAsSetUp({ [`terms.${name}`]: asked[name] === value });
+  expectAsSetUp({ 'terms.oprfAllowances': hasAllowances(manifest, settings) });
 }
 
 /** Returns terms by the names of their options. */
@@ -94,26 +101,24 @@ function termsOf({
   return { profile, name, faults, ...others, reconcileFunction, functionTimeLimit: named?.timeLimitMs };
 }
 
-const recordShape = v.object({ attempt: v.string(), config: configSchema });
-
 /**
- * Returns, for each option that nobody signs, whether it agrees with `node.json`, either as it is or as the setup wrote it.
+ * Refuses the first option that nobody signs, and that agrees with `node.json` neither as it is nor as the setup wrote it.
  * An edit of that file thus never keeps a service from starting, and an edit of the program alone is not ignored.
  */
-export function matchUnsigned(
-  { config }: FinishedSetup,
+export function expectSameConfig(
+  { config, record }: FinishedSetup,
   own: Partial<Pick<NodeConfig, 'listen' | 'epochs'>> & { readonly attempt: string },
   banks: readonly Member[] = [],
-): Record<string, boolean> {
-  const file = setupRecordFile(config.successors);
-  const record = existsSync(file) ? readJsonAs(recordShape, file) : null;
-  const versions = [config, record?.config ?? config];
+): void {
+  const versions = record ? [config, record.config] : [config];
+  // Without a record, the address of a bank that has left may be gone.
   const hasAddress = ({ bank, address }: Member): boolean =>
     versions.some(({ peers }) => peers[bank] === address) || (!record && !config.peers[bank]);
-  return {
+  expectAsSetUp({
     attempt: !record || record.attempt === own.attempt,
     listen: !own.listen || versions.some(({ listen }) => listen === own.listen),
+    // One schema has parsed both, which orders their members. JSON leaves out those that are undefined.
     epochs: versions.some(({ epochs }) => JSON.stringify(epochs) === JSON.stringify(own.epochs)),
     banks: banks.every(hasAddress),
-  };
+  });
 }

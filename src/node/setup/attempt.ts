@@ -1,5 +1,5 @@
 /**
- * The memory of a program's attempts at a change of manifest, which keeps a repeated call from changing anything twice. It
+ * The record of a program's attempts at a change of manifest, which keeps a repeated call from changing anything twice. It
  * consists of two files for each attempt in `successors/attempts`, which backups include. Neither is ever rewritten.
  *
  * - `NAME.json` names the manifest under which the attempt began. It holds no options, because the next manifest shows
@@ -10,9 +10,8 @@
 
 import { dirname, join } from 'node:path';
 import * as v from 'valibot';
-import { integerIn } from '../../consortium/manifest/document-shapes.js';
+import { hexOf, integerIn } from '../../consortium/manifest/document-shapes.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { ConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import { configurationsUpTo } from '../../protocol/seal/reconfiguration-document.js';
 import { asOutput } from '../../system/errors.js';
 import { existsSync, rmSync } from '../../system/files.js';
@@ -31,119 +30,131 @@ import {
   consentFile,
   latestConfiguration,
 } from '../service/reconfiguration.js';
-import type { Courier } from './courier.js';
-import { wordingOf } from './wording.js';
+import { pendingError, supersededError, withdrawnError } from './change-error.js';
+import { FOR_PROGRAMS } from './wording.js';
 
-/** The reasons why a change does not begin, or ends without coming into force. */
-export type ChangeError =
-  /** The bank consents to another change, which has not come into force yet. */
-  | { readonly code: 'CHANGE_PENDING' }
-  /** The bank has withdrawn from the change, before or after it consented. */
-  | { readonly code: 'CHANGE_WITHDRAWN' }
-  /** Since the attempt began, a manifest has come into force that is not the result of this call's options. */
-  | { readonly code: 'CHANGE_SUPERSEDED' };
+/** A member's node, with the configuration that was in force when it was read. */
+export type MemberNode = Awaited<ReturnType<typeof readNode>>;
 
-/** Returns the error for a change that has ended, with the remedy for an operator or for a program. */
-export function changeError(code: ChangeError['code'], caller: Parameters<typeof wordingOf>[0]) {
-  const { consentAgain, changeAgain } = wordingOf(caller);
-  const messages = {
-    CHANGE_PENDING: [
-      'this bank consents to another change.',
-      'Repeat that attempt until it is in force, or call withdrawConsent.',
-      'Then repeat this call',
-    ].join(' '),
-    CHANGE_WITHDRAWN: `this bank has withdrawn from the change. To consent after all, ${consentAgain}`,
-    CHANGE_SUPERSEDED: `a manifest has come into force since this attempt began, from another attempt or from other options. If you still want this change, all banks must make it again, ${changeAgain}`,
-  };
-  return new ConcordatError<ChangeError>({ code }, messages[code]);
-}
+const recordShape = v.object({
+  /** The first epoch of the manifest under which the attempt began. */
+  epoch: integerIn(0),
+  /** Whether that manifest had the whole change already, and so is the attempt's result. */
+  wasMade: v.boolean(),
+  /** The fingerprint of the next keys, if the attempt began by making them. */
+  fingerprint: v.optional(hexOf(32)),
+});
 
-type MemberNode = Awaited<ReturnType<typeof readNode>>;
+type AttemptRecord = v.InferOutput<typeof recordShape>;
 
-/** The first epoch of the manifest under which an attempt began, and whether that one had made the change already. */
-const recordShape = v.object({ epoch: integerIn(0), wasMade: v.boolean() });
-/** The id of the manifest to which a file consents. An early withdrawal has none. */
-const consentShape = v.object({ consortiumId: v.optional(v.string()) });
+/** The part of a consent, or of the record of one, that names the manifest. An early withdrawal names none. */
+const consentShape = v.object({ consortiumId: v.optional(hexOf(32)) });
 
 const attemptsFolder = ({ config }: MemberNode): string => join(config.successors, 'attempts');
+const recordFile = (node: MemberNode, name: string): string => join(attemptsFolder(node), `${name}.json`);
 const usedConsentFile = (record: string): string => record.replace(/json$/, 'consent.json');
-const consentIn = (file: string) => unlessRefused(() => readJsonAs(consentShape, file))?.consortiumId;
+const standingConsentFile = ({ config, consortium }: MemberNode): string =>
+  consentFile(config.successors, consortium);
 
 /** One attempt at a change, at one bank. Its methods throw `InputOutputError`. */
 export class ChangeAttempt {
-  readonly record: v.InferOutput<typeof recordShape>;
+  readonly record: AttemptRecord;
+  readonly #node: MemberNode;
   readonly #usedConsent: string;
 
-  /**
-   * Continues an attempt, or begins it under the manifest in force.
-   * @param begin is called for a new attempt, and returns whether that manifest has made the change already, and so is its result
-   * @throws `CHANGE_PENDING`, because a standing consent would replace that result, or keep the attempt from giving its own
-   */
-  constructor(
-    private readonly node: MemberNode,
-    private readonly caller: { readonly courier: Pick<Courier, 'attempt'> },
-    begin: () => boolean,
-  ) {
-    const record = join(attemptsFolder(node), `${caller.courier.attempt}.json`);
-    const { epoch } = node.consortium.chain;
-    if (!existsSync(record)) {
-      if (existsSync(this.#consent)) throw changeError('CHANGE_PENDING', caller);
-      createUnlessTaken(record, { epoch, wasMade: begin() });
-    }
-    this.record = readJsonAs(recordShape, record);
-    this.#usedConsent = usedConsentFile(record);
+  private constructor(node: MemberNode, file: string) {
+    this.record = readJsonAs(recordShape, file);
+    this.#node = node;
+    this.#usedConsent = usedConsentFile(file);
   }
 
-  /** Returns the configuration that has ended the attempt, whether or not it has made the change. */
-  outcome(): ConsortiumConfiguration | undefined {
-    const { config, consortium, suite } = this.node;
-    const latest = latestConfiguration(consortium, config.successors, suite);
+  /** Returns the attempt with this name, or null if it has not begun. */
+  static find(node: MemberNode, name: string): ChangeAttempt | null {
+    const file = recordFile(node, name);
+    return existsSync(file) ? new ChangeAttempt(node, file) : null;
+  }
+
+  /**
+   * Begins an attempt under the manifest in force. If another process has just begun it, that process's record counts.
+   * @throws `CHANGE_PENDING`, which leaves the name usable
+   */
+  static begin(node: MemberNode, name: string, record: Omit<AttemptRecord, 'epoch'>): ChangeAttempt {
+    expectNoConsent(node);
+    const file = recordFile(node, name);
+    createUnlessTaken(file, { epoch: node.consortium.chain.epoch, ...record });
+    return new ChangeAttempt(node, file);
+  }
+
+  /** Returns the configuration that has ended the attempt, whether or not it has made the change, or null. */
+  outcome(): ConsortiumConfiguration | null {
+    const { config, consortium, suite } = this.#node;
     const { epoch, wasMade } = this.record;
-    return configurationsUpTo(latest).find(({ chain }) => chain.epoch >= (wasMade ? epoch : epoch + 1));
+    const history = configurationsUpTo(latestConfiguration(consortium, config.successors, suite));
+    return history.find(({ chain }) => (wasMade ? chain.epoch >= epoch : chain.epoch > epoch)) ?? null;
   }
 
   /** @throws `CHANGE_SUPERSEDED` once any manifest has ended the attempt; `CHANGE_WITHDRAWN` */
   expectPending(): void {
-    if (this.outcome()) throw changeError('CHANGE_SUPERSEDED', this.caller);
+    if (this.outcome()) throw supersededError(FOR_PROGRAMS);
     if (!existsSync(this.#usedConsent)) return;
-    const given = consentIn(this.#usedConsent);
-    if (!given || given !== consentIn(this.#consent)) throw changeError('CHANGE_WITHDRAWN', this.caller);
+    const given = manifestIdIn(this.#usedConsent);
+    if (!given || given !== manifestIdIn(standingConsentFile(this.#node))) throw withdrawnError(FOR_PROGRAMS);
   }
 
   /**
    * Gives the attempt's consent with `write`. The record of that comes second, so that a crash cannot look like a withdrawal.
-   * @throws as {@link expectPending}; `CHANGE_PENDING` if another attempt has consented first
+   * @throws as {@link expectPending}
    */
   consent(consortiumId: Uint8Array, write: () => void): void {
+    const id = toHex(consortiumId);
     this.expectPending();
-    const standing = consentIn(this.#consent);
-    if (standing && standing !== toHex(consortiumId)) throw changeError('CHANGE_PENDING', this.caller);
     write();
-    createUnlessTaken(this.#usedConsent, { consortiumId: toHex(consortiumId) });
+    createUnlessTaken(this.#usedConsent, { consortiumId: id });
+
     // Another process may have withdrawn the attempt since the check, and found no consent to delete.
-    if (consentIn(this.#usedConsent) !== toHex(consortiumId)) removeDurably(this.#consent);
+    if (manifestIdIn(this.#usedConsent) !== id) removeDurably(standingConsentFile(this.#node));
+    this.expectPending();
   }
 
   /** Lets the attempt consent once more. */
   renew(): void {
     removeDurably(this.#usedConsent);
   }
+}
 
-  get #consent(): string {
-    return consentFile(this.node.config.successors, this.node.consortium);
-  }
+/**
+ * Checks that a bank may begin an attempt. A standing consent would undo the attempt's result, or keep it from giving its own.
+ * @throws `CHANGE_PENDING`
+ */
+export function expectNoConsent(node: MemberNode): void {
+  const consent = standingConsentFile(node);
+  if (existsSync(consent)) throw pendingError(consent, FOR_PROGRAMS);
 }
 
 /** Withdraws a bank's consent, and ends the attempts that have yet to give one. Returns whether there was either. */
 export function withdrawFromChanges(node: MemberNode): boolean {
-  const isPending = (record: string): boolean => {
-    const { epoch, wasMade } = readJsonAs(recordShape, record);
-    return !wasMade && epoch >= node.consortium.chain.epoch;
-  };
-  const ended = pathsIn(attemptsFolder(node), /^[^.]+\.json$/)
-    .filter(isPending)
-    .filter((record) => createUnlessTaken(usedConsentFile(record), {}));
-  return removeDurably(consentFile(node.config.successors, node.consortium)) || ended.length > 0;
+  let hasEndedAttempt = false;
+  for (const file of pathsIn(attemptsFolder(node), /^[^.]+\.json$/)) {
+    const { epoch, wasMade } = readJsonAs(recordShape, file);
+    if (wasMade || epoch < node.consortium.chain.epoch) continue;
+    const isCreated = createUnlessTaken(usedConsentFile(file), {});
+    hasEndedAttempt ||= isCreated;
+  }
+
+  // The consent goes last. A call that consents meanwhile then either loses its consent here, or deletes it itself.
+  const hadConsent = removeDurably(standingConsentFile(node));
+  return hadConsent || hasEndedAttempt;
+}
+
+/** Returns the id of the manifest that a file names, or null if there is no such file or it names none. */
+function manifestIdIn(file: string): string | null {
+  try {
+    return readJsonAs(consentShape, file).consortiumId ?? null;
+  } catch (error) {
+    // The file may be deleted at any moment, so its absence is checked only now.
+    if (existsSync(file)) throw error;
+    return null;
+  }
 }
 
 /** Creates a file, unless this or another process has. Returns whether it did. */
@@ -159,7 +170,7 @@ function createUnlessTaken(path: string, json: object): boolean {
 }
 
 /** Removes a file, and returns whether it existed. */
-export function removeDurably(file: string): boolean {
+function removeDurably(file: string): boolean {
   if (!existsSync(file)) return false;
   asOutput(file, () => {
     rmSync(file, { force: true });

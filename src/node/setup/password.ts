@@ -7,7 +7,6 @@ import { basename, dirname } from 'node:path';
 import { equalBytes, eraseBytes } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import {
-  DEFAULT_KEYSTORE_COST,
   decryptKeystoreWith,
   encryptKeystoreWith,
   expectOpenable,
@@ -29,6 +28,7 @@ import { bankKeystores, isRotationPending } from '../service/bank-keystores.js';
 import { keystoreFile, nextKeystore } from '../service/config.js';
 import { bankNodes, type PartitionNode } from '../service/partition-nodes.js';
 import { withStoresLocked } from '../storage/state-version.js';
+import { costOf } from './bank-files.js';
 
 interface Passwords {
   readonly present: string;
@@ -138,13 +138,11 @@ async function openWithEither(file: string, { present, next }: Passwords): Promi
 
 /** Encrypts a keystore's secret anew, at the same cost of key derivation. */
 function encrypt({ secret, pubkey, keystore }: OpenedFile, password: string): Promise<Keystore> {
-  const { params } = keystore.crypto.kdf;
-  const cost = 'n' in params ? Math.log2(params.n) : DEFAULT_KEYSTORE_COST;
   const { description } = keystore;
   return encryptKeystoreWith(nodeKeyDerivation, secret, {
     password,
     random: randomBytes,
-    cost,
+    cost: costOf(keystore),
     description,
     ...(pubkey && { pubkey }),
   });

@@ -6,14 +6,15 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { SetupKeys } from '../../consortium/setup/setup.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { isConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import { type BankSecrets, unprovenPublicKeys } from '../../crypto/keys/keys.js';
-import { DEFAULT_KEYSTORE_COST } from '../../crypto/keys/keystore.js';
+import { DEFAULT_KEYSTORE_COST, expectOpenable } from '../../crypto/keys/keystore.js';
 import { findPassword, type KeystoreTerminal } from '../../host/keys/keystore.js';
 import { readTokenKeystore } from '../../host/pkcs11/token-keystore.js';
 import { configurationsUpTo } from '../../protocol/seal/reconfiguration-document.js';
 import { asOutput, usageError } from '../../system/errors.js';
-import { existsSync } from '../../system/files.js';
+import { existsSync, rmSync } from '../../system/files.js';
+import { readJson } from '../../system/input.js';
 import { makeDirectory, replaceFile, SECRET_FILE, SECRET_FOLDER } from '../../system/output.js';
 import { readNode } from '../jobs/read-node.js';
 import { keystoreFile, type NodeConfig, nextKeystore, successorKeystore } from '../service/config.js';
@@ -21,8 +22,9 @@ import type { Spelling } from '../service/consortium-rules.js';
 import { Keyring, withoutAbsentFiles } from '../service/keyring.js';
 import { expectFirstPartition } from '../service/partition-nodes.js';
 import { type ConsortiumConfiguration, expectNotRetired } from '../service/reconfiguration.js';
-import { writeNewKeystore } from './bank-files.js';
-import { fingerprintOf } from './membership.js';
+import { costOf, writeNewKeystore } from './bank-files.js';
+import type { AgreedSettings } from './exchange.js';
+import { fingerprintOf, type ManifestChange } from './membership.js';
 
 /** A member's node, with the means to open its keystores. */
 interface RotatingNode {
@@ -37,9 +39,12 @@ export interface NextKeysOptions {
   readonly config: string;
   readonly password?: string | undefined;
   readonly pin?: string | undefined;
+  /** The cost of the new keystore's key derivation, by default that of the keystore in force. */
   readonly kdfCost?: number | undefined;
   /** Whether the keys in force are lost, so that the new ones cannot be checked against them. */
   readonly lostKeys?: boolean | undefined;
+  /** Whether to replace next keys that exist. Those in a token stay, because only an operator can enrol others. */
+  readonly discardEarlier?: boolean;
 }
 
 /**
@@ -47,7 +52,7 @@ export interface NextKeysOptions {
  * @throws `USAGE_INVALID`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`, `TokenError`
  */
 export async function makeNextKeys(
-  { config: file, password: given, pin, kdfCost = DEFAULT_KEYSTORE_COST, lostKeys }: NextKeysOptions,
+  { config: file, password: given, pin, kdfCost, lostKeys, discardEarlier }: NextKeysOptions,
   spell: Spelling,
   terminal?: KeystoreTerminal,
 ): Promise<{ bank: string; fingerprint: string; keystore: string; mnemonic: string | null }> {
@@ -56,22 +61,34 @@ export async function makeNextKeys(
   const { bank, keys, successors } = config;
   expectFirstPartition(consortium.manifest);
   expectNotRetired(consortium, successors);
+
   const keystore = nextKeystore(successors, consortium);
   const current = keystoreFile(config, consortium);
   const advice = `Put the current keystore there, from a backup if necessary. If the keys are lost for good, give ${spell('lostKeys')}`;
   if (!lostKeys && !existsSync(current)) usageError(`${current} is not there. ${advice}`);
-  const isNew = !existsSync(keystore);
+  const isNew = !existsSync(keystore) || (discardEarlier && !readTokenKeystore(keystore));
   if (isNew && (lostKeys ? keys.pinFile && !keys.passwordFile : readTokenKeystore(current)))
     usageError(
-      `this bank uses a token. First put new keys into it, with \`concordat token enrol --new ${keystore}\`, the token’s --module, --label and --pin-file, and a new --backup file. Then repeat this step`,
+      [
+        'this bank uses a token.',
+        `First put new keys into it, with \`concordat token enrol --new ${keystore}\`,`,
+        'the token’s --module, --label and --pin-file, and a new --backup file.',
+        'Then repeat this step',
+      ].join(' '),
     );
+
   const { passwordFile } = terminal ? withoutAbsentFiles(keys) : keys;
   const password = given ?? (isNew ? await findPassword(passwordFile, terminal) : undefined);
   const keyring = new Keyring(config, suite, terminal, { password, pin });
   try {
-    // The running node opens the next keys with the password that it has, so a mistyped one must not encrypt them.
-    if (isNew && !lostKeys) await keyring.secretsOf(consortium);
-    const mnemonic = isNew ? await writeNewKeystore(keystore, suite.bls, password!, kdfCost) : null;
+    let mnemonic: string | null = null;
+    if (isNew) {
+      // The running node opens the next keys with the password that it has, so a mistyped one must not encrypt them.
+      if (!lostKeys) await keyring.secretsOf(consortium);
+      asOutput(keystore, () => rmSync(keystore, { force: true }));
+      const cost = kdfCost ?? presentCost(current, keys);
+      mnemonic = await writeNewKeystore(keystore, suite.bls, { password: password!, cost });
+    }
     const secrets = await openNextKeys({ ...node, keyring }, lostKeys);
     return {
       bank,
@@ -85,6 +102,15 @@ export async function makeNextKeys(
   } finally {
     keyring.erase();
   }
+}
+
+/** Returns the cost of the keystore in force, or the default if that is lost, damaged or more than the node would open. */
+function presentCost(
+  file: string,
+  { maxKdfCost: maxCost = DEFAULT_KEYSTORE_COST }: NodeConfig['keys'],
+): number {
+  const keystore = unlessRefused(() => expectOpenable(readJson(file), { maxCost }));
+  return keystore ? costOf(keystore) : DEFAULT_KEYSTORE_COST;
 }
 
 /**
@@ -116,18 +142,37 @@ const formerBanks = (consortium: ConsortiumConfiguration): Manifest['banks'] =>
   configurationsUpTo(consortium).flatMap(({ manifest }) => manifest.banks);
 
 /**
- * Refuses a fingerprint that an earlier manifest lists. Its keys may have been replaced because they were stolen, and an operator
- * who repeats an old command would hand the bank's seat back to the thief.
+ * Returns a successor's terms, under which an added or rotating bank may have no key that any manifest has listed. Such keys may
+ * have been replaced because they were stolen, and an operator who repeats an old command would hand a seat to the thief.
+ * @throws `USAGE_INVALID` if the change names the fingerprint of such keys
  */
-export function expectNewFingerprint(consortium: ConsortiumConfiguration, fingerprint: string): void {
-  const former = formerBanks(consortium).find((bank) => fingerprintOf(bank.id, bank) === fingerprint);
-  if (former)
-    usageError(
-      `this fingerprint is of keys that ${former.id} has used already. Ask for the fingerprint of its next keys, or of new ones in an empty folder if it joins again`,
-    );
+export function withOnlyNewKeys(
+  terms: AgreedSettings,
+  consortium: ConsortiumConfiguration,
+  { add, rotate }: ManifestChange,
+): AgreedSettings {
+  const newcomers = { ...add, ...(rotate && { [rotate.bank]: rotate.fingerprint }) };
+  for (const fingerprint of Object.values(newcomers)) expectNewFingerprint(consortium, fingerprint);
+
+  // A fingerprint covers the bank's name, so only its first document shows old keys under a new name.
+  const keysProblem = (keys: SetupKeys): string | null =>
+    terms.keysProblem?.(keys) ??
+    (Object.hasOwn(newcomers, keys.id) ? reusedKeyProblem(consortium, keys) : null);
+  return { ...terms, keysProblem };
 }
 
-/** Returns why a bank's next keys are refused if one of them has been in a manifest, or null. */
+function expectNewFingerprint(consortium: ConsortiumConfiguration, fingerprint: string): void {
+  const former = formerBanks(consortium).find((bank) => fingerprintOf(bank.id, bank) === fingerprint);
+  if (!former) return;
+  usageError(
+    [
+      `this fingerprint is of keys that ${former.id} has used already.`,
+      'Ask for the fingerprint of its next keys, or of new ones in an empty folder if it joins again',
+    ].join(' '),
+  );
+}
+
+/** Returns why a bank's new keys are refused if one of them has been in a manifest, or null. */
 export function reusedKeyProblem(consortium: ConsortiumConfiguration, keys: SetupKeys): string | null {
   const banks = formerBanks(consortium);
   const reused = (['bls', 'identity', 'vrf', 'x25519'] as const).find((key) =>

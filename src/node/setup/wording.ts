@@ -18,10 +18,12 @@ export const asProperty: Spelling = (name, value) => {
 };
 
 /** The remedies that a setup gives. */
-interface Wording {
+export interface Wording {
   readonly spell: Spelling;
   /** How to abandon a setup, and begin another. */
   readonly startAgain: string;
+  /** How to abandon a change that cannot be finished, and begin another. */
+  readonly startChangeAgain: string;
   /** How to make a change again after another manifest has come into force. */
   readonly changeAgain: string;
   /** How to give a consent that was withdrawn. */
@@ -39,6 +41,8 @@ interface Wording {
 const FOR_OPERATORS: Wording = {
   spell: asOption,
   startAgain: 'all banks must start again in empty folders',
+  startChangeAgain:
+    'all banks must delete the files of this change and start again, as docs/guides/members.md says',
   changeAgain: 'with an empty --exchange',
   consentAgain: 'run the same command again',
   replace: REPLACE_ADVICE,
@@ -47,9 +51,11 @@ const FOR_OPERATORS: Wording = {
   withdraw: (file) => `delete ${file}`,
 };
 
-const FOR_PROGRAMS: Wording = {
+/** The wording for a program that calls the functions of `concordat/node`. */
+export const FOR_PROGRAMS: Wording = {
   spell: asProperty,
   startAgain: 'all banks must start again with a new attempt',
+  startChangeAgain: 'all banks must start again with a new attempt',
   changeAgain: 'with a new attempt',
   consentAgain: 'repeat the call with consentAgain: true',
   replace: 'If a member is gone for good, replace it with a change that has both add and remove',

@@ -16,12 +16,12 @@ import type { ChangeConsortiumOptions, Member } from '../../../src/node/lifecycl
 import type { SetupStatus } from '../../../src/node/setup/courier.js';
 import { concordat } from '../../cli/built.js';
 import { freeAddresses, until } from '../service/world.js';
-import { type CreateOptions, Programs, SCHEMA } from './programs.js';
+import { type CreateOptions, Programs, SCHEMA, TABLE } from './programs.js';
 
 const TERMS = { profile: 'shared', delta: 500 } as const;
-const TABLE = { name: 'ids', absence: 'vote', key: ['id'], fields: { id: { type: 'integer' } } } as const;
 const SECOND = defineSchema({ ...TABLE, version: 2 });
 const WITHDRAWN = { code: 'CHANGE_WITHDRAWN', message: expect.stringContaining('consentAgain') };
+const PENDING = { code: 'CHANGE_PENDING', message: expect.stringContaining('withdrawConsent') };
 const SUPERSEDED = { code: 'CHANGE_SUPERSEDED' };
 const refusalOf = (option: string) => ({ detail: { code: 'OPTION_INVALID', option } });
 const limit = (maxDifferences: number) => ({ terms: { maxDifferences } });
@@ -31,7 +31,7 @@ class Consortium extends Programs {
   banks: Member[] = [];
   readonly running = new Map<string, BankHandle>();
 
-  async found(names: string, more: Partial<CreateOptions> = {}) {
+  async setUp(names: string, more: Partial<CreateOptions> = {}) {
     const addresses = await freeAddresses(names.length);
     this.banks = (await this.introduce(names)).map((member, i) => ({ ...member, address: addresses[i]! }));
     return (await Promise.all([...names].map((bank) => this.repeat(bank, more))))[0]!;
@@ -58,11 +58,23 @@ class Consortium extends Programs {
   }
 
   nextKeys(bank: string, attempt: string): Promise<string> {
-    return createNextKeys({ ...this.node(bank), attempt, kdfCost: 10 });
+    return createNextKeys({ ...this.node(bank), attempt });
   }
 
   change(bank: string, attempt: string, options: Partial<ChangeConsortiumOptions>) {
     return changeConsortium({ ...this.node(bank), ...this.setup(attempt), ...options });
+  }
+
+  /** Runs an attempt at all these banks until each has consented. */
+  async consent(names: string, attempt: string, options: Partial<ChangeConsortiumOptions>): Promise<void> {
+    const untilConsented = (bank: string) =>
+      this.stopAt(/waiting for a quorum/, (stop) => this.change(bank, attempt, { ...options, ...stop }));
+    await Promise.all([...names].map(untilConsented));
+  }
+
+  /** Returns the names of the documents that have been published for an attempt. */
+  published(attempt: string): string[] {
+    return [...this.documents.keys()].filter((name) => name.startsWith(`${attempt}/`));
   }
 
   /** Replaces a bank's folder by its backup, with the reconfigurations that the backup lacks. */
@@ -79,7 +91,7 @@ describe('start-up code', { timeout: 90_000 }, () => {
   it('is refused with the first option that differs from the setup, but not after an edit of node.json', async () => {
     const world = new Consortium();
     const own = { epochs: { cron: '0 18 * * *' }, terms: { ...TERMS, statistics: 'none' } } as const;
-    const result = await world.found('ab', own);
+    const result = await world.setUp('ab', own);
     const [a, b] = [world.banks[0]!, world.banks[1]!];
     const others: [string, Partial<CreateOptions>][] = [
       ['banks', { banks: [a] }],
@@ -113,19 +125,30 @@ describe('start-up code', { timeout: 90_000 }, () => {
       expect(await world.repeat('a', { ...own, ...more })).toEqual(result);
   });
 
-  it('and finished attempts give their first results after a rotation and a restore, without keys', async () => {
+  it('is refused if it asks for a stronger profile, or leaves out a limit that the banks have signed', async () => {
     const world = new Consortium();
-    const founded = await world.found('a');
+    const terms = { ...TERMS, disclosureRateLimit: 5 };
+    await world.setUp('abcd', { terms });
+    const refusal = refusalOf('terms.profile');
+    await expect(world.repeat('a', { terms: { ...terms, profile: 'private' } })).rejects.toMatchObject(
+      refusal,
+    );
+    await expect(world.repeat('a')).rejects.toMatchObject(refusalOf('terms.disclosureRateLimit'));
+  });
+
+  it('gives its first results after a rotation and a restore, without opening keys', async () => {
+    const world = new Consortium();
+    const created = await world.setUp('a');
     await world.seal('a');
     const rotate = { bank: 'a', fingerprint: await world.nextKeys('a', 'rotate') };
     const rotated = await world.change('a', 'rotate', { rotate });
     await world.seal('a');
     await until(() => !existsSync(world.at('a/a.keystore.json')));
-    await backUpBank({ config: founded.config, archive: world.at('a.tgz') });
+    await backUpBank({ config: created.config, archive: world.at('a.tgz') });
     await world.close('a');
     await world.restore('a', world.at('a.tgz'));
     expect(await world.introduce('a')).toMatchObject([{ fingerprint: world.banks[0]!.fingerprint }]);
-    expect(await world.repeat('a')).toEqual(founded);
+    expect(await world.repeat('a')).toEqual(created);
     expect(await world.change('a', 'rotate', { rotate, password: 'wrong' })).toEqual(rotated);
     expect(await world.nextKeys('a', 'rotate')).toBe(rotate.fingerprint);
   });
@@ -134,7 +157,7 @@ describe('start-up code', { timeout: 90_000 }, () => {
     const world = new Consortium();
     world.banks = [{ ...(await world.introduce('a'))[0]!, address: '127.0.0.1:7400' }];
     chmodSync(world.write('password', world.own('a').password), 0o600);
-    world.write('schema.json', { ...TABLE, version: 1 });
+    world.write('schema.json', TABLE);
     world.write('export.csv', 'id\n1\n');
     const file = world.write('terms.json', {
       ...TERMS,
@@ -168,7 +191,10 @@ describe('start-up code', { timeout: 90_000 }, () => {
 
     const other = new Consortium();
     other.banks = await other.introduce('ab');
-    const refusal = { code: 'SETUP_OTHER_PROPOSAL', message: expect.stringContaining('with a new attempt') };
+    const refusal = {
+      code: 'SETUP_OTHER_PROPOSAL',
+      message: expect.stringMatching(/^the terms .*differ.* with a new attempt$/),
+    };
     await Promise.all([
       expect(other.repeat('a', { terms: { ...TERMS, delta: 50 } })).rejects.toMatchObject(refusal),
       expect(other.repeat('b')).rejects.toMatchObject(refusal),
@@ -180,7 +206,7 @@ describe('start-up code', { timeout: 90_000 }, () => {
 describe('a change', { timeout: 90_000 }, () => {
   it('is made once for each attempt, also if it had nothing to change', async () => {
     const world = new Consortium();
-    await world.found('a', { terms: { ...TERMS, maxDifferences: 500 } });
+    await world.setUp('a', { terms: { ...TERMS, maxDifferences: 500 } });
     await world.seal('a');
     const unneeded = await world.change('a', 'zero', limit(500));
     const first = await world.change('a', 'one', limit(700));
@@ -200,7 +226,7 @@ describe('a change', { timeout: 90_000 }, () => {
 
   it('ends with a withdrawal at any stage, and consents again only when it is told to', async () => {
     const world = new Consortium();
-    const { config } = await world.found('ab');
+    const { config } = await world.setUp('ab');
     const consent = world.at('a/successors/after-0.manifest.json');
     const early = expect(world.change('a', 'early', limit(500))).rejects.toMatchObject(WITHDRAWN);
     expect([await withdrawConsent({ config }), await withdrawConsent({ config })]).toEqual([true, false]);
@@ -228,9 +254,36 @@ describe('a change', { timeout: 90_000 }, () => {
     expect((await again).consortiumId).toBe((await other).consortiumId);
   });
 
+  it('neither begins nor signs while the bank consents to another, and keeps its name usable', async () => {
+    const world = new Consortium();
+    const created = await world.setUp('ab', { terms: { ...TERMS, maxDifferences: 500 } });
+    const waiting = expect(world.change('a', 'earlier', limit(900))).rejects.toMatchObject(PENDING);
+    const held: [string, string][] = [];
+    const put = (name: string, text: string) =>
+      name.endsWith('.pub.json') ? world.exchange.put(name, text) : held.push([name, text]);
+    await world.stopAt(/waiting for a .*signature/, (stop) =>
+      world.change('b', 'earlier', { ...limit(900), ...stop, exchange: { ...world.exchange, put } }),
+    );
+    await world.consent('ab', 'pending', limit(700));
+
+    // The documents for which a has been waiting arrive only now.
+    for (const document of held) world.exchange.put(...document);
+    await waiting;
+    expect(world.published('earlier').join()).not.toContain('a.signature');
+    await expect(world.change('a', 'earlier', limit(900))).rejects.toMatchObject(PENDING);
+    await expect(world.change('a', 'rollback', limit(500))).rejects.toMatchObject(PENDING);
+    await expect(world.change('a', 'again', limit(700))).rejects.toMatchObject(PENDING);
+    await expect(world.nextKeys('a', 'rotate')).rejects.toMatchObject(PENDING);
+    expect([...world.published('rollback'), ...world.published('again')]).toEqual([]);
+    expect(existsSync(world.at('a/successors/after-0.keystore.json'))).toBe(false);
+
+    await withdrawConsent({ config: created.config });
+    expect(await world.change('a', 'rollback', limit(500))).toEqual(created);
+  });
+
   it('that waits for documents ends once another comes into force, and is found after a restore from that time', async () => {
     const world = new Consortium();
-    const { config } = await world.found('ab');
+    const { config } = await world.setUp('ab');
     await world.seal('ab');
     const lone = expect(world.change('a', 'lone', limit(500))).rejects.toMatchObject(SUPERSEDED);
     const rotate = { bank: 'a', fingerprint: await world.nextKeys('a', '0123456') };
@@ -248,7 +301,7 @@ describe('a change', { timeout: 90_000 }, () => {
 
   it('readmits a bank only with new keys, and each of its folders keeps its own start-up options', async () => {
     const world = new Consortium();
-    const founded = await world.found('abc');
+    const created = await world.setUp('abc');
     const atOthers = async (attempt: string, options: Partial<ChangeConsortiumOptions>) =>
       (await Promise.all([...'ab'].map((bank) => world.change(bank, attempt, options))))[0]!;
     await world.seal('abc');
@@ -269,7 +322,74 @@ describe('a change', { timeout: 90_000 }, () => {
     const [joined] = await Promise.all([joinConsortium({ ...joining, folder }), atOthers('in', { add })]);
     expect(await makeKeys()).toBe(add.fingerprint);
     expect(await joinConsortium({ ...joining, folder })).toEqual(joined);
-    expect(await world.repeat('a')).toEqual(founded);
+    expect(await world.repeat('a')).toEqual(created);
     expect(await atOthers('out', { remove: 'c' })).toEqual(removed);
+  });
+
+  it('admits no bank that has a member’s keys under another name', async () => {
+    const world = new Consortium();
+    const { consortiumId, genesisId } = await world.setUp('a');
+    cpSync(world.at('a/a.keystore.json'), world.at('z/z.keystore.json'));
+    const own = { ...world.own('z'), password: world.own('a').password };
+    const add = { bank: 'z', fingerprint: await createKeys(own), address: 'z:1' };
+    joinConsortium({ ...own, ...world.setup('in'), consortiumId, genesisId }).catch(() => {});
+
+    const seen: SetupStatus[] = [];
+    world.change('a', 'in', { add, onStatus: (status) => void seen.push(status) }).catch(() => {});
+    await until(() => seen.some(({ kind }) => kind === 'refused'));
+    expect(seen.at(-1)).toEqual({
+      kind: 'refused',
+      text: expect.stringContaining('is not new'),
+      waitingFor: ['z'],
+    });
+    expect(world.published('in').join()).not.toContain('a.reveal');
+  });
+
+  it('publishes nothing if the program aborts it upon a review', async () => {
+    const world = new Consortium();
+    await world.setUp('a');
+    const stop = new AbortController();
+    const onStatus = ({ kind }: SetupStatus) => void (kind === 'review' && stop.abort('declined'));
+    await expect(world.change('a', 'one', { ...limit(500), signal: stop.signal, onStatus })).rejects.toBe(
+      'declined',
+    );
+    expect(world.published('one')).toEqual([]);
+  });
+});
+
+describe('the next keys', { timeout: 90_000 }, () => {
+  it('belong to one attempt, and no other attempt gets them', async () => {
+    const world = new Consortium();
+    await world.setUp('a');
+    const abandoned = await world.nextKeys('a', 'abandoned');
+    const mistyped = { ...world.node('a'), attempt: 'theft', password: 'another password' };
+    await expect(createNextKeys(mistyped)).rejects.toMatchObject({ code: 'INPUT_UNREADABLE' });
+    expect(await world.nextKeys('a', 'abandoned')).toBe(abandoned);
+
+    // This attempt begins without keys of its own, so those that it finds may be stolen.
+    const rotate = { bank: 'a', fingerprint: '0'.repeat(64) };
+    await expect(world.change('a', 'hasty', { rotate })).rejects.toThrow('do not have the fingerprint');
+    await expect(world.nextKeys('a', 'hasty')).rejects.toMatchObject(SUPERSEDED);
+
+    const fresh = await world.nextKeys('a', 'theft');
+    expect(fresh).not.toBe(abandoned);
+    await expect(world.nextKeys('a', 'abandoned')).rejects.toMatchObject(SUPERSEDED);
+    expect(await world.nextKeys('a', 'theft')).toBe(fresh);
+  });
+
+  it('are found in force by an attempt that is restored from before its first document', async () => {
+    const world = new Consortium();
+    const { config } = await world.setUp('a');
+    await world.seal('a');
+    const rotate = { bank: 'a', fingerprint: await world.nextKeys('a', 'rotate') };
+    await backUpBank({ config, archive: world.at('a.tgz') });
+    const rotated = await world.change('a', 'rotate', { rotate });
+    await world.close('a');
+
+    await world.restore('a', world.at('a.tgz'));
+    expect(await world.nextKeys('a', 'rotate')).toBe(rotate.fingerprint);
+    expect(await world.change('a', 'rotate', { rotate })).toEqual(rotated);
+    const other = { rotate: { ...rotate, fingerprint: '0'.repeat(64) } };
+    await expect(world.change('a', 'rotate', other)).rejects.toMatchObject(SUPERSEDED);
   });
 });

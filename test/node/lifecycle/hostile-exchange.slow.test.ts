@@ -1,4 +1,4 @@
-import { cpSync, existsSync, rmSync } from 'node:fs';
+import { cpSync, existsSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { openBank } from '../../../src/node/bank/open-bank.js';
 import {
@@ -116,15 +116,14 @@ it('a bank does not sign a rotation if its next keys were replaced while it wait
   const programs = new Programs();
   const banks = await programs.introduce('ab');
   await Promise.all(banks.map(({ bank }) => programs.create(bank, banks)));
-  const makeKeys = () => createNextKeys({ ...programs.node('a'), attempt: 'rotate', kdfCost: 10 });
-  const rotate = { bank: 'a', fingerprint: await makeKeys() };
+  const makeKeys = (attempt: string) => createNextKeys({ ...programs.node('a'), attempt });
+  const rotate = { bank: 'a', fingerprint: await makeKeys('rotate') };
   const change = (bank: string) =>
     changeConsortium({ ...programs.setup('rotate'), ...programs.node(bank), rotate }).catch(String);
   const published = () => [...programs.documents.keys()].filter((name) => /^rotate.*\/a\./.test(name));
   const own = change('a');
   await until(() => published().length > 0);
-  rmSync(programs.at('a/successors/after-0.keystore.json'));
-  await makeKeys();
+  await makeKeys('theft');
   void change('b');
   expect(await Promise.race([own, until(() => published().length > 2)])).toContain('it has changed');
   expect(published().join()).not.toContain('signature');

@@ -12,11 +12,13 @@ import {
   createNextKeys,
   joinConsortium,
   restoreBank,
+  withdrawConsent,
 } from '../../../src/node/lifecycle/lifecycle.js';
 import { isErased, oneTimeFile } from '../../../src/node/oprf/share-file.js';
 import { eraseOldKeystores } from '../../../src/node/service/bank-keystores.js';
 import { readLostLogs } from '../../../src/node/storage/lost-logs.js';
 import { freeAddresses, until } from '../service/world.js';
+import { wrap } from './file-calls.js';
 import { Programs, SCHEMA } from './programs.js';
 
 /** The calls that change what a folder holds. A temporary file has no effect until one of them gives it its name. */
@@ -49,19 +51,6 @@ async function survive<T>(folder: string, call: () => Promise<T>): Promise<{ res
     } catch (error) {
       if (!isDead) throw error;
     }
-}
-
-/** Calls `before` ahead of each call of a function, until the test ends. */
-function wrap(owner: object, name: string, before: (name: string, ...args: unknown[]) => unknown): void {
-  const functions = owner as Record<string, (...args: unknown[]) => unknown>;
-  const real = functions[name]!;
-  functions[name] = (...args) => {
-    before(name, ...args);
-    return real(...args);
-  };
-  onTestFinished(() => {
-    functions[name] = real;
-  });
 }
 
 async function open(programs: Programs, bank: string): Promise<BankHandle> {
@@ -141,9 +130,11 @@ it('a bank that is killed at every write of its rotation seals with the new keys
   const running = await open(programs, 'a');
   await seal([running]);
   await running.close();
-  const keys = await survive(programs.at('a'), () =>
-    createNextKeys({ ...programs.node('a'), attempt: 'rotate', kdfCost: 10 }),
-  );
+  const nextKeys = (attempt: string) => createNextKeys({ ...programs.node('a'), attempt });
+  const abandoned = await nextKeys('abandoned');
+  const keys = await survive(programs.at('a'), () => nextKeys('rotate'));
+  expect(keys.result).not.toBe(abandoned);
+  expect(await nextKeys('rotate')).toBe(keys.result);
   const rotate = { bank: 'a', fingerprint: keys.result };
   const options = { ...programs.setup('rotate'), ...programs.node('a'), rotate };
   const { kills } = await survive(programs.at('a'), () =>
@@ -175,6 +166,21 @@ it('a bank that is killed at every write of its rotation seals with the new keys
   );
   expect(oldKeystores.filter((name) => fs.existsSync(programs.at(name)))).toEqual([]);
   await seal([await open(programs, 'a')]);
+});
+
+it('a withdrawal that is killed at every write ends a consent and an attempt that has given none', async () => {
+  const programs = new Programs();
+  const { config } = await programs.create('a', await programs.introduce('a'));
+  const change = (attempt: string, stop = {}) =>
+    changeConsortium({ ...programs.node('a'), ...programs.setup(attempt), terms: { delta: 500 }, ...stop });
+  // The first report comes before the first document.
+  await programs.stopAt(/./, (stop) => change('begun', stop));
+  await programs.stopAt(/waiting for a quorum/, (stop) => change('consented', stop));
+
+  const { kills } = await survive(programs.at('a'), () => withdrawConsent({ config }));
+  expect(kills.join()).toMatch(/begun\.consent.*after-0\.manifest/);
+  for (const attempt of ['begun', 'consented'])
+    await expect(change(attempt)).rejects.toMatchObject({ code: 'CHANGE_WITHDRAWN' });
 });
 
 it('a restore that is killed at every write continues, and marks the log as lost', async () => {

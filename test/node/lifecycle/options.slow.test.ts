@@ -23,6 +23,7 @@ it('createConsortium names the option that is wrong, before it publishes anythin
   const [a, b] = [banks[0]!, banks[1]!];
   const mistakes: [Partial<CreateOptions>, string, string][] = [
     [{ attempt: '../x' }, 'OPTION_INVALID', 'attempt must be'],
+    [{ onStatus: 'log' as never }, 'OPTION_INVALID', 'onStatus must be a function'],
     [{ exchange: {} as never }, 'OPTION_INVALID', 'exchange must have'],
     [{ banks: [a, { ...b, fingerprint: 'AB' }] }, 'OPTION_INVALID', 'banks[1].fingerprint must be 64'],
     [{ banks: [a, { ...b, address: 'b:1' }] }, 'OPTION_INVALID', 'for every bank, or for none'],
@@ -61,7 +62,9 @@ it('changeConsortium names the option that is wrong, and reports a withdrawal by
 
   const pending = change({ terms: { delta: 5 } }).catch((error) => error);
   await until(() => programs.lines.join().includes('to withdraw, call withdrawConsent'));
-  await expect(change({ terms: { delta: 6 } })).rejects.toThrow('or call withdrawConsent');
+  await expect(change({ terms: { delta: 6 } })).rejects.toMatchObject(
+    refusal('CHANGE_PENDING', 'or call withdrawConsent'),
+  );
   // The options have the password too, which this call ignores.
   const own = programs.node('a');
   expect([await withdrawConsent(own), await withdrawConsent(own)]).toEqual([true, false]);

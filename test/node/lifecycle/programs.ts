@@ -7,13 +7,14 @@ import type { Member } from '../../../src/node/lifecycle/types.js';
 import type { SetupStatus } from '../../../src/node/setup/courier.js';
 import { Folder } from '../../cli/folder.js';
 
-export const SCHEMA = defineSchema({
+export const TABLE = {
   name: 'ids',
   version: 1,
   absence: 'vote',
   key: ['id'],
   fields: { id: { type: 'integer' } },
-});
+} as const;
+export const SCHEMA = defineSchema(TABLE);
 
 export type CreateOptions = Parameters<typeof createConsortium>[0];
 

@@ -1,4 +1,4 @@
-import { rmSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { BANKS, freeAddresses, until } from '../service/world.js';
 import { expectedTable, OperatedWorld } from './operated-world.js';
@@ -91,6 +91,22 @@ describe('banks seal their exports through a restart, --once, a backup, a restor
   ])('while a change of %s is pending', { tags: 'long' }, sealWhilePending);
 });
 
+it('a command signs no other change while one is pending, and reports no rollback that it would undo', async () => {
+  const world = await OperatedWorld.create('a');
+  const commandOf = (change: string) => `node ${change} --exchange ./exchange --config ./a/node.json`;
+  const pending = [await world.propose(['a'], 'change --delta 400')];
+  const published = readdirSync(world.at('exchange'));
+  const addition = `add-bank b --address b:1 --fingerprint ${'0'.repeat(64)}`;
+  for (const other of ['change --delta 300', 'change --delta 500', addition])
+    expect(await world.command(commandOf(other), 2)).toContain('consents to another change');
+  expect(readdirSync(world.at('exchange'))).toEqual(published);
+  pending.push(await world.propose(['a'], 'change --delta 400'));
+
+  rmSync(/or delete (\S+) to withdraw from it/.exec(world.printed)![1]!);
+  for (const { ended } of pending) expect(await ended).toEqual([2]);
+  expect(await world.command(commandOf('change --delta 300'))).toContain('these terms are in force');
+});
+
 describe('a bank with two partitions', () => {
   const FIRST = 'a/partitions/0';
   const SECOND = 'a/partitions/1';
@@ -144,7 +160,7 @@ describe('a bank with two partitions', () => {
     await ended;
     world.withdraw('a');
     const another = `node change --delta 400 --exchange ./exchange --config ./${FIRST}/node.json`;
-    expect(await world.command(another, 2)).toContain('Let that come into force');
+    expect(await world.command(another, 2)).toContain('partition 1 has not switched');
     await world.runOnce([SECOND], 1);
     expect(switches(world, 1)).toEqual([true, true]);
   });

@@ -53,6 +53,9 @@ async function keysAt(world: OperatedWorld, node: string) {
   return { files: files.sort(), isPending: isRotationPending(nodes) };
 }
 
+const costIn = (world: OperatedWorld, keystore: string): number =>
+  Math.log2(JSON.parse(world.text(keystore)).crypto.kdf.params.n);
+
 const ROTATED = { files: ['a/successors/ID.keystore.json'], isPending: false };
 
 describe('a rotation among four banks', { timeout: 300_000 }, () => {
@@ -62,7 +65,7 @@ describe('a rotation among four banks', { timeout: 300_000 }, () => {
     world.request(BANKS);
     await world.sealed(BANKS, 0);
     const fingerprint = /Fingerprint (\w{64})/.exec(await world.command(`${NEXT_KEYS} --kdf-cost 10`))![1]!;
-    expect(await world.command(NEXT_KEYS)).toMatch(new RegExp(`made earlier.*${fingerprint}`));
+    expect(await world.command(NEXT_KEYS)).toMatch(new RegExp(`are reused.*${fingerprint}`));
     expect(await (await world.propose(BANKS, rotation(fingerprint))).ended).toEqual([0, 0, 0, 0]);
     expect(world.printed.match(/make a new backup/g)).toHaveLength(1);
 
@@ -215,7 +218,39 @@ describe('a rotation of a single bank', { timeout: 120_000 }, () => {
     expect(await keysAt(world, 'a')).toEqual({ files: ['a/a.keystore.json'], isPending: false });
   });
 
-  it('finds its new keys in a backup from between the first two steps, as the guide says', async () => {
+  it('says when it reuses next keys, and makes new ones once the operator has followed its advice', async () => {
+    const world = await OperatedWorld.create('a');
+    const first = await world.nextKeys('a');
+    expect(world.printed).toContain('"isReused": false');
+    expect(world.printed).not.toContain('are reused');
+    expect(await world.nextKeys('a')).toBe(first);
+    expect(world.printed).toContain('"isReused": true');
+
+    rmSync(/are reused.* delete (\S+), and run this command again/.exec(world.printed)![1]!);
+    expect(await world.nextKeys('a')).not.toBe(first);
+  });
+
+  it.each([
+    ['that of the present keystore', '', 10],
+    ['the one that is asked for', ' --kdf-cost 11', 11],
+  ])('gives the next keystore a cost, which is %s', async (_, option, cost) => {
+    const world = await OperatedWorld.create('a');
+    await world.command(`${NEXT_KEYS}${option}`);
+    expect(costIn(world, 'a/successors/after-0.keystore.json')).toBe(cost);
+  });
+
+  it('keeps a cost above the default through a new password and new keys', { tags: 'long' }, async () => {
+    const world = await OperatedWorld.create('a');
+    await world.command('node init ./terms.json --bank a --out ./strong --exchange ./other --kdf-cost 19');
+    const password = 'another password';
+    world.secret('next', password);
+    await world.command('node password --new-password-file ./next --config ./strong/node.json');
+    await createNextKeys({ config: world.at('strong/node.json'), attempt: 'one', password });
+    expect(costIn(world, 'strong/a.keystore.json')).toBe(19);
+    expect(costIn(world, 'strong/successors/after-0.keystore.json')).toBe(19);
+  });
+
+  it('runs on the new keys in a backup from between the first two steps, and never erases them', async () => {
     const world = await create();
     await world.nextKeys('a');
     await world.command(BACKUP);
@@ -224,6 +259,29 @@ describe('a rotation of a single bank', { timeout: 120_000 }, () => {
     await world.command('node restore ./a.tar.gz --out ./a');
     world.copyReconfiguration('other', 'a', 1);
     await world.command('node check --config ./a/node.json');
+
+    // A single bank cannot abstain as a restored one must, so it gets its state back.
+    for (const name of ['state', 'results']) {
+      rmSync(world.at(`a/${name}`), { recursive: true });
+      renameSync(world.at(`other/${name}`), world.at(`a/${name}`));
+    }
+    const restored = { files: ['a/successors/after-0.keystore.json'], isPending: false };
+    await world.runOnce(['a'], 2);
+    expect(await keysAt(world, 'a')).toEqual(restored);
+    const { ended } = await world.propose(['a'], 'change --delta 400');
+    await world.runOnce(['a'], 3);
+    await ended;
+    expect(await keysAt(world, 'a')).toEqual(restored);
+    await rotate(world, 4);
+    expect(await keysAt(world, 'a')).toEqual(ROTATED);
+  });
+
+  it('admits no retired keys through a recovery', async () => {
+    const world = await create();
+    const { manifest } = await inForceAt(world, 'a');
+    await rotate(world, 1);
+    const add = `--add b --address b:1 --fingerprint ${fingerprintOf('a', manifest.banks[0]!)}`;
+    expect(await world.command(commandAt('a', `recover --from 5 ${add}`), 2)).toContain('has used already');
   });
 
   it('keeps the old keys through a recovery that overtakes it', async () => {

@@ -1,0 +1,187 @@
+/**
+ * Runs a program's change of manifest as a named attempt, so that a repeated call continues, gives the first result, or is
+ * refused. `setup/attempt.ts` keeps the record of attempts, and `setup/manifest-change.ts` makes the change.
+ */
+
+import { dirname, join } from 'node:path';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { nodeFileSystem } from '../../host/storage/file-system.js';
+import { FileLock } from '../../host/storage/lock.js';
+import { existsSync } from '../../system/files.js';
+import { sleep } from '../../system/time.js';
+import { readNode } from '../jobs/read-node.js';
+import { nextKeystore, storeFolder } from '../service/config.js';
+import { type ConsortiumConfiguration, reconfigurationEpochs } from '../service/reconfiguration.js';
+import { ChangeAttempt, expectNoConsent, type MemberNode } from '../setup/attempt.js';
+import { changeError, supersededError } from '../setup/change-error.js';
+import { POLL_MS } from '../setup/exchange.js';
+import {
+  announceChange,
+  type ChangeOptions,
+  expectKeyOptions,
+  isMade,
+  isOwnWork,
+  makeChange,
+  openMember,
+  withPartition,
+} from '../setup/manifest-change.js';
+import { fingerprintIn, type ManifestChange } from '../setup/membership.js';
+import { makeNextKeys, type NextKeysOptions } from '../setup/rotation.js';
+import { asProperty, FOR_PROGRAMS } from '../setup/wording.js';
+import { type ProgramReporter, reporterOf } from './reporter.js';
+import type { ChangeConsortiumOptions } from './types.js';
+
+/**
+ * Begins or continues an attempt, and returns the configuration that it has put in force, once the node has switched to it.
+ * @param asked the part of `options` that enters the manifest
+ * @param local the part of `options` that concerns only this bank
+ * @throws as `changeConsortium`
+ */
+export async function attemptChange(
+  options: ChangeConsortiumOptions,
+  asked: ManifestChange,
+  local: Omit<ChangeOptions, 'exchange'>,
+): Promise<ConsortiumConfiguration> {
+  const folder = dirname(options.config);
+  const reporter = reporterOf(options, folder);
+  let node: MemberNode & ProgramReporter;
+  try {
+    // Nothing else is awaited before the attempt is on record, so `withdrawConsent` finds a call that was made before it.
+    node = { ...(await readNode(options.config)), ...reporter };
+  } catch (error) {
+    // Reading stops at the first mistake of the configuration, whereas opening reports all of them, as `CONFIG_INVALID`.
+    const { keyring } = await openMember(options);
+    keyring.erase();
+    throw error;
+  }
+
+  const own = { ...local, exchange: reporter.courier.folder };
+  const change = withPartition(node.consortium.manifest, asked);
+  expectKeyOptions(node, change, own);
+  const attempt =
+    ChangeAttempt.find(node, options.attempt) ??
+    ChangeAttempt.begin(node, options.attempt, { wasMade: isMade(node, change) });
+  if (options.consentAgain) attempt.renew();
+
+  const outcome = await workUntilEnded(attempt, options.signal, async (signal) => {
+    const member = await openMember(options);
+    try {
+      attempt.expectPending();
+      await makeChange({ ...member, ...reporterOf({ ...options, signal }, folder), attempt }, change, own);
+    } finally {
+      member.keyring.erase();
+    }
+  });
+
+  const after = { ...node, consortium: outcome };
+  if (!isResult(attempt, after, change)) throw supersededError(FOR_PROGRAMS);
+  // Nobody waits for the admission of a manifest that has been replaced, and its exchange may be gone.
+  const isInForce = reconfigurationEpochs(node.config.successors).at(-1) === outcome.chain.epoch;
+  if (isInForce) await announceChange(after, change, own);
+  const { previous } = outcome;
+  if (previous) await awaitClosed(storeFolder(node.config.directory, previous.chain.epoch), reporter);
+  return outcome;
+}
+
+/** Returns whether the configuration that has ended an attempt came from that attempt, and has the whole change. */
+function isResult(
+  { record }: ChangeAttempt,
+  after: MemberNode & ProgramReporter,
+  change: ManifestChange,
+): boolean {
+  if (record.wasMade || isOwnWork(after, change)) return isMade(after, change);
+
+  // A backup from before the attempt's first document lacks that document, but its keys can enter only one manifest.
+  const { bank } = after.config;
+  const { rotate, newKey } = change;
+  const namesOwnKeys = !newKey && rotate?.bank === bank && rotate.fingerprint === record.fingerprint;
+  return namesOwnKeys && fingerprintIn(after.consortium.manifest, bank) === record.fingerprint;
+}
+
+/**
+ * Does an attempt's work until any manifest has ended the attempt, and returns that configuration. A withdrawal or another
+ * manifest ends the work through its signal, because the exchange's `get` may wait for ever.
+ * @throws `CHANGE_WITHDRAWN`, the reason of `signal`, or the errors of `work`
+ */
+async function workUntilEnded(
+  attempt: ChangeAttempt,
+  signal: AbortSignal | undefined,
+  work: (signal: AbortSignal) => Promise<void>,
+): Promise<ConsortiumConfiguration> {
+  const end = new AbortController();
+  const watch = async (): Promise<void> => {
+    for (; !end.signal.aborted; await sleep(POLL_MS, end.signal)) attempt.expectPending();
+  };
+
+  try {
+    attempt.expectPending();
+    watch().catch((error) => end.abort(error));
+    await work(AbortSignal.any(signal ? [signal, end.signal] : [end.signal]));
+  } catch (error) {
+    // The manifest that has ended the attempt may be its own, which the caller finds out.
+    if (!isConcordatError(error, 'CHANGE_SUPERSEDED')) throw error;
+  } finally {
+    end.abort();
+  }
+  return attempt.outcome()!;
+}
+
+/** Waits until no process has a store open. A node keeps that of its old manifest for about Δ, to serve slower banks. */
+async function awaitClosed(store: string, { onStatus, courier }: ProgramReporter): Promise<void> {
+  if (await isClosed(store)) return;
+  onStatus('the change is in force; waiting for the node to switch', 'consented');
+  do {
+    courier.signal?.throwIfAborted();
+    await sleep(POLL_MS);
+  } while (!(await isClosed(store)));
+}
+
+async function isClosed(store: string): Promise<boolean> {
+  try {
+    await FileLock.expectFree(nodeFileSystem, join(store, 'lock'));
+    return true;
+  } catch (error) {
+    if (!isConcordatError(error, 'LOG_LOCKED')) throw error;
+    return false;
+  }
+}
+
+/**
+ * Begins an attempt with new next keys, or finds the keys with which it began. Returns their fingerprint.
+ * @throws as `createNextKeys`
+ */
+export async function attemptNextKeys(name: string, options: NextKeysOptions): Promise<string> {
+  const node = await readNode(options.config);
+  const earlier = ChangeAttempt.find(node, name);
+  if (earlier) return expectKeysOf(earlier, await fingerprintAfter(earlier, node, options));
+
+  expectNoConsent(node);
+  // Keys that are older than the attempt may have been stolen with those that it replaces.
+  const { fingerprint } = await makeNextKeys({ ...options, discardEarlier: true }, asProperty);
+  // The record comes second. A call that is killed before it has told nobody the fingerprint, and its repetition makes new keys.
+  return expectKeysOf(ChangeAttempt.begin(node, name, { wasMade: false, fingerprint }), fingerprint);
+}
+
+/** Returns the fingerprint of the keys that an attempt has put in force or still could, or null if there are none. */
+async function fingerprintAfter(
+  attempt: ChangeAttempt,
+  { config, consortium }: MemberNode,
+  options: NextKeysOptions,
+): Promise<string | null> {
+  const outcome = attempt.outcome();
+  if (outcome) return fingerprintIn(outcome.manifest, config.bank);
+  if (!existsSync(nextKeystore(config.successors, consortium))) return null;
+  return (await makeNextKeys(options, asProperty)).fingerprint;
+}
+
+/** Returns the fingerprint, after checking that it is of the keys with which the attempt began. */
+function expectKeysOf({ record }: ChangeAttempt, fingerprint: string | null): string {
+  if (fingerprint === record.fingerprint) return fingerprint;
+  throw changeError(
+    'CHANGE_SUPERSEDED',
+    record.fingerprint
+      ? 'the keys of this attempt are gone, because another attempt or another manifest has taken its place'
+      : 'this attempt began with changeConsortium, so it has no next keys',
+    'To rotate the keys, all banks must use a new attempt',
+  );
+}
