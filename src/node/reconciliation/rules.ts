@@ -14,6 +14,7 @@ export const TABLE_RULES: ConsortiumRules = {
   needsRecords: ({ epochs, replication }) => Boolean(epochs) || !replication,
   succession: {
     job: 'reconciliation',
+    isVoidableUntilSealed: true,
     verify(previous, json, file, suite) {
       const next = asInput(file, () => followReconfiguration(previous, json, suite));
       const { manifest } = previous;

@@ -51,7 +51,7 @@ const ownIdentity = ({ config, inForce: { manifest } }: PartitionNode): Uint8Arr
 export function eraseOldKeystores(own: PartitionNode, suite: Suite): string[] {
   if (earlierKeystores(own).length === 0) return [];
   const nodes = bankNodes(own, suite);
-  if (!nodes.every((node) => equalBytes(seedSharesOf(node), seedSharesOf(own)) && hasSealed(node))) return [];
+  if (!nodes.every((node) => equalBytes(seedSharesOf(node), seedSharesOf(own)) && isFinal(node))) return [];
 
   const inForce = nodes.map((node) => keystoreFile(node.config, node.inForce));
   const next = nextKeystore(nodes[0]!.config.successors, nodes[0]!.inForce);
@@ -91,9 +91,12 @@ function earlierKeystores({ config, inForce }: PartitionNode): string[] {
 const seedSharesOf = ({ inForce }: PartitionNode): Uint8Array =>
   joinBytes(inForce.manifest.banks.map(({ genesisShare }) => genesisShare));
 
-/** A consortium without a table has neither seals nor recoveries. */
-const hasSealed = ({ config, inForce }: PartitionNode): boolean =>
-  !inForce.manifest.hasTable || sealedEpochs(config.results).some((epoch) => epoch >= inForce.chain.epoch);
+/** Returns whether no recovery can void the manifest in force. */
+function isFinal({ config, inForce }: PartitionNode): boolean {
+  const { manifest, chain, successionOf } = inForce;
+  if (!successionOf(manifest).isVoidableUntilSealed) return true;
+  return sealedEpochs(config.results).some((epoch) => epoch >= chain.epoch);
+}
 
 const isCopyOf = (file: string, others: readonly string[]): boolean =>
   existsSync(file) &&

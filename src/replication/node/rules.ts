@@ -32,6 +32,7 @@ export const LOG_RULES: ConsortiumRules = {
   },
   succession: {
     job: 'replication',
+    isVoidableUntilSealed: false,
     verify(previous, json, file, suite) {
       const { successor, final } = readLogReconfiguration(previous.manifest, json, file, suite);
       const chain = { ...genesisChain(successor), epoch: previous.chain.epoch + 1 };
