@@ -1,16 +1,24 @@
-/** Notices an export that has collapsed. Agreement cannot, if the exports of most banks fail in the same way. */
+/**
+ * Compares each read of an export with the previous one, and reports a collapse or a new notice. Agreement cannot find a
+ * collapse, if the exports of most banks fail in the same way.
+ */
 
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { bool, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { StateFile } from '../../host/storage/state-file.js';
 import { counted, grouped } from '../../report/text/numbers.js';
+import { type Notice, noticeText, topicOf, withoutCell } from '../../sources/notice.js';
 import { readJson } from '../../system/input.js';
 import { wallTime } from '../../system/time.js';
 import { bankError } from '../service/bank-error.js';
 import { errorFields, type NodeLog } from '../service/logger.js';
 import { epochFolders } from '../storage/result-folders.js';
 import type { EpochInfo } from './result-writer.js';
+
+/** The notices that only repeat what the operator has configured. One that quotes a day is new in every epoch. */
+const SELECTIONS: readonly Notice['kind'][] = ['excluded-rows', 'other-partition'];
 
 /** A read that had lost more than half of the rows of the previous one, with its time in Unix milliseconds. */
 export interface Collapse {
@@ -49,13 +57,15 @@ function lastOffered(results: string): { rows: number; hasLineEnd: boolean } {
 export const lastExportHadLineEnd = (state: StateFile, results: string): boolean =>
   state.get('export-line-end', bool) ?? lastOffered(results).hasLineEnd;
 
-/** Compares the number of rows of each read with that of the previous one. It keeps that number and the file's ending across restarts. */
+/** Remembers the number of rows, the ending and the notices of the last export. They survive a restart, which `--once` makes daily. */
 export class RowWatch {
   /** The latest collapse, or null if there was none. */
   collapse: Collapse | null;
   /** Whether the last accepted export ended with a line end. */
   hadLineEnd: boolean;
   #previous: number;
+  /** The topics of the last whole read's notices, without those of selections. */
+  #topics: ReadonlySet<string>;
 
   /** @throws `INPUT_UNREADABLE` if the state file is damaged */
   constructor(
@@ -67,6 +77,9 @@ export class RowWatch {
     this.#previous = state.get('export-rows', u53) ?? lastOffered(results).rows;
     this.hadLineEnd = lastExportHadLineEnd(state, results);
     this.collapse = state.get('export-collapse', collapseCodec);
+    this.#topics = new Set(
+      Array.from(state.pieces('export-notices'), (bytes) => Buffer.from(bytes).toString()),
+    );
   }
 
   /** Returns whether a read of this many rows would be refused or reported. */
@@ -96,5 +109,27 @@ export class RowWatch {
       // The results repeat these facts, so a full disk must not make the records unreadable.
       this.log.throttled('warn', 'row count not saved', errorFields(error));
     }
+  }
+
+  /** Logs the selections of a whole read, and warns of the notices that the previous one did not have. It quotes no cell. */
+  logNewNotices(epoch: number, notices: readonly Notice[]): void {
+    const previous = this.#topics;
+    const topics = new Set<string>();
+    for (const notice of notices) {
+      const fields = { epoch, reason: noticeText(withoutCell(notice)) };
+      if (SELECTIONS.includes(notice.kind)) {
+        this.log.write('info', 'rows selected', fields);
+        continue;
+      }
+      const topic = topicOf(notice);
+      topics.add(topic);
+      if (!previous.has(topic)) this.log.alert('warn', 'export notice', fields, Number.POSITIVE_INFINITY);
+    }
+
+    this.#topics = topics;
+    if (isDeepStrictEqual(topics, previous)) return;
+    const pieces = Array.from(topics, (topic) => Buffer.from(topic));
+    // If they cannot be saved, the next process only repeats the warnings.
+    unlessRefused(() => this.state.setPieces('export-notices', pieces));
   }
 }

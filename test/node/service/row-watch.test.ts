@@ -29,7 +29,8 @@ function bankWith(kind: string, minRows?: number) {
   const state = new StateFile(folder.path);
   const log = new NodeLog();
   const alerts: string[] = [];
-  log.onAlert = (_, sentence) => sentence.startsWith('export notice') || alerts.push(sentence);
+  const notices: string[] = [];
+  log.onAlert = (_, sentence) => (sentence.startsWith('export notice') ? notices : alerts).push(sentence);
   let base = memoryBases({ schema, oprf: null }).empty;
   let keys: number[] = [];
   let sink: FeedSink | undefined;
@@ -59,6 +60,7 @@ function bankWith(kind: string, minRows?: number) {
   });
   return {
     alerts,
+    notices,
     folder,
     state,
     async restart() {
@@ -140,4 +142,25 @@ it('an empty export does not make a node forget that its exports end with a line
   watch.accept(0, 2, true);
   watch.accept(1, 0, null);
   expect([watch.hadLineEnd, start().hadLineEnd]).toEqual([true, true]);
+});
+
+it('the rows of other partitions cause no warning', async () => {
+  const bank = bankWith('a partition');
+  await bank.read(40);
+  expect(bank.notices).toEqual([]);
+});
+
+it('an export that is compared with the last one shows that exports end with a line end', async () => {
+  const bank = bankWith('a file');
+  const reader = await bank.restart();
+  const base = memoryBases({ schema: parseSchema(definition), oprf: null }).empty;
+  const rows = Array.from({ length: 200 }, (_, k) => `${k},xx`).join('\n');
+  const read = (end: string) => {
+    bank.folder.write('a.csv', `k,v\n${rows}${end}`);
+    return reader.read(0, 1, base);
+  };
+  await read('');
+  // Only a whole read has its notices as data.
+  expect(await read('\n200,xx\n')).not.toHaveProperty('noticeData');
+  await expect(read('\n200,x')).rejects.toThrow('cut short');
 });
