@@ -2,10 +2,12 @@ import { copyFileSync, readdirSync, readFileSync, renameSync, rmSync, writeFileS
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { openBank } from '../../../src/node/index.js';
+import { successorDialect } from '../../../src/node/service/node-dialect.js';
 import { concordat, ROOT } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
 import { reservePort } from '../../ports.js';
 import { ServedCluster } from '../bank/served-cluster.js';
+import { TableCluster } from '../bank/table-cluster.js';
 
 const SAMPLES = join(ROOT, 'examples/exports');
 const sample = (name: string) => JSON.parse(readFileSync(join(SAMPLES, name), 'utf8'));
@@ -95,6 +97,21 @@ describe('a node whose export has cents', () => {
     expect(await run(CHECK, 2)).toMatch(/unused columns \("charge"\).*"constants": \{ "fee": "" \}/);
   });
 
+  it('is told by its check that the schedule never selects Friday', async () => {
+    folder.write('schema.json', {
+      ...SCHEMA,
+      asOf: 'booked',
+      fields: { ...fields, booked: { type: 'date' } },
+    });
+    folder.write('day-0.csv', 'id,balance,fee,booked\nsecret,1250,,2030-01-04\n');
+    await run(`${INIT} --data day-0.csv`);
+    const data = { source: folder.at('day-0.csv'), asOf: 1, where: ['booked = {asOf}'] };
+    folder.alter('a/node.json', { data, epochs: { cron: '30 18 * * 1-5' } });
+    expect(await run(CHECK)).toContain('never selects the rows of Friday');
+    folder.alter('a/node.json', { epochs: { cron: '30 18 * * 2-6' } });
+    expect(await run(CHECK)).not.toContain('never selects');
+  });
+
   it('takes the dialect of the latest numbered export', async () => {
     folder.write('day-9.dialect.json', {});
     folder.write('day-57.dialect.json', CENTS);
@@ -129,6 +146,24 @@ describe('a node whose export has cents', () => {
     await run('node restore a.tgz --out restored');
     expect(folder.json('restored/node.json').data).toMatchObject({ dialect: CENTS });
   });
+});
+
+it('a dialect that comes with a successor applies although the schema stays, and outlasts the next change', async () => {
+  const cluster = new TableCluster({ banks: 'ab' });
+  const recordsOfNextEpoch = async () =>
+    cluster.about('a', await cluster.sealRows(['1,x\n2,x', '1,x\n2,x'])).records;
+  expect(await recordsOfNextEpoch()).toBe(2);
+
+  const next = cluster.prepareSuccessor({});
+  for (const node of cluster.nodes.values()) {
+    node.write(successorDialect('successors', next.manifest.consortiumId), { where: ['k != 2'] });
+    node.consentTo(next);
+  }
+  await cluster.switched('ab', 1);
+  expect(await recordsOfNextEpoch()).toBe(1);
+
+  await cluster.change('ab', {});
+  expect(await recordsOfNextEpoch()).toBe(1);
 });
 
 it('a node logs and shows a notice when it is new, without the cell', async () => {
