@@ -99,6 +99,20 @@ describe('an embedded bank', () => {
     expect(world.errors).toEqual([]);
   });
 
+  it('gives the event loop a turn with each receipt that it issues or refuses', async () => {
+    await world.configure();
+    await world.open(BANKS);
+    await world.seal(0);
+
+    const events: string[] = [];
+    for (const epoch of [0, 0, 1]) {
+      setImmediate(() => events.push('turn'));
+      const [call] = await Promise.allSettled([world.bank('a').receipt({ epoch, key: { k: 1 } })]);
+      events.push(call.status);
+    }
+    expect(events).toEqual(['turn', 'fulfilled', 'turn', 'fulfilled', 'turn', 'rejected']);
+  });
+
   it('requests OPRF outputs ahead, and proves absence, under the private profile', async () => {
     await world.configure();
     const { manifest, shares, secrets } = createConsortium({
