@@ -1,16 +1,16 @@
 import type { EdwardsPoint } from '@noble/curves/abstract/edwards.js';
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
-import { isBytes } from '../encoding/bytes.js';
+import { isBytes, toHex } from '../encoding/bytes.js';
 
 const { Point } = ed25519;
 const { Fp } = Point;
 
 /**
- * The y coordinates of the points that have passed the slow subgroup check. A node reads all its manifests at each start,
- * and each repeats most keys of the one before it.
+ * The encoded points that have passed, in hex. Decoding and the subgroup check are slow, and a manifest is read again for
+ * every seal or receipt that a program verifies.
  */
-const checkedPoints = new Set<bigint>();
+const checkedPoints = new Set<string>();
 const MAX_CHECKED_POINTS = 1024;
 
 /**
@@ -29,6 +29,7 @@ export type KeyFault = 'encoding' | 'small-order' | 'mixed-order';
  * @param key 32 bytes, untrusted; anything else is an `encoding` fault
  */
 export function edwardsKeyFault(key: Uint8Array): KeyFault | null {
+  if (isBytes(key) && checkedPoints.has(toHex(key))) return null;
   let point: EdwardsPoint;
   try {
     point = Point.fromBytes(key, false);
@@ -36,11 +37,9 @@ export function edwardsKeyFault(key: Uint8Array): KeyFault | null {
     return 'encoding';
   }
   if (point.isSmallOrder()) return 'small-order';
-  // A point and its negative have the same y and the same order.
-  if (checkedPoints.has(point.y)) return null;
   if (!point.isTorsionFree()) return 'mixed-order';
   if (checkedPoints.size >= MAX_CHECKED_POINTS) checkedPoints.clear();
-  checkedPoints.add(point.y);
+  checkedPoints.add(toHex(key));
   return null;
 }
 
