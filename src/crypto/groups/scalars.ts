@@ -31,13 +31,19 @@ const scalars = Field(ORDER);
 /** The sum of two scalars modulo {@link ORDER}. */
 export const addScalars = (a: bigint, b: bigint): bigint => scalars.add(a, b);
 
+/** A step of Horner's rule adds only the few bits of x, and a division costs as much as several steps. */
+const STEPS_PER_REDUCTION = 64;
+
 /**
  * Evaluates a polynomial at x modulo {@link ORDER}, by Horner's rule. The constant coefficient comes first.
  * Not constant-time.
  */
 export function evaluate(coefficients: readonly bigint[], x: number): bigint {
   const at = BigInt(x);
-  return coefficients.reduceRight((sum, coefficient) => scalars.create(sum * at + coefficient), 0n);
+  return coefficients.reduceRight((sum, coefficient, degree) => {
+    const next = sum * at + coefficient;
+    return degree % STEPS_PER_REDUCTION === 0 ? scalars.create(next) : next;
+  }, 0n);
 }
 
 /**

@@ -125,6 +125,10 @@ describe('encode', () => {
     },
   );
 
+  it.each([63, 64])('gives those bytes for fragments of %i bytes, where tables of products begin', (each) => {
+    expectBytesOfPackage(34, 100, 34 * each);
+  });
+
   it('is systematic, padded with zeros, all of one length', () => {
     const fragments = encode(Uint8Array.of(1, 2, 3, 4, 5, 6, 7), 3, 5);
     expect(fragments.slice(0, 3).map((f) => [...f])).toEqual([
