@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { expectedRoot } from '../../../src/crypto/slices/open.js';
 import { BaseWriter } from '../../../src/data/base/base-writer.js';
 import { summarise } from '../../../src/report/terminal/summary.js';
 import { paintFor } from '../../../src/report/text/paint.js';
@@ -47,6 +48,24 @@ describe('the processor time of a simulated bank', () => {
     const verifications = report.perBank.map((bank) => bank.verifications);
     expect(report.processorTime?.perBankMs).toEqual(verifications);
     expect(computed).toBeLessThan(verifications.reduce((sum, count) => sum + count));
+  });
+
+  it('includes the root of every reveal that it checks, although the simulator computes each only once', () => {
+    const rootOf = vi.fn(expectedRoot);
+    const suite = { ...plan.suite, dispersal: { ...plan.suite.dispersal, expectedRoot: rootOf } };
+    const meter = new ProcessorMeter(4, () => rootOf.mock.calls.length);
+    new SimulatedConsortium({
+      ...plan,
+      suite,
+      parameters: {},
+      banks: plan.epochs[0]!,
+      seed: 1,
+      meter,
+    }).runEpoch();
+
+    // Each of the four banks is a dealer, and checks the reveals of the three others.
+    expect(rootOf).toHaveBeenCalledTimes(4);
+    expect(meter.take()).toEqual([3, 3, 3, 3]);
   });
 
   it('draws a warning above Δ, and does not change the trace', async () => {
