@@ -27,6 +27,7 @@ export async function load(app) {
     ({ project }) => arrangeCategories(project, app.options.getValue('kindSortOrder')),
     -300,
   );
+  app.converter.on(Converter.EVENT_RESOLVE_END, ({ project }) => creditDeclaringTypes(project), -300);
 }
 
 /** Returns the declaration that a re-export stands for, or the reflection itself. */
@@ -60,6 +61,19 @@ function addUnexported(context, declarations) {
   context.converter.finalizeDeferredConversion();
   context.setActiveProgram(undefined);
   for (const comment of (module.children ?? []).flatMap(commentsOf)) comment.removeTags('@category');
+}
+
+/**
+ * Corrects "Inherited from" for a member that comes through `Omit` or `Pick`. TypeDoc finds it by its symbol, which the
+ * declaring type shares with all its subtypes, and names whichever of them it has met first.
+ */
+function creditDeclaringTypes(project) {
+  for (const member of project.getReflectionsByKind(ReflectionKind.SomeMember)) {
+    const credited = member.inheritedFrom?.reflection;
+    if (!credited?.inheritedFrom?.reflection) continue;
+    const isBase = member.parent.extendedTypes?.some(({ reflection }) => reflection === credited.parent);
+    if (!isBase) member.inheritedFrom = credited.inheritedFrom;
+  }
 }
 
 function copyCategory(reference) {
