@@ -22,11 +22,19 @@ export class PointRunner {
 
   /** Runs the epochs of a point under the invariant checker, and the baselines on the same datasets and network. */
   async measure(point: SweepPoint): Promise<SweepRow[]> {
-    const { seed, epochs, churn, networkOptions, attacks } = this.settings;
+    const { seed, epochs, churn, faults, networkOptions, attacks } = this.settings;
     const { adversary, ...options } = point;
     const adversaries = attacks.get(adversary)!;
     const plan = await planOnGeneratedData(
-      { ...options, ...networkOptions, adversaries, seed, epochs, churn },
+      {
+        ...options,
+        ...networkOptions,
+        ...(faults !== undefined && { faults }),
+        adversaries,
+        seed,
+        epochs,
+        churn,
+      },
       this.#truths,
     );
     const consortium = new MeasuredConsortium({

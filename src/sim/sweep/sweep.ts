@@ -12,8 +12,8 @@ import type { SweepOptions } from './grid.js';
  * the result from the records. The runs occupy the calling thread one after another; the command `concordat sweep`
  * spreads a large grid over all cores.
  *
- * @throws `OPTION_INVALID`, also for a grid that is too large without `force`; `ADVERSARY_UNKNOWN`,
- * `ADVERSARY_INVALID`, `NETWORK_INVALID`
+ * @throws `OPTION_INVALID`, also for a grid that is too large without `force`; `TOO_MANY_FAULTS`,
+ * `ADVERSARY_UNKNOWN`, `ADVERSARY_INVALID`, `NETWORK_INVALID`
  * @example Find the size of a table below which naive broadcast sends less
  * ```ts
  * import { sweep } from 'concordat/sim';

@@ -69,7 +69,15 @@ describe('concordat sweep', () => {
       expect(stdout).toContain(`between ${range} records`);
   });
 
+  it('tolerates as many Byzantine banks as -f says, and names that number', async () => {
+    const args = '-n 7 -f 1 --records 10 --report page.html'.split(' ');
+    const { code, stdout } = await concordat(folder.path, 'sweep', ...args);
+    expect([code, stdout.replaceAll(/\s+/g, ' ')]).toEqual([0, expect.stringContaining('f = 1,')]);
+    expect(folder.text('page.html')).toContain('--faults 1');
+  });
+
   it.each([
+    [['-f', '2'], '4 banks tolerate at most 1'],
     [['--banks', '4,,7'], 'A value of the list is empty'],
     [['--banks', '4,seven'], 'The value "seven" must be a whole number from 2 to 256'],
     [['--records', '10,000'], 'The value "000" must be a whole number'],

@@ -21,13 +21,16 @@ describe('sweep', () => {
     { banks: [4], records: [30], disputed: [0.1], adversaries: ['silent', 'falsify', 'equivocate'] },
     { banks: [4], records: [5], divergence: [0.4], profile: ['private'], epochs: 2, churn: 0.4 },
     { banks: [4], records: [20], statistics: ['on', 'none'] },
+    { banks: [7], faults: 1, records: [20], adversaries: ['lying-leader'] },
   ])('has the figures of simulate at every point of %j', async (options) => {
-    const { rows, seed, churn } = await sweep(options);
+    const { rows, seed, churn, faults } = await sweep(options);
+    expect(faults).toBe(options.faults);
     for (const row of rows) {
       const { banks, records, divergence, disputed, profile, statistics, adversary, epoch } = row;
       const adversaries = adversary === 'none' ? [] : [adversary as AdversaryName];
       const { report } = await simulate({
         banks,
+        ...(faults !== undefined && { faults }),
         records,
         divergence,
         disputed,
