@@ -8,9 +8,17 @@ import { listedNames } from '../../data/resolve/bank-names.js';
 import type { ResolutionSummary } from '../../protocol/seal/seal.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 
-/** Says whether a seal has a certified output, and who signed it. */
-export const resolutionInWords = ({ isCertified, signers, ...terms }: ResolutionSummary): string =>
-  `${functionLabel(terms)}, ${isCertified ? `whose output ${listedNames(signers)} certified` : 'with no certified output: the disputed keys are unresolved'}`;
+/**
+ * Says whether a seal has a certified output, and who signed it.
+ * @param describe names the signers; by default it lists all
+ */
+export function resolutionInWords(
+  { isCertified, signers, ...terms }: ResolutionSummary,
+  describe: (signers: readonly string[]) => string = listedNames,
+): string {
+  if (isCertified) return `${functionLabel(terms)}, whose output ${describe(signers)} certified`;
+  return `${functionLabel(terms)}, with no certified output: the disputed keys are unresolved`;
+}
 
 /** Says what the function did at each executor, if no output was certified. Returns null otherwise. */
 export function uncertifiedInWords(
