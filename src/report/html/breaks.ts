@@ -75,7 +75,7 @@ const recordText = (record: NamedRecord): string =>
 export interface BreaksContext {
   /** The names of all banks, including those that were not inputs and so are in no side. */
   readonly banks: readonly string[];
-  /** The text after "and N more" if some breaks do not fit the page, such as ` in breaks.csv`. */
+  /** The text after "N more" if some breaks do not fit the page, such as ` in breaks.csv`. */
   readonly rest: string;
   readonly keys: KeyCounts;
   /** The bank for which the page is made, or null if it shows the datasets of all banks. */
@@ -120,14 +120,16 @@ Marked values differ from the agreed one or, in an open break, from the most com
     ...(hasDistances ? [['Difference'] as const] : []),
     'Reason',
   ];
-  return html`<ul class="soft plain">${meanings}</ul><form class="search" role="search" data-searches="breaks" hidden>
+  const listedRows = [...openRows, ...decidedRows];
+  const excerpt = excerptNote(listedRows.length, breaks.length, rest, countsByState(cut));
+  return html`<ul class="soft plain">${meanings}</ul>${excerpt}<form class="search" role="search" data-searches="breaks" hidden>
 <label>Search the breaks <input type="search" autocomplete="off" spellcheck="false"></label>
 <label>State <select><option value="">all</option>${states.map((state) => html`<option>${state}</option>`)}</select></label>
 <output role="status" aria-live="polite"></output>
 </form>
 <div class="${hasColumns ? 'by-bank' : 'by-side'}">\
-${dataTable(heads, [...openRows, ...decidedRows], 'Breaks', { id: 'breaks', isLong: true, stacks: true, sortedBy: 'State' })}\
-</div>${omitted(cut.length, rest, countsByState(cut))}
+${dataTable(heads, listedRows, 'Breaks', { id: 'breaks', isLong: true, stacks: true, sortedBy: 'State' })}\
+</div>
 ${whose}`;
 }
 
@@ -307,8 +309,8 @@ const listed = (names: readonly string[]): Html =>
 export function decisionsTable(decided: readonly ContestedField[], banks: number, rest: string): Html {
   const rows = rowsWithin(MAX_MARKUP / 2, decisionRows(decided, banks));
   const heads = ['Key', 'Field', 'Value', 'Rule', 'Supported by', 'Otherwise', ['Margin']] as const;
-  return html`${dataTable(heads, rows, 'Decisions on disputed fields', { id: 'decisions', isLong: true, stacks: true })}\
-${omitted(decided.length - rows.length, rest)}`;
+  return html`${excerptNote(rows.length, decided.length, rest)}\
+${dataTable(heads, rows, 'Decisions on disputed fields', { id: 'decisions', isLong: true, stacks: true })}`;
 }
 
 function* decisionRows(decided: readonly ContestedField[], banks: number): Generator<Html> {
@@ -335,12 +337,18 @@ export function patternsList(patterns: readonly BreakPattern[]): Html {
     patterns.map((each) => html`<li>${patternInWords(each)}</li>`),
   );
   return html`<p class="soft">Each row was tested against the agreed value. \
-Records that are hidden here are not counted.</p><ul>${items}</ul>${omitted(patterns.length - items.length, '')}`;
+Records that are hidden here are not counted.</p>${excerptNote(items.length, patterns.length, '')}<ul>${items}</ul>`;
 }
 
-const omitted = (count: number, rest: string, what = ''): Html =>
-  count > 0
-    ? html`<p class="soft">and ${grouped(count)} more${rest}${what === '' ? '' : `: ${what}`}</p>`
-    : html``;
+/**
+ * Renders the note above a table or list that has only some of its items, or nothing if it has all.
+ * @param what describes the items that are left out
+ */
+function excerptNote(shown: number, total: number, rest: string, what = ''): Html {
+  if (shown === total) return html``;
+  const others = `${grouped(total - shown)} more${rest}${what === '' ? '' : `: ${what}`}`;
+  const verb = total - shown === 1 ? 'is' : 'are';
+  return html`<p><b>This page has room for ${grouped(shown)} of the ${grouped(total)}.</b> There ${verb} ${others}.</p>`;
+}
 
 const clipped = (text: string): string => visibleText(shortened(text, MAX_TEXT));

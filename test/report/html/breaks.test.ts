@@ -156,7 +156,9 @@ describe('the breaks', () => {
     const text = outside(page(undefined, { breaks: [...decided, ...open] }));
     expect(text.match(/<code>open-/g)).toHaveLength(5000);
     const shown = text.match(/<code>decided-/g)!.length;
-    expect(text).toContain(`and ${(5000 - shown).toLocaleString('en')} more in breaks.csv: `);
+    const aboveSearch = text.slice(0, text.indexOf('data-searches="breaks"'));
+    expect(aboveSearch).toContain(`${(5000 + shown).toLocaleString('en')} of the 10,000`);
+    expect(aboveSearch).toContain(` ${(5000 - shown).toLocaleString('en')} more in breaks.csv: `);
     expect(text.indexOf('open-4999')).toBeLessThan(text.indexOf('decided-0'));
     const many = Array(40_000).fill({ ...aBreak, state: 'unresolved' });
     expect(outside(page(undefined, { breaks: many }))).toMatch(/more in breaks.csv: [0-9,]+ unresolved/);

@@ -120,8 +120,8 @@ describe('untrusted text', () => {
         breaks: Array(100_000).fill({ ...aBreak, key, reason: value, sides }),
         decided: Array(100_000).fill({ ...aDecision, key, value }),
       });
-      expect(markup).toMatch(/and [0-9,]+ more in explain.jsonl/);
-      expect(markup).toMatch(/and [0-9,]+ more in breaks.csv/);
+      expect(markup).toMatch(/[0-9,]+ more in explain.jsonl/);
+      expect(markup).toMatch(/[0-9,]+ more in breaks.csv/);
       expect(markup.length).toBeLessThan(2_000_000);
     }
   });
