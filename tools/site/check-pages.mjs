@@ -115,13 +115,34 @@ test('the search has the right page among the first three for the questions of a
   assert.deepEqual(missed, []);
 });
 
-test('the search finds technologies, names of the API and error codes, also while they are typed', async () => {
+test('the search finds technologies and names of the API, also while they are typed', async () => {
   await openSearch();
   for (const word of ['docker', 'kafka', 'websocket'])
     assert.match((await search(word))[0] ?? word, /docs_guides/);
   assert.match((await search('naive broadcast'))[0], /message-sizes/);
   for (const name of ['verifySeal', 'verifySe']) assert.match((await search(name))[0], /\.verifySeal\.html/);
-  assert.ok((await search('LOG_LOCKED')).slice(0, 3).includes('documents/docs_generated_errors.html'));
+});
+
+test('the first result for "getting started" is the first tutorial', async () => {
+  await openSearch();
+  for (const query of ['getting started', 'Getting Started', 'get started'])
+    assert.equal((await search(query))[0], 'documents/docs_tutorials_first-reconciliation.html', query);
+});
+
+test('the first result for every error code is the section that explains it', async () => {
+  const errorsPage = 'documents/docs_generated_errors.html';
+  const rows = readFileSync(resolve(import.meta.dirname, '../../docs/generated/errors.md'), 'utf8');
+  const codes = [...rows.matchAll(/^\| `(\w+)` \|/gm)].map(([, code]) => code);
+  assert.ok(codes.length > 200);
+  await openSearch();
+  const missed = [];
+  for (const code of codes) {
+    if ((await search(code))[0] !== errorsPage) missed.push(code);
+  }
+  assert.deepEqual(missed, []);
+
+  await search('LOG_LOCKED');
+  assert.match(await page.getAttribute('#tsd-search-results a', 'href'), /#a-nodes-state-folder$/);
 });
 
 test('no single character and no operator of lunr makes the search throw', async () => {

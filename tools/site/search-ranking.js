@@ -12,7 +12,8 @@ const SECOND_SECTION_WEIGHT = 0.3;
 
 /**
  * Returns a function that finds the best pages for a query, and gives the best entry of each. A query is plain text, in
- * which no character is an operator. A page whose title is the query comes first.
+ * which no character is an operator. The section that explains an error code comes first if the query is that code, and
+ * then any page whose title is the query.
  */
 export function createSearch({ entries, index: serialised }) {
   const index = lunr.Index.load(serialised);
@@ -23,14 +24,17 @@ export function createSearch({ entries, index: serialised }) {
     const titled = ['title', 'alias'].flatMap((name) =>
       pages.filter((page) => lettersOf(page[name] ?? '') === typed),
     );
+    const explaining = entries.filter(({ codes }) => codes?.some((code) => lettersOf(code) === typed));
+    const exact = [...new Set([...explaining, ...titled])];
+
     const matches = scoredMatches(index, query).map(({ ref, score }) => {
       const entry = entries[ref];
       return { entry, score: lettersOf(entry.title).startsWith(typed) ? score * BEGUN_TITLE_WEIGHT : score };
     });
     const ranked = bestOfEachPage(matches).filter(
-      (entry) => !titled.some((own) => own.url === pageOf(entry)),
+      (entry) => !exact.some((own) => pageOf(own) === pageOf(entry)),
     );
-    return [...new Set(titled), ...ranked].slice(0, MAX_RESULTS);
+    return [...exact, ...ranked].slice(0, MAX_RESULTS);
   };
 }
 

@@ -17,6 +17,8 @@ const FIELD_WEIGHTS = { title: 2, alias: 2, heading: 2, text: 1 };
 const ENTRY_WEIGHTS = { guide: 1, background: 0.7, declaration: 0.6, member: 0.3 };
 const BACKGROUND = /^(docs\/generated\/|docs\/decisions|CHANGELOG|CONTRIBUTING)/;
 
+const ERRORS_PAGE = 'docs/generated/errors';
+
 /** The contents have the title of every page, so only their own title is indexed. */
 const CONTENTS_ENTRY = { url: 'documents/docs_contents.html', title: 'Contents', place: 'Home', weight: 1 };
 
@@ -41,14 +43,14 @@ export function load({ renderer }) {
   });
 }
 
-/** Returns the index of some entries, with what the dialog shows of each. */
+/** Returns the index of some entries, with what the ranking and the dialog need of each. */
 export function buildIndex(entries) {
   const builder = new lunr.Builder();
   for (const [field, boost] of Object.entries(FIELD_WEIGHTS))
     builder.field(field, { boost, extractor: (entry) => termsOf(entry[field] ?? '') });
   for (const [id, entry] of entries.entries()) builder.add({ ...entry, id }, { boost: entry.weight });
   return {
-    entries: entries.map(({ url, title, alias, heading, place }) => ({ url, title, alias, heading, place })),
+    entries: entries.map(({ text, weight, ...shown }) => shown),
     index: builder.build().toJSON(),
   };
 }
@@ -63,17 +65,21 @@ export function documentEntries(readArticle) {
   );
   const home = { name: 'README', url: 'index.html', title: 'Concordat', place: 'Home' };
   return [home, ...documents].flatMap(({ name, url, title, place }) =>
-    sectionsOf(readArticle(url)).map(({ anchor, level, heading, text }) => ({
+    sectionsOf(readArticle(url)).map(({ anchor, level, heading, text, html }) => ({
       url: level > 1 ? `${url}#${anchor}` : url,
       title,
       // A page's own heading may differ from its title in the contents.
       ...(level === 1 ? { alias: heading } : { heading }),
       place,
       text,
+      ...(name === ERRORS_PAGE && { codes: codesIn(html) }),
       weight: BACKGROUND.test(name) ? ENTRY_WEIGHTS.background : ENTRY_WEIGHTS.guide,
     })),
   );
 }
+
+/** Returns the error codes that a section explains, each of which begins a row of its table. */
+const codesIn = (html) => [...html.matchAll(/<tr>\s*<td><code>(\w+)<\/code>/g)].map(([, code]) => code);
 
 function declarationEntry(declaration, router) {
   const parts = commentsOf(declaration).flatMap(({ summary }) => summary);
@@ -101,6 +107,7 @@ function sectionsOf(article) {
       level: Number(level),
       heading: plainText(heading),
       text: plainText(html),
+      html,
     }),
   );
 }
