@@ -1,4 +1,5 @@
 import { expect, it, vi } from 'vitest';
+import { genesisChain } from '../../src/consortium/manifest/chain.js';
 import { manifestDocument, readManifest } from '../../src/consortium/manifest/documents.js';
 import { Manifest, manifestDigest } from '../../src/consortium/manifest/manifest.js';
 import { defaultSuite } from '../../src/consortium/signing/suite.js';
@@ -12,7 +13,7 @@ const bls = await loadBls();
 const suite = defaultSuite(bls);
 
 /** Returns a consortium of four banks with seeded keys, and a spy on the making of proofs of possession. */
-function seeded() {
+function seeded(firstLeaders?: readonly number[]) {
   const provePossession = vi.fn(bls.provePossession);
   const consortium = createConsortium({
     name: 'seeded',
@@ -20,6 +21,7 @@ function seeded() {
     faults: 1,
     suite: { ...suite, bls: { ...bls, provePossession } },
     random: new Random(1),
+    firstLeaders,
   });
   return { ...consortium, provePossession };
 }
@@ -32,6 +34,17 @@ it('seeded keys get their proofs of possession only when the manifest is written
   expect(provePossession).toHaveBeenCalledTimes(4);
   expect(read.consortiumId).toEqual(manifest.consortiumId);
   expect(read.keys.map(({ bytes }) => bytes)).toEqual(manifest.keys.map(({ bytes }) => bytes));
+});
+
+it.each([[[0]], [[3]], [[1, 2]], [[0, 3]], [[0, 1, 2]]])('lets the banks %j lead first', (firstLeaders) => {
+  const { schedule } = genesisChain(seeded(firstLeaders).manifest);
+  expect(schedule.slice(0, firstLeaders.length).toSorted()).toEqual(firstLeaders);
+});
+
+it('changes nothing for banks that lead first anyway', () => {
+  const { manifest } = seeded();
+  const firstLeaders = genesisChain(manifest).schedule.slice(0, 2).toReversed();
+  expect(seeded(firstLeaders).manifest.consortiumId).toEqual(manifest.consortiumId);
 });
 
 it('keys that are not seeded get their proof at once', () => {

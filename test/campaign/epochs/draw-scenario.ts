@@ -1,6 +1,6 @@
 import { PROFILES, type Profile, STATISTICS_MODES } from '../../../src/consortium/manifest/parameters.js';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
-import { adversaries, OPRF_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
+import { adversaries, LEADER_STRATEGIES, OPRF_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import type { NetworkModel, Partition } from '../../../src/virtual/network.js';
 import { Random } from '../../../src/virtual/random.js';
@@ -36,34 +36,8 @@ const RUNS_SHARE = 0.25;
 const HISTORY_SHARES = { vote: 0.85, abstain: 0.1 };
 /** Strategies whose output may be no message at all: they come last, so that the others have something to read. */
 const NOISY: ReadonlySet<string> = new Set(['flood', 'bad-encoding']);
-/**
- * Strategies that act only as leader. In a short run a bank may never lead, so such banks are often made to
- * lead first.
- */
-const LEADING: ReadonlySet<string> = new Set([
-  'censor',
-  'certificate-echo',
-  'claimant',
-  'copycat',
-  'fork-schedule',
-  'greedy-leader',
-  'hide-decision',
-  'key-splitter',
-  'lying-leader',
-  'reorder-slots',
-  'slow-leader',
-  'stale-certificate',
-  'swap-justification',
-  'false-abridgement',
-  'wrong-rank',
-  'false-sum',
-  'swapped-sum',
-  'slandered-opening',
-  'misquoted-commitment',
-  'misquoted-non-attester',
-  'two-faced',
-  'two-new-views',
-]);
+/** Strategies that act only as leader, including the campaign's own. Such banks are often made to lead first. */
+const LEADING: ReadonlySet<string> = new Set([...LEADER_STRATEGIES, 'hide-decision']);
 
 /** Strategies that act only where proofs are required, and are drawn only there. */
 const PROVING = ['forge-proof', 'false-row-commitment', 'withhold-proof'];

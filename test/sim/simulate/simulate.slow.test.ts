@@ -209,6 +209,13 @@ describe('several epochs', () => {
     expect(report.perBank.every(({ honest, evidence }) => !honest || evidence.length === 0)).toBe(true);
   });
 
+  it.each([1, 2, 3])('begin with the attackers that act only as leader, with the seed %i', async (seed) => {
+    const report = await simulationReport({ banks: 7, records: 20, seed, adversaries: ['lying-leader'] });
+    const attackers = report.perBank.filter(({ honest }) => !honest).map(({ id }) => id);
+    expect(report.byEpoch[0]!.leaders!.slice(0, 2).toSorted()).toEqual(attackers);
+    expect([report.agreement, report.violations]).toEqual([true, []]);
+  });
+
   it('are led by the order that the epoch before drew: leaders repeat and change', () => {
     const { datasets } = generate({
       banks: 4,
