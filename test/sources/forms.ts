@@ -64,6 +64,14 @@ export const sheetOf = (rows: string[][]): string =>
 /** The style of the first number format that is passed to {@link writeWorkbook}. */
 export const FIRST_CUSTOM_STYLE = 4;
 
+/** The parts of a workbook that few tests need. */
+export interface WorkbookExtras {
+  /** The attributes of the element `calcPr`. */
+  readonly calculation?: string;
+  /** The XML of further sheets, by their names. */
+  readonly otherSheets?: Readonly<Record<string, string>>;
+}
+
 /** A workbook around the XML of one sheet and of its shared strings, with the codes of further number formats. */
 export function writeWorkbook(
   path: string,
@@ -71,6 +79,7 @@ export function writeWorkbook(
   level: 0 | 1 = 0,
   strings = '',
   formats: readonly string[] = [],
+  { calculation = '', otherSheets = {} }: WorkbookExtras = {},
 ): string {
   const codes = formats.map(
     (code, i) => `<numFmt numFmtId="${164 + i}" formatCode="${code.replaceAll('"', '&quot;')}"/>`,
@@ -81,14 +90,18 @@ export function writeWorkbook(
     `<Relationships>${Object.entries(targets)
       .map(([type, target]) => `<Relationship Id="${type}" Type="${base}/${type}" Target="${target}"/>`)
       .join('')}</Relationships>`;
+  const others = Object.keys(otherSheets);
+  const entries = others.map((name, i) => `<sheet name="${name}" sheetId="${i + 2}" r:id="${name}"/>`);
   const parts = {
+    ...Object.fromEntries(others.map((name) => [`xl/${name}.xml`, otherSheets[name]!])),
     '_rels/.rels': relations({ officeDocument: 'xl/workbook.xml' }),
     'xl/_rels/workbook.xml.rels': relations({
       worksheet: 'worksheets/sheet1.xml',
       styles: 'styles.xml',
       sharedStrings: 'strings.xml',
+      ...Object.fromEntries(others.map((name) => [name, `${name}.xml`])),
     }),
-    'xl/workbook.xml': `<workbook xmlns:r="${base}"><sheets><sheet name="Book" sheetId="1" r:id="worksheet"/></sheets></workbook>`,
+    'xl/workbook.xml': `<workbook xmlns:r="${base}"><sheets><sheet name="Book" sheetId="1" r:id="worksheet"/>${entries.join('')}</sheets><calcPr ${calculation}/></workbook>`,
     'xl/styles.xml': `<styleSheet><numFmts>${codes.join('')}</numFmts><cellXfs>${styles.join('')}</cellXfs></styleSheet>`,
     'xl/strings.xml': `<sst>${strings}</sst>`,
     'xl/worksheets/sheet1.xml': sheet,

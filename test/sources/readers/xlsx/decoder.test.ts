@@ -5,7 +5,7 @@ import type { DecoderTask } from '../../../../src/sources/sandbox/open.js';
 import { SourceFile } from '../../../../src/sources/source-file.js';
 import type { SourceRow } from '../../../../src/sources/source-row.js';
 import { Folder } from '../../../cli/folder.js';
-import { cellOf, FIRST_CUSTOM_STYLE, sheetOf, writeWorkbook } from '../../forms.js';
+import { cellOf, FIRST_CUSTOM_STYLE, sheetOf, type WorkbookExtras, writeWorkbook } from '../../forms.js';
 
 const folder = new Folder();
 afterAll(() => folder.remove());
@@ -81,7 +81,10 @@ it('"floats": "round" accepts excess digits, but not a malformed number', async 
 /** Decodes a sheet with one column of cells, and returns the text or the fault of each. */
 async function readColumn(cells: string[], formats: string[], settings: Partial<DecoderTask> = {}) {
   const sheet = sheetOf([cellOf('text', 'balance'), ...cells].map((cell) => [cell]));
-  const path = writeWorkbook(folder.at('column.xlsx'), sheet, 0, '', formats);
+  return readFirstColumn(writeWorkbook(folder.at('column.xlsx'), sheet, 0, '', formats), settings);
+}
+
+async function readFirstColumn(path: string, settings: Partial<DecoderTask> = {}) {
   const file = new SourceFile(path);
   try {
     const task = { path, skipLines: 0, footerRows: 0, nullWords: [], ...settings };
@@ -161,4 +164,131 @@ it('reads #N/A as a text, and another error only if it is a word for null', asyn
     expect.stringContaining('"nulls": ["#DIV/0!"]'),
     '#REF!',
   ]);
+});
+
+describe('a merged cell', () => {
+  /** Reads rows that are separated by slashes. Only their first column is needed. */
+  function readMerged(rows: string, range: string, settings = {}) {
+    const cells = rows.split('/').map((row) => row.split(',').map((text) => cellOf('text', text || null)));
+    const merges = `<mergeCells><mergeCell ref="${range}"/></mergeCells></worksheet>`;
+    const sheet = sheetOf(cells).replace('</worksheet>', merges);
+    return readFirstColumn(writeWorkbook(folder.at('merged.xlsx'), sheet), settings);
+  }
+
+  it.each([
+    ['account,id/1001,P1/,P2/2002,P3', 'A2:A3'],
+    ['account,id/1001,P1/1001,P2/,/,P3', 'A2:A5'],
+    ['account,,id/1001,,P1/,,P2', 'A2:B3'],
+  ])('is refused over a record without its value, in %s', async (rows, range) => {
+    await expect(readMerged(rows, range)).rejects.toThrow(new RegExp(`${range} .*merge_cells=False`));
+  });
+
+  it.each([
+    ['every record stores its value', 'account,id/1001,P1/1001,P2/,P3', 'A2:A3', {}],
+    ['one record is two rows tall', 'account,id/1001,P1/,/,P2', 'A2:A3', {}],
+    ['it is empty', 'account,id/,P1/,P2', 'A2:A3', {}],
+    ['its column is not needed', 'account,memo,id/1001,rent,P1/,,P2', 'B2:B3', {}],
+    ['it is in the header', 'account,id/,P1', 'A1:A2', {}],
+    ['it covers only the footer', 'account,id/1001,P1/,Total', 'A2:A3', { footerRows: 1 }],
+  ])('gets only a notice if %s', async (_, rows, range, settings) => {
+    const { notices } = await readMerged(rows, range, settings);
+    expect(notices).toEqual([expect.stringContaining(`at ${range}`)]);
+  });
+});
+
+describe('a workbook', () => {
+  const FORMULA = sheetOf([[cellOf('text', 'gross')], ['<c><f>100*1.19</f><v>0</v></c>']]);
+  const readWith = (extras: WorkbookExtras) =>
+    readFirstColumn(writeWorkbook(folder.at('book.xlsx'), FORMULA, 0, '', [], extras), { sheet: 'Book' });
+
+  it.each(['fullCalcOnLoad="1"', 'calcMode="manual" calcOnSave="0"', 'calcCompleted="0"'])(
+    'with %s has no results of formulas',
+    async (calculation) => {
+      expect((await readWith({ calculation })).cells).toEqual([
+        expect.stringContaining('yet to be computed'),
+      ]);
+    },
+  );
+
+  it.each(['calcMode="manual"', 'calcOnSave="0"'])('with %s alone has results', async (calculation) => {
+    expect((await readWith({ calculation })).cells).toEqual(['0']);
+  });
+
+  it('gets a notice of the other sheets that have rows, or are unreadable', async () => {
+    const otherSheets = {
+      Pending: sheetOf(Array.from({ length: 5000 }, () => [cellOf('text', 'P9')])),
+      Blank: sheetOf([['<c s="1"/>']]),
+      Fees: sheetOf([[cellOf('integer', '5')]]),
+      Damaged: '<worksheet>',
+    };
+    expect((await readWith({ otherSheets })).notices.at(-1)).toBe(
+      'only this sheet is read, and not "Pending", "Fees", "Damaged"',
+    );
+    expect((await readWith({ otherSheets: { Blank: otherSheets.Blank } })).notices.join()).not.toMatch(
+      /only/,
+    );
+  });
+});
+
+describe('times', () => {
+  const STYLES = { day: 1, moment: 2, time: 3 };
+  const MARCH_1 = 46_447;
+  const DAY_MICROSECONDS = 86_400e6;
+  const serialCell = (serial: string, style = STYLES.moment) => `<c s="${style}"><v>${serial}</v></c>`;
+  const isoCell = (text: string, style: number) => `<c t="d" s="${style}"><v>${text}</v></c>`;
+  /** Returns the milliseconds since the start of 1 March 2027 of the text of a cell. */
+  const sinceMarch1 = (cell?: string) => Date.parse(`${cell}Z`) - Date.parse('2027-03-01');
+  /** Writes microseconds since the start of that day with 16 digits, as pandas does. */
+  const pandasCell = (microseconds: number) =>
+    serialCell((MARCH_1 + microseconds / DAY_MICROSECONDS).toPrecision(16));
+
+  it('lose the final Z that SheetJS appends, with a notice, but keep an offset', async () => {
+    const texts = ['2027-03-01T09:30:15.000Z', '2027-03-01T00:00:00.000Z', '2027-03-01T09:30:15+01:00'];
+    const { cells, notices } = await readColumn(
+      texts.map((text) => isoCell(text, STYLES.moment)),
+      [],
+    );
+    expect(cells).toEqual(['2027-03-01T09:30:15.000', '2027-03-01T00:00:00.000', texts[2]]);
+    expect(notices).toEqual([expect.stringContaining('"zone" must be "Z"')]);
+  });
+
+  it('in ISO 8601 are days if they are midnights that are shown as days', async () => {
+    const midnight = isoCell('2027-03-01T00:00:00.000Z', STYLES.day);
+    expect(await readColumn([midnight], [])).toEqual({ cells: ['2027-03-01'], notices: [] });
+    const morning = isoCell('2027-03-01T09:30:00', STYLES.day);
+    expect(await readColumn([morning], [])).toEqual({ cells: ['2027-03-01T09:30:00'], notices: [] });
+  });
+
+  it.each([false, true])(
+    'with eight decimals or 15 digits are exact, if dropMicroseconds is %s',
+    async (dropMicroseconds) => {
+      const times = Array.from({ length: 500 }, (_, i) => 86_399_999 - 171_113 * i);
+      for (const decimals of [8, 10]) {
+        const serials = times.map((time) => serialCell((MARCH_1 + time / 86_400_000).toFixed(decimals)));
+        const { cells } = await readColumn(serials, [], { dropMicroseconds });
+        expect(cells.map(sinceMarch1)).toEqual(times);
+      }
+      const { cells } = await readColumn([serialCell('0.43090278', STYLES.time)], [], { dropMicroseconds });
+      expect(cells).toEqual([expect.stringMatching(/^10:20:30(\.000)?$/)]);
+    },
+  );
+
+  it('with microseconds are refused with the setting that reads them', async () => {
+    const { cells } = await readColumn([pandasCell(123_456), serialCell('0.500000001', STYLES.time)], []);
+    expect(cells).toEqual(Array(2).fill(expect.stringContaining('"dropMicroseconds": true')));
+  });
+
+  it('lose their microseconds as texts do, up to the 998th of a millisecond', async () => {
+    const all = Array.from({ length: 5000 }, (_, i) => 123_456 + 17_000_001 * i);
+    const times = all.filter((time) => time % 1000 < 999);
+    const { cells } = await readColumn(times.map(pandasCell), [], { dropMicroseconds: true });
+    expect(cells.map(sinceMarch1)).toEqual(times.map((time) => Math.floor(time / 1000)));
+  });
+
+  it.each([1, 5, 300])('stay on their day %i microseconds before midnight', async (early) => {
+    const { cells } = await readColumn([pandasCell(DAY_MICROSECONDS - early)], [], {
+      dropMicroseconds: true,
+    });
+    expect(cells).toEqual(['2027-03-01T23:59:59.999']);
+  });
 });
