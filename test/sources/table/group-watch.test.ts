@@ -1,0 +1,198 @@
+import { basename } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { parseSchema } from '../../../src/index.js';
+import { collectTables } from '../../../src/report/input-tables.js';
+import { readerOfSimilarFiles } from '../../../src/sources/changes/similar-exports.js';
+import { readTableFiles } from '../../../src/sources/datasets/tables.js';
+import { defineDialect } from '../../../src/sources/dialects/dialect.js';
+import { inferSchema } from '../../../src/sources/inference/infer.js';
+import { readSample } from '../../../src/sources/inference/read-sample.js';
+import { textSchemaOf } from '../../../src/sources/inference/text-schema.js';
+import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
+import { Folder } from '../../cli/folder.js';
+import { writeTable } from '../forms.js';
+
+const folder = new Folder();
+afterAll(() => folder.remove());
+
+/** The tables below separate their lines by slashes. */
+const textOf = (lines: string): string => `${lines.replaceAll('/', '\n')}\n`;
+const LABELS = 'account,id/1001,P1/,P9/2002,P4';
+/** The same rows as {@link LABELS}, but P9 belongs to the other account. */
+const MOVED = 'account,id/1001,P1/2002,P4/,P9';
+const HEADINGS = 'id,amount/Account 1001,/P1,10/Account 2002,/P2,20';
+
+/** Reads a table with the key `id`, and an optional text for each of the other named columns. */
+function read(lines: string, others: readonly string[], dialect = {}, optional = true) {
+  const fields = Object.fromEntries(others.map((name) => [name, { type: 'string', optional }]));
+  const schema = parseSchema({
+    name: 'payments',
+    version: 1,
+    absence: 'vote',
+    key: ['id'],
+    fields: { id: { type: 'string' }, ...fields },
+  });
+  const options = { file: 'a.csv', dialect: defineDialect(dialect), skipBadRows: true };
+  const table = readCsv(schema, new TextEncoder().encode(textOf(lines)), options);
+  return { ...table, signs: table.notices.filter((notice) => notice.includes('"flatRows": true')) };
+}
+
+let tablesWritten = 0;
+const writeAll = (tables: readonly string[]): string[] =>
+  tables.map((lines) => folder.write(`bank${tablesWritten++}.csv`, textOf(lines)));
+
+/** Reads files as `reconcile --key` does, and counts the whole reads. The shortcut for large files applies to all. */
+async function readByKey(paths: readonly string[], key = ['id'], ignored: string[] = []) {
+  const { schema, files } = await textSchemaOf(paths, ['north', 'south', 'east'], key, ignored);
+  const shortcut = readerOfSimilarFiles(files, 0);
+  let wholeReads = 0;
+  const results = await readTableFiles(
+    schema,
+    files,
+    () => {},
+    {},
+    (file, readWhole) =>
+      shortcut(file, (cachesDigests) => {
+        wholeReads++;
+        return readWhole(cachesDigests);
+      }),
+  );
+  const collect = (isByKey = true) =>
+    collectTables(schema, results, { isByKey, isTooMany: () => false }, null);
+  return { collect, wholeReads };
+}
+
+async function infer(paths: readonly string[], key: string[] = []) {
+  const samples = await Promise.all(paths.map((path, i) => readSample(`bank${i}`, path, 2)));
+  return inferSchema('payments', samples, key);
+}
+
+describe('under a declared schema', () => {
+  it.each([
+    ['labels', LABELS, ['account'], 'column "account"'],
+    ['labels after an empty column', ',account,id/,1001,P1/,,P2/,2002,P3', ['account'], 'column "account"'],
+    ['inner labels', 'ccy,account,id/EUR,1001,P1/,,P2/,2002,P3', ['ccy', 'account'], 'column "account"'],
+    ['headings', HEADINGS, ['amount'], 'line 4'],
+    ['an empty first section', 'id,amount/Booked,/Pending,/P1,10', ['amount'], 'line 3'],
+    ['a title above a repeated header', 'id,amount/P1,10/Pending,/id,amount/P2,20', ['amount'], 'line 3'],
+    ['a title that looks like a key', 'id,amount/P1,10//Q2,/id,amount/P2,20', ['amount'], 'line 4'],
+    ['a second table', 'id,debit/P1,10//id,credit/P2,20', ['debit'], 'line 4'],
+    ['a second table without a gap', 'id,day,debit/P1,1,10/id,day,credit/P2,2,20', ['debit'], 'line 3'],
+  ])('a report with %s gets a notice, unless the dialect has flatRows', (_, lines, others, place) => {
+    const table = read(lines, others);
+    expect(table.signs).toEqual([expect.stringContaining(`a.csv: ${place}`)]);
+    expect(table.badRows).toEqual([]);
+    expect(table.hasIndependentRows).toBe(!lines.includes('/id,amount'));
+
+    const flat = read(lines, others, { flatRows: true });
+    expect(flat.signs).toEqual([]);
+    expect(flat.dataset.toObjects()).toEqual(table.dataset.toObjects());
+  });
+
+  it('labels by which rows are selected get a notice', () => {
+    expect(read(LABELS, [], { where: ['account = 1001'] }).signs).toHaveLength(1);
+  });
+
+  it('a required field refuses the empty label instead', () => {
+    const { signs, badRows } = read(LABELS, ['account'], {}, false);
+    expect(signs).toEqual([]);
+    expect(badRows).toMatchObject([{ line: 3, column: 'account' }]);
+  });
+
+  it.each([
+    ['labels that no field reads', LABELS, []],
+    ['a first column that repeats its values', 'branch,id/A,P1/,P2/B,P3/B,P4', ['branch']],
+    ['a first column that begins empty', 'cheque,id/,P1/17,P2/,P3/18,P4', ['cheque']],
+    ['a later column with gaps', 'id,memo/P1,rent/P2,/P3,fee', ['memo']],
+    ['records that have only a key', 'id,memo/P1,/P2,rent/P3,/P4,fee', ['memo']],
+    ['a row without its key', 'id,amount/P1,10/,20/P3,30', ['amount']],
+    ['one heading and a last remark', 'id,amount/Account 1001,/P1,10/End of report,', ['amount']],
+    ['a repeated header', 'id,amount/P1,10//id,amount/P2,20', ['amount']],
+    ['a bare key above a repeated header', 'id,amount/P1,10/P2,/id,amount/P3,20', ['amount']],
+    ['a key that equals its header', 'id,name/fr,"French/Français"/id,Indonesian', ['name']],
+    ['one column', 'id/Account 1001/P1/Account 2002/P2', []],
+  ])('a table with %s gets no notice of groups', (_, lines, others) => {
+    expect(read(lines, others).signs).toEqual([]);
+  });
+});
+
+describe('without a declared schema', () => {
+  it.each([
+    ['labels', [LABELS, MOVED], ['id']],
+    ['labels in the second file', [MOVED, LABELS], ['id']],
+    ['labels in the key', [LABELS, MOVED], ['account', 'id']],
+    ['headings', [HEADINGS, HEADINGS], ['id']],
+  ])('reports with %s are refused, and are read with the dialect that is named', async (_, tables, key) => {
+    const paths = writeAll(tables);
+    const refusal = /"flatRows": true in the dialect, the file .*bank\d+\.csv\.dialect\.json$/;
+    expect((await readByKey(paths, key)).collect).toThrow(refusal);
+    await expect(infer(paths, key)).rejects.toThrow(refusal);
+
+    for (const path of paths) folder.write(`${basename(path)}.dialect.json`, { flatRows: true });
+    expect((await readByKey(paths, key)).collect().datasets).toHaveLength(2);
+    expect((await infer(paths, key)).dialects['*']).toEqual({ flatRows: true });
+  });
+
+  it('inference refuses a single sheet with labels, and needs no key for that', async () => {
+    const rows = [
+      ['1001', 'P1'],
+      ['2002', 'P2'],
+      [null, 'P3'],
+      ['3003', 'P4'],
+    ];
+    const path = await writeTable(folder.at('pivot.xlsx'), { types: { account: 'text', id: 'text' }, rows });
+    await expect(infer([path])).rejects.toThrow('pivot.xlsx: column "account"');
+  });
+
+  it('the cause is named before the bad rows that it brings', async () => {
+    const paths = writeAll([`${LABELS}/Total,`, `${MOVED}/Total,`]);
+    expect((await readByKey(paths)).collect).toThrow('flatRows');
+  });
+
+  it('labels that --ignore leaves out are read', async () => {
+    const { collect } = await readByKey(writeAll([LABELS, MOVED]), ['id'], ['account']);
+    expect(collect().datasets).toHaveLength(2);
+  });
+
+  it('a first cell that only one bank leaves empty is read, so that it becomes a break', async () => {
+    const paths = writeAll(['name,id/Ann,P1/,P2/Cy,P3', 'name,id/Ann,P1/Bo,P2/Cy,P3']);
+    expect((await readByKey(paths)).collect().datasets).toHaveLength(2);
+    expect((await infer(paths, ['id'])).fields.name).toMatchObject({ optional: true });
+  });
+
+  it('inference asks about a key that some rows lack', async () => {
+    const paths = writeAll(Array(2).fill('id,amount/P1,1.5/,2.5/P3,3.5'));
+    await expect(infer(paths)).resolves.toHaveProperty('questions');
+    await expect(infer(paths, ['id'])).resolves.toHaveProperty('questions');
+  });
+});
+
+describe('the shortcut for similar files', () => {
+  const rows = (label: (i: number) => string) =>
+    Array.from({ length: 200 }, (_, i) => `${label(i)},Q${i}`).join('/');
+
+  it.each([
+    ['repeats its values', (i: number) => (i % 3 === 2 ? '' : 'A'), 0],
+    ['begins empty', (i: number) => (i % 3 === 0 ? '' : `C${i}`), 0],
+    ['looks like labels', (i: number) => (i % 3 === 2 ? '' : `C${i}`), 2],
+  ])('applies if the first column has gaps, and %s', async (_, label, noticeCount) => {
+    const table = `cheque,id/${rows(label)}`;
+    const { collect, wholeReads } = await readByKey(writeAll([table, `${table}/X,P1/,P2/Y,P3`]));
+    expect(wholeReads).toBe(1);
+    expect(collect(false).notices.map(({ notice }) => notice.kind)).toEqual(
+      Array(noticeCount).fill('group-labels'),
+    );
+  });
+
+  it('does not take a file for a report because the first one lacks a value', async () => {
+    const named = rows((i) => `C${i}`);
+    const paths = writeAll([`name,id/Ann,P1/,P2/${named}`, `name,id/Ann,P1/Bo,P2/${named}`]);
+    expect((await readByKey(paths)).collect().datasets).toHaveLength(2);
+  });
+
+  it('does not pass over a report that has the rows of the first file in another order', async () => {
+    const rest = `2002,P4/${rows(() => '')}`;
+    const paths = writeAll([`account,id/1001,P1/${rest}/,P9`, `account,id/1001,P1/,P9/${rest}`]);
+    expect((await readByKey(paths)).collect).toThrow('flatRows');
+  });
+});
