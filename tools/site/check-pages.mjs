@@ -125,8 +125,9 @@ test('the search finds technologies and names of the API, also while they are ty
 
 test('the first result for "getting started" is the first tutorial', async () => {
   await openSearch();
-  for (const query of ['getting started', 'Getting Started', 'get started'])
+  for (const query of ['getting started', 'Getting Started', 'get started']) {
     assert.equal((await search(query))[0], 'documents/docs_tutorials_first-reconciliation.html', query);
+  }
 });
 
 test('the first result for every error code is the section that explains it', async () => {
