@@ -56,11 +56,20 @@ async function restore(archive: string, flags: JsonFlag & { out: string }): Prom
     ['Consent', consent && `to manifest ${consent.consortiumId}, which ${consent.changes.join(', ')}`],
     ['Next', 'make sure that the old node has stopped, and start this one as usual'],
   ]);
-  if (consent)
+  if (consent) {
     warn(
-      `the backup brings back this bank’s consent to a change of manifest. If you withdrew it after the backup, delete ${consent.file} before you start the node. Otherwise keep that file.`,
+      [
+        'the backup brings back this bank’s consent to a change of manifest.',
+        `If you withdrew it after the backup, delete ${consent.file} before you start the node.`,
+        'Otherwise keep that file.',
+      ].join(' '),
     );
+  }
   warn(
-    `the write-ahead log is marked as lost, so this bank abstains at first; if more than f = ${restored.faults} banks are restored at once, the consortium needs a recovery: see docs/guides/runbook.md`,
+    [
+      'the write-ahead log is marked as lost, so this bank abstains at first;',
+      `if more than f = ${restored.faults} banks are restored at once, the consortium needs a recovery:`,
+      'see docs/guides/runbook.md',
+    ].join(' '),
   );
 }

@@ -113,7 +113,12 @@ async function printPosition(node: RecoveringNode, flags: RecoverFlags): Promise
   const consortiumId = toHex(consortium.manifest.consortiumId);
   const highestSeal = seal?.epoch ?? null;
   const { partition } = consortium.manifest.schema;
-  const warning = `This bank’s log is lost or missing, so it proposes to skip ${grouped(MAX_RECOVERY_GAP)} epochs, the most that is allowed. The recovery keeps every seal before the epoch that you give as --from, and invalidates any from that epoch on. Ask all banks and auditors for their latest seal. If all answer, the banks may agree on less than this proposal, but at least two above the highest of those seals.`;
+  const warning = [
+    `This bank’s log is lost or missing, so it proposes to skip ${grouped(MAX_RECOVERY_GAP)} epochs, the most that is allowed.`,
+    'The recovery keeps every seal before the epoch that you give as --from, and invalidates any from that epoch on.',
+    'Ask all banks and auditors for their latest seal.',
+    'If all answer, the banks may agree on less than this proposal, but at least two above the highest of those seals.',
+  ].join(' ');
   printFacts(
     flags,
     { bank: config.bank, consortiumId, highestSeal, from: proposed, leastFrom: least, isLogLost, partition },
@@ -125,7 +130,10 @@ async function printPosition(node: RecoveringNode, flags: RecoverFlags): Promise
       ['Warning', isLogLost ? warning : null],
       [
         'Next',
-        `check that all banks have this manifest, and take the greatest of their proposals; then each runs \`concordat node recover --config ${flags.config} --from EPOCH\``,
+        [
+          'check that all banks have this manifest, and take the greatest of their proposals;',
+          `then each runs \`concordat node recover --config ${flags.config} --from EPOCH\``,
+        ].join(' '),
       ],
     ],
   );
@@ -166,7 +174,11 @@ async function prepare(
     ['Code', code],
     [
       'Next',
-      `compare the code with every bank by phone; only if all have the same, run \`concordat node recover --config ${flags.config} --exchange ${flags.exchange} --confirm CODE\`, which cannot be undone`,
+      [
+        'compare the code with every bank by phone;',
+        `only if all have the same, run \`concordat node recover --config ${flags.config} --exchange ${flags.exchange} --confirm CODE\`,`,
+        'which cannot be undone',
+      ].join(' '),
     ],
   ];
   const json = {

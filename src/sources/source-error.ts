@@ -54,7 +54,11 @@ export function columnTypeError(source: string, column: string, type: string): n
   const consent = /^(float|double|double precision|real)$/i.test(type)
     ? ', or declare "floats": "round" in a dialect'
     : '';
-  const reason = `column ${JSON.stringify(column)} is ${type}, which has no exact reading: cast it to a decimal or a text where it is exported${consent}; under --key, --ignore leaves it out`;
+  const reason = [
+    `column ${JSON.stringify(column)} is ${type}, which has no exact reading:`,
+    `cast it to a decimal or a text where it is exported${consent};`,
+    'under --key, --ignore leaves it out',
+  ].join(' ');
   throw new ConcordatError<SourceError>(
     { code: 'SOURCE_COLUMN_TYPE', source, column, reason },
     `${source}: ${reason}`,

@@ -134,8 +134,12 @@ const statusFacts = (status: CeremonyStatus): Fact[] => [
 ];
 
 function nextStep({ open, needed, phases }: CeremonyStatus): string {
-  if (open === null)
-    return 'every bank verifies, and compares the head with the others and the beacons with their source; the keys are in proving.zkey and verification-key.json';
+  if (open === null) {
+    return [
+      'every bank verifies, and compares the head with the others and the beacons with their source;',
+      'the keys are in proving.zkey and verification-key.json',
+    ].join(' ');
+  }
   const missing = needed - phases[open - 1]!.contributors.length;
   return missing > 0
     ? `not finished: phase ${open} needs at least ${missing} more to run \`concordat ceremony contribute\``

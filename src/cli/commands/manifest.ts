@@ -118,10 +118,14 @@ async function newProposal(
   const schema = readTableSchema(flags.schema);
   const { oprf, ...terms } = proposedTerms(flags, { schema, banks, spell: asOption });
   const otherProfile = banksOfOtherProfile(terms.profile, banks);
-  if (otherProfile)
+  if (otherProfile) {
     usageError(
-      `${otherProfile}: change --profile, or let each of them move its public-key file away and run \`concordat keygen --keystore FILE --profile ${terms.profile}\``,
+      [
+        `${otherProfile}: change --profile,`,
+        `or let each of them move its public-key file away and run \`concordat keygen --keystore FILE --profile ${terms.profile}\``,
+      ].join(' '),
     );
+  }
   return proposeManifest(
     {
       ...terms,

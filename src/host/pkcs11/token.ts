@@ -119,8 +119,11 @@ const view = (bytes: Uint8Array): Uint8Array => Buffer.from(bytes.buffer, bytes.
 
 const GUIDE = 'docs/guides/hardware-token.md';
 
-const KEY_EXPOSED =
-  'a key of this bank can be extracted from the token. If you are enrolling, use another token. Otherwise treat the keys as stolen, and rotate them with --lost-keys: see docs/guides/rotate-keys.md';
+const KEY_EXPOSED = [
+  'a key of this bank can be extracted from the token.',
+  'If you are enrolling, use another token.',
+  'Otherwise treat the keys as stolen, and rotate them with --lost-keys: see docs/guides/rotate-keys.md',
+].join(' ');
 
 function fail(detail: TokenError, message: string, cause?: unknown): never {
   throw new DeviceError<TokenError>(detail, message, { cause });
@@ -166,11 +169,16 @@ function logIn(library: Library, slot: Handle, session: Handle, options: TokenOp
     .update(JSON.stringify([module, label, pin]))
     .digest('hex');
   const wasWrong = (library.C_GetTokenInfo(slot).flags & CKF.userPinCountLow) !== 0;
-  if (!force && (wasWrong || refusedLogins.has(login)))
+  if (!force && (wasWrong || refusedLogins.has(login))) {
     fail(
       { code: 'TOKEN_PIN_NOT_TRIED' },
-      `the last PIN for the token "${label}" was wrong, so none is tried. Correct the PIN, and run \`concordat token login KEYSTORE\` once. If the keys are not in the token yet, repeat \`concordat token enrol\` without --pin-file and CONCORDAT_PIN, and type the PIN`,
+      [
+        `the last PIN for the token "${label}" was wrong, so none is tried.`,
+        'Correct the PIN, and run `concordat token login KEYSTORE` once.',
+        'If the keys are not in the token yet, repeat `concordat token enrol` without --pin-file and CONCORDAT_PIN, and type the PIN',
+      ].join(' '),
     );
+  }
   try {
     library.C_Login(session, CKU_USER, pin);
   } catch (error) {
@@ -179,7 +187,11 @@ function logIn(library: Library, slot: Handle, session: Handle, options: TokenOp
     if (reason === 'CKR_USER_ALREADY_LOGGED_IN') return;
     if (!reason.startsWith('CKR_PIN_')) throw error;
     refusedLogins.add(login);
-    const message = `the token "${label}" refused the PIN (${reason}). Do not guess, because a few wrong PINs lock it, and only the vendor’s tools unlock it. Correct the PIN, and run \`concordat token login KEYSTORE\` once, or repeat the enrolment if that was refused`;
+    const message = [
+      `the token "${label}" refused the PIN (${reason}).`,
+      'Do not guess, because a few wrong PINs lock it, and only the vendor’s tools unlock it.',
+      'Correct the PIN, and run `concordat token login KEYSTORE` once, or repeat the enrolment if that was refused',
+    ].join(' ');
     fail({ code: 'TOKEN_PIN_REFUSED', reason }, message, error);
   }
 }
@@ -227,7 +239,10 @@ export class Token {
         .C_GetSlotList(true)
         .filter((slot) => library.C_GetTokenInfo(slot).label.trimEnd() === label);
       const found = slots.length;
-      const message = `${module} has ${found} tokens called "${label}". Check the label, that the token is connected and open to this user, and that no other has that label`;
+      const message = [
+        `${module} has ${found} tokens called "${label}".`,
+        'Check the label, that the token is connected and open to this user, and that no other has that label',
+      ].join(' ');
       if (found !== 1) fail({ code: 'TOKEN_LOOKUP', what: 'token', found }, message);
       const session = library.C_OpenSession(slots[0]!, CKF.serial | CKF.readWrite);
       const token = new Token(library, slots[0]!, session, binding.CK_PARAMS_AES_GCM_v240, options.onFailure);
@@ -399,7 +414,11 @@ export class Token {
   #key(kind: number, id: Uint8Array): Handle {
     const keys = this.#find(kind, id);
     const found = keys.length;
-    const message = `the token has ${found} copies of a key of this bank, and needs exactly one. Check that it is the right token. If so, enrol the keystore’s backup again: see ${GUIDE}`;
+    const message = [
+      `the token has ${found} copies of a key of this bank, and needs exactly one.`,
+      'Check that it is the right token.',
+      `If so, enrol the keystore’s backup again: see ${GUIDE}`,
+    ].join(' ');
     if (found !== 1) fail({ code: 'TOKEN_LOOKUP', what: 'key', found }, message);
     const is = (type: number): boolean =>
       this.library.C_GetAttributeValue(this.session, keys[0]!, [{ type }])[0]!.value[0] !== 0;

@@ -148,6 +148,11 @@ async function read(fs: FileSystem, path: string): Promise<string | null> {
 function locked(path: string, owner: string): never {
   return throwLogError(
     { code: 'LOG_LOCKED', path, owner },
-    `${owner} has this store open, so this would be a second copy of the bank. Use or stop that process. If its machine has failed, power that off first. Remove this file only if you are sure that the process has ended`,
+    [
+      `${owner} has this store open, so this would be a second copy of the bank.`,
+      'Use or stop that process.',
+      'If its machine has failed, power that off first.',
+      'Remove this file only if you are sure that the process has ended',
+    ].join(' '),
   );
 }

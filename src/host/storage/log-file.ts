@@ -120,11 +120,16 @@ export class LogFile {
     identity: LogIdentity,
     onRecord: (record: Uint8Array, offset: number) => void,
   ): Promise<{ readonly log: LogFile; readonly dropped: DroppedTail | null }> {
-    if (!(await fileOperation(path, 'look', () => fs.exists(path))))
+    if (!(await fileOperation(path, 'look', () => fs.exists(path)))) {
       throwLogError(
         { code: 'LOG_MISSING', path },
-        `there is no ${identity.kind}. Start once with --log lost, which is always safe, and makes the bank abstain at first. Use --log new only if this bank’s node has never run under this manifest (openBank's option is writeAheadLog)`,
+        [
+          `there is no ${identity.kind}.`,
+          'Start once with --log lost, which is always safe, and makes the bank abstain at first.',
+          "Use --log new only if this bank’s node has never run under this manifest (openBank's option is writeAheadLog)",
+        ].join(' '),
       );
+    }
     const file = await fileOperation(path, 'open', () => fs.open(path, 'existing'));
     try {
       const size = await fileOperation(path, 'stat', () => file.size());

@@ -133,11 +133,16 @@ export async function readArchive(
     bytes.destroy();
   }
   names.delete(SUMMARY_FILE);
-  if (!summary)
+  if (!summary) {
     inputError(
       archive,
-      `it has no ${SUMMARY_FILE}, so Concordat did not write it. If it is a copy of a node’s folder, unpack it with tar. Then declare the write-ahead log lost at the first start: see “A disk is lost” in docs/guides/runbook.md`,
+      [
+        `it has no ${SUMMARY_FILE}, so Concordat did not write it.`,
+        'If it is a copy of a node’s folder, unpack it with tar.',
+        'Then declare the write-ahead log lost at the first start: see “A disk is lost” in docs/guides/runbook.md',
+      ].join(' '),
     );
+  }
   if (names.size !== summary.files)
     inputError(archive, `it has ${names.size} files, but was written with ${summary.files}. ${OTHER_BACKUP}`);
   return { summary, names };

@@ -312,7 +312,10 @@ export class FedTable {
   #reportLate(time: number): void {
     const watermark = this.#watermark === null ? null : new Date(this.#watermark).toJSON();
     const needed = new Date(time).toJSON();
-    const reason = `the feed is late: it should have the watermark ${needed}, and it has ${watermark ?? 'none'}. Check that the source is reachable and sends watermarks, and that its clock agrees with the node’s`;
+    const reason = [
+      `the feed is late: it should have the watermark ${needed}, and it has ${watermark ?? 'none'}.`,
+      'Check that the source is reachable and sends watermarks, and that its clock agrees with the node’s',
+    ].join(' ');
     this.#report({ code: 'FEED_LATE', watermark, needed }, reason);
   }
 
@@ -347,7 +350,11 @@ export class FedTable {
       end({
         error: bankError(
           { code: 'FEED_FAILED' },
-          'the feed could not be checked against its source in an hour. Check that the source can be read, and that the feed sends watermarks. The bank tries again by itself',
+          [
+            'the feed could not be checked against its source in an hour.',
+            'Check that the source can be read, and that the feed sends watermarks.',
+            'The bank tries again by itself',
+          ].join(' '),
         ),
       });
     this.#cancelCheck();
@@ -387,7 +394,11 @@ export class FedTable {
     this.#drifts++;
     throw bankError(
       { code: 'FEED_DRIFTED', keys },
-      `the feed and its source differ in ${counted(keys, 'key')}. The bank has taken the source’s records, and offers none until a check passes. Find out which changes the feed loses`,
+      [
+        `the feed and its source differ in ${counted(keys, 'key')}.`,
+        'The bank has taken the source’s records, and offers none until a check passes.',
+        'Find out which changes the feed loses',
+      ].join(' '),
     );
   }
 

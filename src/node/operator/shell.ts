@@ -88,6 +88,9 @@ It is kept for this tab alone.</p>
 `;
   return {
     body: page.markup,
-    policy: `default-src 'none'; script-src ${hashSource(script)}; style-src ${hashSource(PAGE_STYLE.markup)}; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'`,
+    policy: [
+      `default-src 'none'; script-src ${hashSource(script)}; style-src ${hashSource(PAGE_STYLE.markup)};`,
+      "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+    ].join(' '),
   };
 }

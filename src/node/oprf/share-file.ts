@@ -153,11 +153,16 @@ export function readShare(
 ): Uint8Array {
   if (!oprf) inputError(folder, 'the manifest has no OPRF key');
   const path = shareFile(folder, oprf, bank);
-  if (isErased(path))
+  if (isErased(path)) {
     inputError(
       path,
-      'the share of the OPRF key is missing. If it is lost, all banks run `concordat node change --refresh-shares`, and this bank adds --lost-share. Programs pass refreshShares and lostShare to changeConsortium',
+      [
+        'the share of the OPRF key is missing.',
+        'If it is lost, all banks run `concordat node change --refresh-shares`, and this bank adds --lost-share.',
+        'Programs pass refreshShares and lostShare to changeConsortium',
+      ].join(' '),
     );
+  }
   const share = readSecret(path, secrets);
   const index = banks.findIndex(({ id }) => id === bank);
   if (!isShareOf(oprf, index, share))

@@ -44,10 +44,14 @@ export const HALT_CAUSES = {
 const ACTIONS = {
   recover: `All operators must stop their nodes, and run \`concordat node recover\`. See ${RUNBOOK}.`,
   'start-banks': `Have each such node started, or its link repaired. If a bank is gone for good, see ${RUNBOOK}.`,
-  consent:
-    'All operators must finish that change, each by repeating its `node change`, `add-bank` or `remove-bank` command. If they no longer want it, run `concordat node recover`.',
-  'compare-consents':
-    'Compare the consents on the nodes’ pages, and repair any broken link. If they still differ, all operators must run the change’s command, or all withdraw: see docs/guides/members.md.',
+  consent: [
+    'All operators must finish that change, each by repeating its `node change`, `add-bank` or `remove-bank` command.',
+    'If they no longer want it, run `concordat node recover`.',
+  ].join(' '),
+  'compare-consents': [
+    'Compare the consents on the nodes’ pages, and repair any broken link.',
+    'If they still differ, all operators must run the change’s command, or all withdraw: see docs/guides/members.md.',
+  ].join(' '),
   'top-up':
     'Check those exports. If they are right, every operator runs the `concordat node top-up` command that those nodes print.',
   'fix-records': 'Each named bank must run `concordat node check`, and correct what it reports.',
@@ -59,7 +63,11 @@ const ACTIONS = {
 };
 
 /** Replaces the advice to raise the limit while the manifest has no seal, and so cannot be changed. */
-const FIRST_EPOCH_ACTION = `Correct any wrong export. If all are right, the limit can rise only after a first seal: see "The first epoch of a manifest is halted" in ${RUNBOOK}.`;
+const FIRST_EPOCH_ACTION = [
+  'Correct any wrong export.',
+  'If all are right, the limit can rise only after a first seal:',
+  `see "The first epoch of a manifest is halted" in ${RUNBOOK}.`,
+].join(' ');
 
 const HEAVY_EPOCH =
   'Keep the nodes running, because it may only be slow. If it seals late, all operators should double Δ with `concordat node change --delta MILLISECONDS`.';

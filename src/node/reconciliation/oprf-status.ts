@@ -17,7 +17,11 @@ const REREAD_MS = 5000;
 
 /** Says what helps a bank that is short of `tokens`. All servers charge alike, although only some may have refused yet. */
 export const topUpAdvice = (bank: string, tokens: number): string =>
-  `Check that the export is right. Then wait for the refill, or ask the operator of every bank to run \`concordat node top-up ${bank} ${tokens} --reason TEXT\`. A lasting change takes a manifest with higher "oprfAllowances"`;
+  [
+    'Check that the export is right.',
+    `Then wait for the refill, or ask the operator of every bank to run \`concordat node top-up ${bank} ${tokens} --reason TEXT\`.`,
+    'A lasting change takes a manifest with higher "oprfAllowances"',
+  ].join(' ');
 
 /** Describes for the operator of `bank` how many OPRF outputs are missing, and what to do. */
 export function describeWait({ lacking, shortfall, isOver }: OprfWait, bank: string): string {

@@ -38,7 +38,11 @@ export function expectMinRows(rows: number, minRows = 0): void {
   if (rows >= minRows) return;
   throw bankError(
     { code: 'RECORDS_TOO_FEW', rows, minRows },
-    `the export has ${counted(rows, 'row')}, but "minRows" is ${grouped(minRows)}. Complete the export. If the table has really shrunk, lower "minRows" and restart the node`,
+    [
+      `the export has ${counted(rows, 'row')}, but "minRows" is ${grouped(minRows)}.`,
+      'Complete the export.',
+      'If the table has really shrunk, lower "minRows" and restart the node',
+    ].join(' '),
   );
 }
 

@@ -87,7 +87,10 @@ function storedIn(file: string): DeclaredDialect {
   if (existsSync(file)) return declaredIn(file);
   return inputError(
     file,
-    'it is missing, and the old dialect predates the schema. Write the dialect for the new schema into this file ({} for plain CSV), remove "data.dialect" from node.json, and restart the node',
+    [
+      'it is missing, and the old dialect predates the schema.',
+      'Write the dialect for the new schema into this file ({} for plain CSV), remove "data.dialect" from node.json, and restart the node',
+    ].join(' '),
   );
 }
 
@@ -132,11 +135,15 @@ export function dialectInForce(data: DataSettings, schema: Schema, epoch: number
     return { dialect: readStoredDialect(storedDialect, others, schema), declaredIn: storedDialect };
   }
   const { file, json } = declaredDialect(data, epoch);
-  if (!setting && file && files.length === 0)
+  if (!setting && file && files.length === 0) {
     inputError(
       file,
-      `it is the dialect of another export, and that of epoch ${epoch} has none. Copy this file’s content into node.json as "data.dialect", so that it applies to every epoch`,
+      [
+        `it is the dialect of another export, and that of epoch ${epoch} has none.`,
+        'Copy this file’s content into node.json as "data.dialect", so that it applies to every epoch',
+      ].join(' '),
     );
+  }
   const dialect = parseDialect(schema, file ?? source, setting ? 'data.dialect: ' : '', json);
   for (const other of files)
     if (!isDeepStrictEqual(parseDialect(schema, other, '', readJson(other)), dialect))

@@ -34,8 +34,10 @@ interface LockedKeystore {
   readonly unlock: (bls: Bls) => Promise<BankSecrets>;
 }
 
-const REVEALED_OTHER =
-  'the share was already revealed for another proposal and must not be reused; move the bank’s old files away, and write a new public-key file with `concordat keygen --keystore`';
+const REVEALED_OTHER = [
+  'the share was already revealed for another proposal and must not be reused;',
+  'move the bank’s old files away, and write a new public-key file with `concordat keygen --keystore`',
+].join(' ');
 
 /**
  * Checks a proposal, and writes the bank's share of the genesis seed for it.

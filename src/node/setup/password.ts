@@ -73,10 +73,16 @@ function withNodesLocked<T>([node, ...others]: readonly PartitionNode[], work: (
 /** Returns the keystores that have a password, after checking that all of them may be rewritten now. */
 function passwordKeystores(nodes: readonly PartitionNode[]): string[] {
   const { config, inForce } = nodes[0]!;
-  if (isRotationPending(nodes))
+  if (isRotationPending(nodes)) {
     usageError(
-      `a rotation of this bank’s keys is pending. Complete it, in every partition if there are several. If this bank has never consented to it, or it was withdrawn, delete ${nextKeystore(config.successors, inForce)}. Then run this command again.`,
+      [
+        'a rotation of this bank’s keys is pending.',
+        'Complete it, in every partition if there are several.',
+        `If this bank has never consented to it, or it was withdrawn, delete ${nextKeystore(config.successors, inForce)}.`,
+        'Then run this command again.',
+      ].join(' '),
     );
+  }
   const current = nodes.map((node) => keystoreFile(node.config, node.inForce));
   // A crash can leave an old keystore half erased. A missing or damaged one in force must still fail.
   const others = bankKeystores(nodes).filter((file) => !isErased(file));
@@ -132,7 +138,12 @@ async function openWithEither(file: string, { present, next }: Passwords): Promi
     }
   return inputError(
     file,
-    'it opens with neither password, so nothing was changed. Check the present password. After an interruption, give the same two passwords as before. If this is an old keystore that you no longer need, move it away.',
+    [
+      'it opens with neither password, so nothing was changed.',
+      'Check the present password.',
+      'After an interruption, give the same two passwords as before.',
+      'If this is an old keystore that you no longer need, move it away.',
+    ].join(' '),
   );
 }
 

@@ -123,12 +123,24 @@ export async function openNextKeys(
 ): Promise<BankSecrets> {
   const file = nextKeystore(config.successors, consortium);
   // A running node has either a password or a PIN.
-  if (!lostKeys && (await keyring.secretsOf(consortium)).hasTokenKey !== Boolean(readTokenKeystore(file)))
+  if (!lostKeys && (await keyring.secretsOf(consortium)).hasTokenKey !== Boolean(readTokenKeystore(file))) {
     usageError(
       readTokenKeystore(file)
-        ? `only the new keys are in a token, so the node could not open them. Stop the node, run \`concordat token enrol\` on ${keystoreFile(config, consortium)}, and replace keys.passwordFile by keys.pinFile in node.json. Then start the node, and repeat this step`
-        : `only the current keys are in a token, so the node could not open the new ones. Put ${file} there with \`concordat token enrol\`. If you want to stop using the token instead, copy the enrolment’s backup over ${keystoreFile(config, consortium)}, and restart the node with keys.passwordFile. Then repeat this step`,
+        ? [
+            'only the new keys are in a token, so the node could not open them.',
+            `Stop the node, run \`concordat token enrol\` on ${keystoreFile(config, consortium)},`,
+            'and replace keys.passwordFile by keys.pinFile in node.json.',
+            'Then start the node, and repeat this step',
+          ].join(' ')
+        : [
+            'only the current keys are in a token, so the node could not open the new ones.',
+            `Put ${file} there with \`concordat token enrol\`.`,
+            `If you want to stop using the token instead, copy the enrolment’s backup over ${keystoreFile(config, consortium)},`,
+            'and restart the node with keys.passwordFile.',
+            'Then repeat this step',
+          ].join(' '),
     );
+  }
   return keyring.nextSecrets(file);
 }
 

@@ -58,6 +58,10 @@ export function paddingNotices(
   const key = JSON.stringify(redactKey(schema, formatKey(schema, store.entry(longest.row).values)));
   const padded = paddedLength({ schema, profile }, longest.length, usual);
   return [
-    `the row with the key ${key} has ${longest.length} bytes, so the ${profile} profile pads every disputed record to at least ${padded} bytes, although others have about ${usual}: shorten the longest rows, or reconcile them in a separate table`,
+    [
+      `the row with the key ${key} has ${longest.length} bytes,`,
+      `so the ${profile} profile pads every disputed record to at least ${padded} bytes, although others have about ${usual}:`,
+      'shorten the longest rows, or reconcile them in a separate table',
+    ].join(' '),
   ];
 }

@@ -73,11 +73,15 @@ function verifyDecisionFile(input: Input, trusted: Manifest): Verified {
   const { consortiumId } = (json ?? {}) as { consortiumId?: unknown };
   const decision = asVerification(file, () => {
     for (let each = latest; each?.previous; each = each.previous)
-      if (toHex(each.previous.manifest.consortiumId) === consortiumId)
+      if (toHex(each.previous.manifest.consortiumId) === consortiumId) {
         decisionError(
           'DECISION_NOT_PROVEN',
-          `it names a manifest that was retired at epoch ${each.chain.epoch}; if you have held the file since before then, verify it without the successors from that epoch on`,
+          [
+            `it names a manifest that was retired at epoch ${each.chain.epoch};`,
+            'if you have held the file since before then, verify it without the successors from that epoch on',
+          ].join(' '),
         );
+      }
     return verifyDecision(manifest, json, flags);
   });
   return {
@@ -86,8 +90,11 @@ function verifyDecisionFile(input: Input, trusted: Manifest): Verified {
   };
 }
 
-const RETIRED_ADVICE =
-  'retired keys signed this audit log. It may be honest, but rely on it only if you have held it since before they were retired; otherwise ask a member for a new export';
+const RETIRED_ADVICE = [
+  'retired keys signed this audit log.',
+  'It may be honest, but rely on it only if you have held it since before they were retired;',
+  'otherwise ask a member for a new export',
+].join(' ');
 
 async function verifyAuditLog(input: Input, trusted: Manifest): Promise<Verified> {
   const { file, json, flags, suite } = input;

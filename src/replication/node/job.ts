@@ -101,10 +101,14 @@ export class ReplicationJob implements Job {
   }
 
   propose(successor: Manifest | null): string | null {
-    if (successor && !this.machine)
+    if (successor && !this.machine) {
       usageError(
-        `without a table, the manifest changes through the log: at every bank, set replication.firstEpoch to ${this.#consortium.chain.epoch}, and start once with --log new`,
+        [
+          'without a table, the manifest changes through the log:',
+          `at every bank, set replication.firstEpoch to ${this.#consortium.chain.epoch}, and start once with --log new`,
+        ].join(' '),
       );
+    }
     return this.#running?.reconfiguration?.propose(successor) ?? null;
   }
 

@@ -243,7 +243,10 @@ export class NodeReplication {
     if (delta < RECONCILING_DELTA_MS) return;
     const seconds = Math.round((LINEAR_TIMEOUT_MS * paceOf(manifest)) / 1000);
     this.options.dependencies.log.alert('warn', 'log failover slow', {
-      reason: `with Δ = ${delta} ms, operations wait ${seconds} seconds or more while a failed leader is replaced: if that is too long, lower Δ with \`concordat node change --delta\``,
+      reason: [
+        `with Δ = ${delta} ms, operations wait ${seconds} seconds or more while a failed leader is replaced:`,
+        'if that is too long, lower Δ with `concordat node change --delta`',
+      ].join(' '),
     });
   }
 

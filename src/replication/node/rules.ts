@@ -25,10 +25,14 @@ export const LOG_RULES: ConsortiumRules = {
   takesRecords: false,
   needsRecords: () => false,
   expectSettings({ name, profile = 'shared', oprfAllowances }, { spell }) {
-    if (name === undefined || profile !== 'shared' || oprfAllowances !== undefined)
+    if (name === undefined || profile !== 'shared' || oprfAllowances !== undefined) {
       usageError(
-        `${spell('schema')} is required to reconcile a table; a consortium that only replicates operations or takes decisions needs ${spell('name')} instead, and always has the shared profile`,
+        [
+          `${spell('schema')} is required to reconcile a table;`,
+          `a consortium that only replicates operations or takes decisions needs ${spell('name')} instead, and always has the shared profile`,
+        ].join(' '),
       );
+    }
   },
   succession: {
     job: 'replication',

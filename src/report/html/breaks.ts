@@ -192,7 +192,10 @@ function recordLines({ agreedRecord, sides }: ShownBreak): Html[] {
 
 const whoseReport = (reportOf: string | null): string =>
   reportOf === null
-    ? 'Every value and key is shown, because this run has the datasets of all banks. In a real consortium a bank sees only its own records, the agreed ones, and what was opened to all.'
+    ? [
+        'Every value and key is shown, because this run has the datasets of all banks.',
+        'In a real consortium a bank sees only its own records, the agreed ones, and what was opened to all.',
+      ].join(' ')
     : `The report of ${reportOf}: its own records, the agreed ones, and what was opened to all. What it may not know is hidden.`;
 
 function* breakRows(

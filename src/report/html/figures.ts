@@ -108,7 +108,10 @@ export function stepsFigure(report: Report): Figure | null {
   ].filter((part) => agreement && part);
   return {
     name: 'steps',
-    finding: `${byteSize(bytes.total)} in all${compared.length > 0 ? `, ${compared.join(' and ')}` : ''}. The largest message type is ${largest?.name ?? 'none'} with ${byteSize(largest?.bytes ?? 0)}.`,
+    finding: [
+      `${byteSize(bytes.total)} in all${compared.length > 0 ? `, ${compared.join(' and ')}` : ''}.`,
+      `The largest message type is ${largest?.name ?? 'none'} with ${byteSize(largest?.bytes ?? 0)}.`,
+    ].join(' '),
     data: {
       rows: [all, ...steps].map(({ name, bytes, count, phase: colour }) => ({
         name,
@@ -171,7 +174,10 @@ export function banksFigure({ perBank, protocol, naive }: Report): Figure | null
   ].filter(({ sizes }) => sizes.some((bytes) => bytes > 0));
   return {
     name: 'banks',
-    finding: `${perBank[most]!.id} sent and received the most, ${byteSize(totals[most]!)}; the average bank ${byteSize(Math.round(totals.reduce((sum, bytes) => sum + bytes, 0) / totals.length))}.`,
+    finding: [
+      `${perBank[most]!.id} sent and received the most, ${byteSize(totals[most]!)};`,
+      `the average bank ${byteSize(Math.round(totals.reduce((sum, bytes) => sum + bytes, 0) / totals.length))}.`,
+    ].join(' '),
     data: {
       ...bankAxis(perBank),
       series: series.map(({ colour, point, sizes, tooltips }) => ({ colour, point, sizes, tooltips })),

@@ -19,7 +19,11 @@ export function timelineFigure(timeline: Timeline, report: Report): Figure | nul
   const last = steps.reduce((a, b) => (b.arrivedMs > a.arrivedMs ? b : a));
   return {
     name: 'timeline',
-    finding: `${counted(messages, 'message')} of ${counted(steps.length, 'type')} went between ${counted(report.banks, 'bank')} in ${inDelta(endMs, deltaMs)} Δ, which is ${grouped(endMs)} ms. The last to arrive was of type ${last.name}.`,
+    finding: [
+      `${counted(messages, 'message')} of ${counted(steps.length, 'type')} went between ${counted(report.banks, 'bank')} in ${inDelta(endMs, deltaMs)} Δ,`,
+      `which is ${grouped(endMs)} ms.`,
+      `The last to arrive was of type ${last.name}.`,
+    ].join(' '),
     data: {
       ...bankAxis(report.perBank),
       deltaMs: Math.max(1, deltaMs),
@@ -115,7 +119,14 @@ function stepRow(step: StepTimes, deltaMs: number): Html {
 export function timelineNote({ flows, deltaMs, resolutionMs }: Timeline): Html {
   const linked = flows.every(({ to }) => to !== null);
   const how = linked
-    ? 'A line is a message, from the row of its sender when it was sent to the row of its receiver when it arrived; the dot at its end is the larger the more bytes it had.'
-    : `A dot is what one bank sent within ${counted(resolutionMs, 'millisecond')}, the larger the more bytes; the bar behind it lasts until the last of these messages arrived. Receivers are merged to keep the figure legible.`;
+    ? [
+        'A line is a message, from the row of its sender when it was sent to the row of its receiver when it arrived;',
+        'the dot at its end is the larger the more bytes it had.',
+      ].join(' ')
+    : [
+        `A dot is what one bank sent within ${counted(resolutionMs, 'millisecond')}, the larger the more bytes;`,
+        'the bar behind it lasts until the last of these messages arrived.',
+        'Receivers are merged to keep the figure legible.',
+      ].join(' ');
   return html`<p class="soft">${how} Δ, here ${grouped(deltaMs)} ms, is the network’s bound on a message’s delay.</p>`;
 }

@@ -67,7 +67,12 @@ export function sweepLines(result: SweepResult, paint: Paint): string[] {
     ...(hasLaterEpochs(rows) ? epochTables(rows, paint) : tables(rows, paint)),
     '',
     ...paragraph(
-      'naive: every bank sends its dataset to every other bank. compressed: the same with brotli. hub: every bank uploads its compressed dataset to a trusted hub, which returns corrections. bound: these corrections alone, the lower bound.',
+      [
+        'naive: every bank sends its dataset to every other bank.',
+        'compressed: the same with brotli.',
+        'hub: every bank uploads its compressed dataset to a trusted hub, which returns corrections.',
+        'bound: these corrections alone, the lower bound.',
+      ].join(' '),
     ).map((line) => paint.dim(line)),
     ...(hasLaterEpochs(rows)
       ? ['', ...paragraph(`changes: every bank broadcasts only its changed rows. ${CHANGES_NOTE}`)]

@@ -2,8 +2,12 @@ import type { Report } from '../model/report.js';
 import { counted, grouped } from './numbers.js';
 
 /** The warning of a run that opens statistics under the `private` profile. */
-const STATISTICS_LEAK =
-  'statistics are opened: a series of totals reveals a single changed balance exactly, a leader can isolate a bank that it may leave out, and a Byzantine bank can shift the sum at will; --statistics none closes that';
+const STATISTICS_LEAK = [
+  'statistics are opened:',
+  'a series of totals reveals a single changed balance exactly, a leader can isolate a bank that it may leave out,',
+  'and a Byzantine bank can shift the sum at will;',
+  '--statistics none closes that',
+].join(' ');
 
 /**
  * Returns label and text pairs on the use of the OPRF and the number of guesses that it allows. Empty under

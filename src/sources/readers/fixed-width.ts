@@ -25,8 +25,11 @@ const DOS_END = 0x1a;
 /** The bytes that say nothing in a gap between columns: a space, a zero byte, a tab and line ends. */
 const BLANKS = [0x20, 0x00, 0x09, 0x0a, 0x0d];
 const EBCDIC_BLANKS = [0x40, 0x00, 0x05, 0x15, 0x25, 0x0d];
-const SHIFTED =
-  'it is not ASCII and not all lines end with their last column, so its columns may be shifted: if its widths count characters, convert the file to an "encoding" of single bytes; if they count bytes, pad every line to its full length, and add any filler as a column';
+const SHIFTED = [
+  'it is not ASCII and not all lines end with their last column, so its columns may be shifted:',
+  'if its widths count characters, convert the file to an "encoding" of single bytes;',
+  'if they count bytes, pad every line to its full length, and add any filler as a column',
+].join(' ');
 
 interface FixedRecord {
   readonly line: number;
@@ -181,7 +184,10 @@ class RecordReader {
     if (types && !trailer)
       notices.push(remark('no count or total is checked: if there is a "trailer", declare it'));
     for (const [name, line] of this.#negatives) {
-      const text = `the binary "${name}" reads as negative: if it is unsigned (PIC 9 without S), that is wrong, so export it packed; otherwise list it under "signed" too`;
+      const text = [
+        `the binary "${name}" reads as negative: if it is unsigned (PIC 9 without S), that is wrong, so export it packed;`,
+        'otherwise list it under "signed" too',
+      ].join(' ');
       notices.push({ kind: 'remark', text, line });
     }
     return [...notices, ...this.#rowGaps.notices, ...this.#headerGaps.notices];

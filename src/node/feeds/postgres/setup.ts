@@ -28,8 +28,12 @@ export function setupProblem(catalog: Catalog): string | null {
     return `${obstacle}, which ${BLOCKS_WRITES}, so this table cannot have a feed: remove "publication" to read it whole${undo}`;
   }
   // Publishing more actions could block writes to the publication's other tables.
-  if (own && !own.hasAllActions)
-    return `the publication ${own.name} must publish insert, update, delete and truncate. Set "publication" to a new name, and run \`concordat node check\` for the SQL that creates it`;
+  if (own && !own.hasAllActions) {
+    return [
+      `the publication ${own.name} must publish insert, update, delete and truncate.`,
+      'Set "publication" to a new name, and run `concordat node check` for the SQL that creates it',
+    ].join(' ');
+  }
   const repairs = own ? [...repairSteps(catalog, own)] : [];
   const steps = [...identitySteps(catalog), ...(own ? repairs : [creationStep(catalog)])];
   if (steps.length === 0)

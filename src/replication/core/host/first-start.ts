@@ -19,7 +19,10 @@ export type ReplicaLogError =
 export const rolledBack = (evidence: string): ConcordatError<ReplicaLogError> =>
   new ConcordatError(
     { code: 'REPLICA_ROLLED_BACK', evidence },
-    `${evidence}: the store was restored from a backup or replaced, or a second replica runs with the same keys. Make sure that only one runs, and restart it with log: 'lost'`,
+    [
+      `${evidence}: the store was restored from a backup or replaced, or a second replica runs with the same keys.`,
+      "Make sure that only one runs, and restart it with log: 'lost'",
+    ].join(' '),
   );
 
 /**

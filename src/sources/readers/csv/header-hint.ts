@@ -58,7 +58,10 @@ function noHeaderHint(schema: Schema, start: string, dialect: Dialect): string |
   if (!widest.cells.some((cell) => /^[-+(]?[0-9][-0-9.,:/ ]*\)?$/.test(cell.trim()))) return null;
   const delimiter =
     widest.delimiter === dialect.delimiter ? '' : ` and "delimiter": ${JSON.stringify(widest.delimiter)}`;
-  return `its first line looks like a record: where a file has no header, declare its "columns"${delimiter} in a dialect${escapeHint(widest.delimiter, start, dialect)}`;
+  return [
+    'its first line looks like a record:',
+    `where a file has no header, declare its "columns"${delimiter} in a dialect${escapeHint(widest.delimiter, start, dialect)}`,
+  ].join(' ');
 }
 
 /** Returns the end of a hint for a file that may have undeclared escapes, or else an empty text. */
