@@ -192,6 +192,16 @@ describe('a dialect file', () => {
     expect(keys).toEqual(['C']);
   });
 
+  it.each(['id', 'ref'])('applies its steps for %s to a key that has two headers', async (field) => {
+    const texts = ['id;v\n1;x\n2;y\n', 'ref;v\nNO-1;x\nNO-2;z\n'];
+    const dialect = { normalise: { [field]: [{ dropPrefix: 'NO-' }] } };
+    const { fields, keys, asked } = await new Exports(texts, [null, dialect]).infer();
+    expect(Object.keys(fields).sort()).toEqual([field, 'v']);
+    expect(fields[field]!.type).toBe('integer');
+    expect(asked).toContain('has mostly the same values');
+    expect(keys).toEqual(['2']);
+  });
+
   it('applies nulls and impliedDecimals to a header of several words', async () => {
     const texts = [
       'id;Due Day;Net Sum\nA;2030-03-04;1.50\nB;;2.00\n',
