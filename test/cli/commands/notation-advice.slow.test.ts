@@ -13,6 +13,9 @@ describe('a field that differs in every row', () => {
     ['-#.50', '(#,5)'],
     ['#.00', '#00'],
     ['2030-03-0#T10:00:00Z', '2030-03-0#T11:00:00+01:00'],
+    ['2030-03-1# 10:00:00', '1#/03/2030 10:00'],
+    ['2030-03-1#', '1#.03.2030 00:00:00'],
+    ['true', 'Y'],
     ['de ab c#', 'DEABC#'],
   ])('is not to be ignored if the files write %s and %s', async (a, b) => {
     const { said } = await compare({
