@@ -67,6 +67,13 @@ describe('a copy that has lost its texts', () => {
     expect(fields).toEqual(['information', 'owner_reference']);
   });
 
+  it('has a break, and is not refused, if a payment lists 60 invoices', async () => {
+    const invoices = `<Strd><AddtlRmtInf>${'x'.repeat(140)}</AddtlRmtInf></Strd>`.repeat(60);
+    const whole = camt(`<RmtInf>${invoices}</RmtInf>`);
+    const { fields } = await verdictOn(bankStatementSchema('camt053'), camt(''), whole);
+    expect(fields).toEqual(['information']);
+  });
+
   it.each([
     ['<AddtlTxInf>Rent</AddtlTxInf>', ['information']],
     ['<RmtInf><Strd><AddtlRmtInf>Rent</AddtlRmtInf></Strd></RmtInf>', ['information']],
