@@ -18,6 +18,19 @@ describe('the promise about the command line', () => {
     expect(promised.sort()).toEqual(commands.sort());
   });
 
+  it('promises no option of a stable command that serves proofs or the replicated log', async () => {
+    const stable = (await fullProgram()).commands.filter((command) =>
+      listed('Stable commands').includes(command.name()),
+    );
+    const options = stable
+      .flatMap((command) => [command, ...descendantsOf(command)])
+      .flatMap((command) => command.options)
+      .filter(({ description }) => /with proofs|zero-knowledge|replicated/.test(description))
+      .map(({ long }) => long);
+    expect(options).toContain('--end-log');
+    expect(listed('Experimental options of any command')).toEqual(expect.arrayContaining(options));
+  });
+
   it('names only options that exist', async () => {
     const commands = descendantsOf(await fullProgram());
     const optionsOf = (some: typeof commands) =>
