@@ -136,7 +136,11 @@ export async function planOnGeneratedData(
 export function expectBankForEach({ length }: readonly unknown[], byzantine: number, banks: number): void {
   if (length <= byzantine) return;
   const given = `names ${counted(length, 'strategy', 'strategies')} for ${counted(byzantine, 'Byzantine bank')} among ${banks}`;
-  optionError('adversaries', `${given}; each needs its own, and f = ${length} needs ${3 * length + 1} banks`);
+  const remedy =
+    length <= maxFaults(banks)
+      ? 'so allow more Byzantine banks'
+      : `and f = ${length} needs ${3 * length + 1} banks`;
+  optionError('adversaries', `${given}; each needs its own, ${remedy}`);
 }
 
 /** Returns only the report of a simulation on generated data: of the protocol, or of naive broadcast alone. */

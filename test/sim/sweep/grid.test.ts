@@ -30,6 +30,8 @@ describe('the grid of a sweep', () => {
     [{ faults: 2 }, '4 banks tolerate at most 1'],
     [{ faults: 0, profile: ['private'] }, 'private protects nothing'],
     [{ banks: [7], faults: 1, adversaries: [['silent', 'falsify']] }, '2 strategies for 1 Byzantine bank'],
+    [{ banks: [4], faults: 0, adversaries: ['silent'] }, 'allow more Byzantine banks'],
+    [{ banks: [3], adversaries: ['silent'] }, 'f = 1 needs 4 banks'],
     [{ network: 'slow' }, 'network is "slow", not one of'],
     [{ latencyMs: -1 }, 'latencyMs is -1'],
     [{ adversaries: ['nobody'] }, 'unknown adversary "nobody"'],
