@@ -12,11 +12,11 @@ export const PASSWORD = 'only for tests';
 /** The banks that reconcile a table under the `private` profile, and run a log and decisions. */
 export const TABLE_BANKS = ['north', 'south', 'east', 'west'];
 
-/** Opens the banks whose folders are in `folder`, with links in memory. */
+/** Opens the banks whose folders are in `folder`, with links in memory. Without `rowsOf`, they read the `data` of `node.json`. */
 export function openBanks(
   folder: string,
   names: readonly string[],
-  rowsOf: (bank: string) => Record<string, string>[],
+  rowsOf?: (bank: string) => Record<string, string>[],
 ): Promise<BankHandle[]> {
   const transportOf = memoryTransports();
   const open = (bank: string) =>
@@ -24,7 +24,7 @@ export function openBanks(
       config: join(folder, bank, 'node.json'),
       password: PASSWORD,
       transport: transportOf(bank),
-      records: () => rowsOf(bank),
+      records: rowsOf && (() => rowsOf(bank)),
       // A rejection that nobody handles ends the run. Otherwise it would wait for ever for the node's result.
       onError: (error) => void Promise.reject(error),
     });
