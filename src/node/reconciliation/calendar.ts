@@ -33,8 +33,8 @@ const later = (day: string, other: string): string => (other > day ? other : day
 /** The facts that tell which day a seal has compared. Times are in Unix milliseconds. */
 interface SealedRun {
   readonly run: number;
-  /** The time at which the sealed export was written. */
-  readonly exportedAt: number;
+  /** The time at which the sealed export was written, or null if that time says nothing about the compared day. */
+  readonly exportedAt: number | null;
   /** Whether `data.asOf` counts back from the run's day. */
   readonly selectsByRun: boolean;
 }
@@ -82,13 +82,25 @@ export class Calendar {
     const day = this.dayOf(run);
     const missed = this.#scheduledBetween(owedDay ?? day, day);
 
-    const isOfLaterDay = exportedAt - run > next - exportedAt;
+    // A first run owes nothing to the scheduled times before it.
+    const isOfLaterDay =
+      exportedAt !== null &&
+      (owedDay ? this.#isNearestTo(exportedAt, next) : exportedAt - run > next - exportedAt);
     // A run just before midnight has not selected the next day's rows. A Byzantine bank can provoke such a run.
     const unselected = selectsByRun ? this.#firstDayFrom(addDays(day, 1)) : null;
     const reached = isOfLaterDay ? day : earlier(this.dayOf(next), unselected);
     // A followed bank can name a run in the past. Only a wrong clock or an edited schedule takes the count back.
     const kept = earlier(owedDay ?? day, this.#firstDayFrom(addDays(this.dayOf(now), 1)));
     return { missed, owedDay: later(reached, kept) };
+  }
+
+  /**
+   * Returns whether an export is nearer to the scheduled time `next` than to any earlier one. The run's own time would not
+   * do, because an epoch can be requested, or a job repeated, just after the next export has arrived.
+   */
+  #isNearestTo(exportedAt: number, next: number): boolean {
+    const equallyFarBefore = exportedAt - (next - exportedAt);
+    return (this.#timeAfter(equallyFarBefore - 1) ?? next) >= next;
   }
 
   /** Returns the first and the last scheduled day from `from` to just before `end`, or null if there is none. */

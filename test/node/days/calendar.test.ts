@@ -74,6 +74,19 @@ describe('the count after a seal', () => {
     expect(countAfter('2030-01-02', run, run + 12 * HOUR_MS + 1).owedDay).toBe('2030-01-02');
   });
 
+  it('does not take a late run with the next export for the lost time, unless it is the first', () => {
+    const nights = new Calendar({ cron: '0 1 * * *', timezone: 'UTC' });
+    const run = january(2, '21:00');
+    const owedAfter = (owedDay: string | undefined, exportedAt: number | null) =>
+      nights.afterSeal(owedDay, { run, exportedAt, selectsByRun: false }, run).owedDay;
+    expect(owedAfter('2030-01-02', january(2, '13:00:01'))).toBe('2030-01-02');
+    expect(owedAfter('2030-01-02', january(2, '13:00'))).toBe('2030-01-03');
+    expect(owedAfter('2030-01-02', null)).toBe('2030-01-03');
+    // The night was sealed in time, or the node is new.
+    expect(owedAfter('2030-01-03', run)).toBe('2030-01-03');
+    expect(owedAfter(undefined, run)).toBe('2030-01-03');
+  });
+
   it('is not changed by a run in the past, or by one that names no time', () => {
     const now = january(2, '09:00');
     for (const run of [0, 1, now - 220 * DAY_MS])

@@ -118,6 +118,25 @@ it('an epoch that is requested in the morning does not stand for the evening’s
   expect(await keysOf(cluster)).toEqual(['day 2030-01-02']);
 });
 
+it('a job that is repeated on the same day, but with the next night’s export, does not stand for the lost night', async () => {
+  const cluster = new DailyCluster('ab', { ...NIGHTS, minRows: 1, data: { maxAgeSeconds: 8 * 3600 } });
+  const runJobs = async () => {
+    stop(cluster);
+    await cluster.startJobs(cluster.banks);
+    await cluster.until(cluster.banks, (bank) => cluster.outcomes.has(bank));
+  };
+  await play(cluster, [
+    [1, '20:00', 1],
+    [2, '01:00', runJobs],
+    [2, '20:00', 2],
+    [3, '20:00', 3],
+    [3, '21:00', runJobs],
+    [4, '01:00', runJobs],
+  ]);
+  expect([0, 1, 2, 3].flatMap((epoch) => cluster.daysAddedIn(epoch))).not.toContain(dateOf(2));
+  expect(await keysOf(cluster)).toEqual(['day 2030-01-03']);
+});
+
 it('a day that a recovery skips is listed', async () => {
   const cluster = new RecoveryCluster('abc');
   onTestFinished(() => cluster.close());

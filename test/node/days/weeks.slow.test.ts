@@ -100,10 +100,10 @@ class Weeks {
   }
 
   async run(): Promise<void> {
-    for (const day of this.days) await this.#runDay(day);
+    for (const [i, day] of this.days.entries()) await this.#runDay(day, this.days[i - 1]);
   }
 
-  async #runDay(day: Day): Promise<void> {
+  async #runDay(day: Day, previous: Day | undefined): Promise<void> {
     const { cluster } = this;
     const { banks, isBatch, leadHours } = this.setup;
     const { at, incident, repairHours } = day;
@@ -117,6 +117,10 @@ class Weeks {
       await cluster.start(stopped());
       await cluster.scheduler.advance(SETTLING_MS);
       if (incident === 'outage') cluster.kill(day.struck);
+    } else if (previous?.incident === 'no export') {
+      // The operators repeat the failed jobs as soon as there are exports again.
+      await cluster.startJobs(banks);
+      await this.#settle();
     }
 
     cluster.setClocks(at);
