@@ -76,6 +76,8 @@ it('a manifest with an unknown authority is refused, however it was made', async
 it('a test consortium refuses to remove an authority, and goes on', async () => {
   await using running = await createTestConsortium({ ...VALID, records: [] });
   await running.runEpoch();
-  await expect(running.changeManifest({ remove: ['north'] })).rejects.toThrow('no bank is called "north"');
+  await expect(running.changeManifest({ remove: ['north'] })).rejects.toThrow(
+    'north is an authority in the schema',
+  );
   expect((await running.runEpoch()).epoch).toBe(1);
 });
