@@ -13,7 +13,7 @@ import { readNode } from '../jobs/read-node.js';
 import { nextKeystore, storeFolder } from '../service/config.js';
 import { type ConsortiumConfiguration, reconfigurationEpochs } from '../service/reconfiguration.js';
 import { ChangeAttempt, expectNoConsent, type MemberNode } from '../setup/attempt.js';
-import { changeError, supersededError } from '../setup/change-error.js';
+import { replacedKeysError, supersededError } from '../setup/change-error.js';
 import { POLL_MS } from '../setup/exchange.js';
 import {
   announceChange,
@@ -101,7 +101,7 @@ function isResult(
 /**
  * Does an attempt's work until any manifest has ended the attempt, and returns that configuration. A withdrawal or another
  * manifest ends the work through its signal, because the exchange's `get` may wait for ever.
- * @throws `CHANGE_WITHDRAWN`, the reason of `signal`, or the errors of `work`
+ * @throws `CHANGE_WITHDRAWN`; `CHANGE_SUPERSEDED` if its next keys were replaced; the reason of `signal`, or the errors of `work`
  */
 async function workUntilEnded(
   attempt: ChangeAttempt,
@@ -119,7 +119,7 @@ async function workUntilEnded(
     await work(AbortSignal.any(signal ? [signal, end.signal] : [end.signal]));
   } catch (error) {
     // The manifest that has ended the attempt may be its own, which the caller finds out.
-    if (!isConcordatError(error, 'CHANGE_SUPERSEDED')) throw error;
+    if (!isConcordatError(error, 'CHANGE_SUPERSEDED') || !attempt.outcome()) throw error;
   } finally {
     end.abort();
   }
@@ -177,11 +177,6 @@ async function fingerprintAfter(
 /** Returns the fingerprint, after checking that it is of the keys with which the attempt began. */
 function expectKeysOf({ record }: ChangeAttempt, fingerprint: string | null): string {
   if (fingerprint === record.fingerprint) return fingerprint;
-  throw changeError(
-    'CHANGE_SUPERSEDED',
-    record.fingerprint
-      ? 'the keys of this attempt are gone, because another attempt or another manifest has taken its place'
-      : 'this attempt began with changeConsortium, so it has no next keys',
-    'To rotate the keys, all banks must use a new attempt',
-  );
+  if (record.fingerprint) throw replacedKeysError();
+  throw replacedKeysError('this attempt began with changeConsortium, so it has no next keys');
 }

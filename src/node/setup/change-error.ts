@@ -36,6 +36,12 @@ export const withdrawnError = ({ consentAgain }: Wording): ConcordatError<Change
     `To consent after all, ${consentAgain}`,
   );
 
+/** Returns the error for a program's rotation whose next keys are not, or no longer, its own. */
+export const replacedKeysError = (
+  fact = 'the keys of this attempt are gone, because another attempt or another manifest has taken its place',
+): ConcordatError<ChangeError> =>
+  changeError('CHANGE_SUPERSEDED', fact, 'To rotate the keys, all banks must use a new attempt');
+
 /** Returns the error for a change in whose place another one has come into force. */
 export const supersededError = ({ changeAgain }: Wording): ConcordatError<ChangeError> =>
   changeError(

@@ -377,6 +377,27 @@ describe('the next keys', { timeout: 90_000 }, () => {
     expect(await world.nextKeys('a', 'theft')).toBe(fresh);
   });
 
+  it('get no consent once another attempt has replaced them, even if the bank has signed', async () => {
+    const world = new Consortium();
+    await world.setUp('ab');
+    const rotate = { bank: 'a', fingerprint: await world.nextKeys('a', 'abandoned') };
+    const held: [string, string][] = [];
+    const put = (name: string, text: string) =>
+      name.endsWith('.signature.json') ? held.push([name, text]) : world.exchange.put(name, text);
+    const stop = new AbortController();
+    const onStatus = ({ kind }: SetupStatus) => void (kind === 'consented' && stop.abort('consented'));
+    const waiting = world
+      .change('a', 'abandoned', { rotate, signal: stop.signal, onStatus })
+      .catch((error) => error);
+    await world.consent('b', 'abandoned', { rotate, exchange: { ...world.exchange, put } });
+
+    await world.nextKeys('a', 'theft');
+    for (const document of held) world.exchange.put(...document);
+    expect(await waiting).toMatchObject(SUPERSEDED);
+    await expect(world.change('a', 'abandoned', { rotate })).rejects.toMatchObject(SUPERSEDED);
+    expect(existsSync(world.at('a/successors/after-0.manifest.json'))).toBe(false);
+  });
+
   it('are found in force by an attempt that is restored from before its first document', async () => {
     const world = new Consortium();
     const { config } = await world.setUp('a');
