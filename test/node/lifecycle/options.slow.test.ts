@@ -56,6 +56,10 @@ it('changeConsortium names the option that is wrong, and reports a withdrawal by
     changeConsortium({ ...programs.node('a'), ...programs.setup('change'), ...options });
   const add = { bank: 'b', fingerprint: FALSE, address: 'b:1' };
   await expect(change({ add })).rejects.toThrow(/^add.address has no effect/);
+  for (const option of ['refreshShares', 'newKey', 'lostShare', 'lostKeys', 'consentAgain']) {
+    const detail = { code: 'OPTION_INVALID', option };
+    await expect(change({ terms: { delta: 5 }, [option]: 'false' })).rejects.toMatchObject({ detail });
+  }
   const schema = { schema: SCHEMA, terms: { delta: 5 }, dialect: {} };
   await expect(change(schema)).rejects.toThrow(/^dialect has no effect/);
   await expect(change({ ...schema, password: 'wrong' })).rejects.toMatchObject({ code: 'CONFIG_INVALID' });
