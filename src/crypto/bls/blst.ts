@@ -50,6 +50,9 @@ export interface BlstModule {
   aggregateVerify(messages: Uint8Array[], keys: BlstPoint[], signature: BlstPoint): boolean;
 }
 
+/** The keys that each module has decoded and validated. Its adapters share them, because every verification loads a new one. */
+const decodedKeys = new WeakMap<BlstModule, WeakMap<ProvenKey, BlstPoint>>();
+
 /**
  * Implements {@link Bls} with the native blst library. Signing takes about 0.4 ms and verifying about 1 ms.
  *
@@ -62,7 +65,8 @@ export interface BlstModule {
  * @param blst the module `@chainsafe/blst`
  */
 export function blstBls(blst: BlstModule): Bls {
-  const points = new WeakMap<ProvenKey, BlstPoint>();
+  const points = decodedKeys.get(blst) ?? new WeakMap<ProvenKey, BlstPoint>();
+  decodedKeys.set(blst, points);
 
   const pointOf = (key: ProvenKey): BlstPoint => {
     if (!ProvenKey.is(key)) throw new TypeError('not a ProvenKey');
