@@ -111,6 +111,8 @@ describe('a rotation among four banks', { timeout: 300_000 }, () => {
     const stolenKeys = setupKeys(suite.bls, stolen, 'a', new Uint8Array(32));
     const thief = newKeys('a', 'theft').published;
     const change = rotation(await world.nextKeys('a'));
+    // The setup may have printed the awaited line too.
+    world.printed = '';
     const others = BANKS.slice(1).map((bank) => world.spawn(commandAt(bank, change)));
     await until(() => world.printed.includes('b.pub.json to all; waiting for a'));
     const folder = readdirSync(world.at('exchange')).find((name) => name.startsWith('rotate-'));
