@@ -119,13 +119,14 @@ it('a bank does not sign a rotation if its next keys were replaced while it wait
   const makeKeys = (attempt: string) => createNextKeys({ ...programs.node('a'), attempt });
   const rotate = { bank: 'a', fingerprint: await makeKeys('rotate') };
   const change = (bank: string) =>
-    changeConsortium({ ...programs.setup('rotate'), ...programs.node(bank), rotate }).catch(String);
+    changeConsortium({ ...programs.setup('rotate'), ...programs.node(bank), rotate }).catch((error) => error);
   const published = () => [...programs.documents.keys()].filter((name) => /^rotate.*\/a\./.test(name));
   const own = change('a');
   await until(() => published().length > 0);
   await makeKeys('theft');
   void change('b');
-  expect(await Promise.race([own, until(() => published().length > 2)])).toContain('it has changed');
+  const outcome = await Promise.race([own, until(() => published().length > 2)]);
+  expect(outcome).toMatchObject({ code: 'CHANGE_SUPERSEDED' });
   expect(published().join()).not.toContain('signature');
 });
 
