@@ -22,8 +22,8 @@ interface Example {
 
 /** Matches a member `run`: a property, a shorthand or a method. */
 const RUN = /[{,]\s*(?:\/\/.*\s*)*(?:async\s+)?\*?run\s*[:(,}]/g;
-/** Matches a helper that builds a function, the function's type, or the option that takes one. */
-const USE = /\b(perKey|perField|ReconcileFunction)\b(?!")|\breconcileFunction\s*[:}]/;
+/** Matches a helper that builds a function, the function's type, or the option that takes one. A term only names one. */
+const USE = /\b(perKey|perField|ReconcileFunction)\b(?!")|\breconcileFunction\s*(\}|:(?! '))/;
 /** Matches the places that describe signed bytes, where a member `run` is the run of an epoch. */
 const SIGNED_BYTES = /^(docs\/reference\/signed-bytes\.md|examples\/verifier\b)/;
 const hasFunction = ({ place, code }: Snippet): boolean =>
