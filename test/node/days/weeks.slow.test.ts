@@ -217,7 +217,7 @@ it.each([0, 1, 2, 3])('an ordinary week across a change of clocks lists nothing 
   expectQuiet(seed, 5),
 );
 
-describe('more weeks', { tags: ['long'] }, () => {
+describe('more weeks', { tags: 'long' }, () => {
   const seeds = Array.from({ length: 48 }, (_, i) => 4 + i);
   it.each(seeds)('hide no wrong amount (seed %i)', async (seed) => {
     await expectNothingHidden(seed, 15);
