@@ -66,7 +66,7 @@ export class Calendar {
   /**
    * Counts the days after a seal.
    *
-   * Suppose that Tuesday's run halts until Wednesday's export arrives. Its seal bears Tuesday's time, but the export is nearer
+   * Suppose that Tuesday's run halts until Wednesday's export arrives. Its seal has Tuesday's time, but the export is nearer
    * to Wednesday's. Tuesday therefore stays owed, and Wednesday's seal passes over it.
    * @param owedDay the first day that was owed before the seal, if that is known
    */
