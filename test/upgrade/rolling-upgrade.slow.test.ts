@@ -271,6 +271,8 @@ describe('a rolling upgrade from the shared profile to the guarded one', { timeo
     for (const bank of BANKS) {
       expect(folder.json(`${bank}/${FIRST_SUCCESSOR}`)).toMatchObject({ parameters: { delta: 600 } });
     }
+    // A bank that restarted at once would refuse the answers to the requests for history that it sent after the switch.
+    await expectService(NEW, NEW, OLD, OLD);
   });
 
   it.each(['east', 'west'])('continues under the new terms after the upgrade of %s', upgrade);
