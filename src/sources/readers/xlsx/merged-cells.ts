@@ -3,6 +3,7 @@
  * would be compared as empty, so that a payment could move to another account unnoticed.
  */
 
+import { getOrInsert } from '../../../data/maps.js';
 import type { SourceRow } from '../../source-row.js';
 
 /** The most rows that a sheet can have. */
@@ -43,8 +44,7 @@ export class EmptyCells {
     this.#records.add(line);
     for (const column of this.columns) {
       if (cells[column] !== '') continue;
-      if (!this.#byColumn.has(column)) this.#byColumn.set(column, new LineSet());
-      this.#byColumn.get(column)!.add(line);
+      getOrInsert(this.#byColumn, column, () => new LineSet()).add(line);
     }
   }
 
