@@ -1,5 +1,14 @@
-// Runs real node processes under faults: see docs/explanation/testing.md. If a check fails, it keeps the logs and exits
-// with 1.
+// Runs real node processes under faults. All honest banks must have the same chain of valid seals, and none may be accused
+// or sign twice. If a check fails, it keeps the logs and exits with 1.
+//
+//   node tools/harness/main.mjs RUN
+//
+//   faults     one bank falsifies its records, another is killed, and a third is cut off
+//   soak       200 epochs with kills, full disks and clock jumps, in which memory and storage must stay level
+//   intruders  attacks the nodes' ports during epochs
+//   oprf       kills a bank while it requests OPRF evaluations
+//   replay     repeats a campaign's scenario, though not its exact order of events
+//   wire       compares the nodes' bytes after the start barrier with the simulator's, and prints those that TCP carried
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readlinkSync, rmSync } from 'node:fs';

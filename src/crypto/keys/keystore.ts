@@ -1,5 +1,6 @@
 // Password-encrypted keystores of EIP-2335, version 4. Keystores with scrypt or PBKDF2 can be opened; new
-// ones always use scrypt.
+// ones always use scrypt. micro-key-producer implements the format too, but with one fixed cost. This code lets
+// the cost be chosen, and refuses an excessive one before it does any work. It has not been audited.
 
 import { ctr } from '@noble/ciphers/aes.js';
 import { pbkdf2 } from '@noble/hashes/pbkdf2.js';

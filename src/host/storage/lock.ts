@@ -16,7 +16,8 @@ const MAX_GUARDS = 16;
 
 /**
  * A lock file that names the process which has a bank's store open. A bank that ran twice would equivocate,
- * and be proven faulty.
+ * and be proven faulty. Node.js has no interface to the kernel's file locks, and a lock that expires is not
+ * safe, because a process that was only paused would lose it and go on signing.
  *
  * The file is created atomically with its content, by a hard link. The lock of a dead process is removed
  * automatically. If `processesOf` cannot establish its death, as on a volume that machines share, the operator

@@ -63,7 +63,8 @@ const ESCAPED_LITERALS = '\\"\'\n\r';
 export const isEscapedText = (syntax: CsvSyntax): boolean => syntax.quote === null && Boolean(syntax.escape);
 
 /**
- * Parses CSV text (RFC 4180) and yields its rows.
+ * Parses CSV text (RFC 4180) and yields its rows. It converts nothing, because two banks that guessed a cell's type
+ * differently would see a difference that does not exist.
  *
  * Lines may end in CRLF, LF or CR, and the last line needs no ending. A quoted cell may contain delimiters,
  * line ends and doubled quotes. A quote inside an unquoted cell is an ordinary character, as in spreadsheets.

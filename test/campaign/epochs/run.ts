@@ -1,3 +1,9 @@
+// Runs whole epochs with real cryptography. A seed chooses the protocol variant, Byzantine strategies, lost and reordered
+// messages, partitions, crashes, lost disks, and changes of members or of the profile.
+//
+// The start barrier is left out, so that a scenario can choose when each bank begins. Each day's OPRF requests have a network
+// of their own, so that the same faults strike both them and the epoch. In half of the scenarios, the Byzantine banks hold
+// minority versions, which no honest bank deals for them, so that their attacks on slices can affect the rows.
 import { genesisChain } from '../../../src/consortium/manifest/chain.js';
 import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { type Bls, type ProvenKey, proveEach } from '../../../src/crypto/bls/bls.js';

@@ -1,4 +1,8 @@
-/** The dead ends of the campaign of nodes. One strikes after the scenario's ordinary faults have been overcome. */
+/**
+ * The dead ends of the campaign of nodes: more than f lost logs or OPRF shares, a table that every bank has lost, split results,
+ * or a member that is gone. One strikes after the scenario's ordinary faults have been overcome. Simulated operators recover only
+ * if a node advises it. The honest banks must then seal the true table again, and no evidence may accuse one of them.
+ */
 
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { Bank } from '../../../src/protocol/bank.js';

@@ -1,4 +1,11 @@
-/** Checks the guarantees of a recovery from the banks' messages and files, without the rules that the commands apply. */
+/**
+ * Checks the guarantees of a recovery from the banks' messages and files, without the rules that the commands apply:
+ *
+ * - A bank confirms at most one recovery of a manifest, and afterwards sends nothing under that manifest.
+ * - The old manifest's votes from the recovery's first epoch on are no quorum, even with those of f more banks.
+ * - Preparing a recovery changes no file that a node uses.
+ * - Earlier results stay readable across the skipped epochs, and the whole history and the break ledger verify.
+ */
 
 import { basename, dirname, join } from 'node:path';
 import type { VerifyInput } from '../../../src/cli/verifier.js';
