@@ -8,7 +8,7 @@ import { reservePort } from '../ports.js';
 import { blocksOf, textOf } from './documents.js';
 import { installForShell } from './shell.js';
 
-const GUIDES = textOf('docs/guides/replicated-log.md') + textOf('docs/guides/decide.md');
+const GUIDE = textOf('docs/guides/replicated-log.md');
 const END_OF_BLOCK = '== end of block ==';
 
 /** Returns a pattern for output that a guide shows, in which an ellipsis stands for any text. */
@@ -17,16 +17,16 @@ function patternOf(shown: string): RegExp {
   return new RegExp(`^${parts.join('[^]*')}$`);
 }
 
-it('the commands of the guides to the log and to decisions print what they show, in one shell', {
+it('the commands of the guide to the log and to decisions print what they show, in one shell', {
   timeout: 240_000,
 }, async ({ onTestFinished }) => {
   build();
   const folder = new Folder();
   const env = installForShell(folder);
-  let guides = GUIDES;
-  for (const port of new Set(GUIDES.match(/\b74[08]\d\b/g)))
-    guides = guides.replaceAll(new RegExp(`\\b${port}\\b`, 'g'), String(await reservePort()));
-  const blocks = blocksOf(guides);
+  let guide = GUIDE;
+  for (const port of new Set(GUIDE.match(/\b74[08]\d\b/g)))
+    guide = guide.replaceAll(new RegExp(`\\b${port}\\b`, 'g'), String(await reservePort()));
+  const blocks = blocksOf(guide);
   for (const { language, title, code } of blocks) if (language !== 'sh' && title) folder.write(title, code);
   const steps = blocks
     .map((block, i) => ({

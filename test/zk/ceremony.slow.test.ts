@@ -42,8 +42,8 @@ beforeAll(async () => {
   vi.stubEnv('CONCORDAT_PASSWORD', 'correct horse battery');
   for (const id of [...BANKS, 'stranger'])
     await concordat(complete.path, 'keygen', '--id', id, '--kdf-cost', '10');
-  const guide = blocksOf(textOf('docs/guides/ceremony.md')).flatMap(({ code }) => code.split('\n'));
-  for (const line of guide.filter((each) => each.startsWith('npx concordat ceremony'))) {
+  const guide = blocksOf(textOf('docs/guides/proofs.md')).flatMap(({ code }) => code.split('\n'));
+  for (const line of guide.filter((each) => /^npx concordat ceremony \w+ setup/.test(each))) {
     const inOneFolder = line.replace('exchange/*.pub.json', KEYS.join(' ')).replace(/bank-.\//, '');
     const words = [...inOneFolder.matchAll(/'([^']*)'|\S+/g)].map(([bare, quoted]) => quoted ?? bare);
     const ran = await concordat(complete.path, ...words.slice(2));

@@ -1,6 +1,6 @@
 /**
  * The HTTP API of the replicated log and the decisions: everything under `/log` and `/decisions`.
- * docs/guides/replicated-log.md and docs/guides/decide.md describe it.
+ * docs/guides/replicated-log.md describes it.
  */
 
 import { isUtf8 } from 'node:buffer';
