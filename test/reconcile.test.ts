@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, it, vi } from 'vitest';
 import { defineSchema, parseSchema } from '../src/data/definition/schema-json.js';
 import type { ReconcileFunction } from '../src/data/outcome/reconcile-function.js';
@@ -102,6 +103,46 @@ describe('the result of reconcile', async () => {
   it('is refused if the banks seal nothing', async () => {
     alterResults((computation) => computation);
     await expect(reconcile(options)).rejects.toMatchObject({ code: 'BANKS_LEFT_OUT' });
+  });
+});
+
+describe('the manifest of a result', () => {
+  it.each<[string, (result: object) => object]>([
+    ['spreading', (result) => ({ ...result })],
+    ['JSON.stringify', (result) => JSON.parse(JSON.stringify(result))],
+    ['structuredClone', (result) => structuredClone(result)],
+  ])('is copied by %s, although nobody has read it', async (_, copyOf) => {
+    const result = await reconcile(options);
+    const copy = copyOf(result);
+    expect(Object.getOwnPropertyDescriptor(copy, 'manifest')?.value).toEqual(result.manifest);
+    expect(Object.keys(copy).slice(-5)).toEqual([
+      'raisedLimits',
+      'manifest',
+      'seal',
+      'statistics',
+      'traffic',
+    ]);
+  });
+
+  it('counts in a deep comparison, and is equal for equal seeds', async () => {
+    const [first, second] = [await reconcile(options), await reconcile(options)];
+    expect(isDeepStrictEqual(first, second)).toBe(true);
+    expect(first).toStrictEqual(second);
+    const altered = { ...second, manifest: { ...second.manifest, name: 'another' } };
+    expect(isDeepStrictEqual(first, altered)).toBe(false);
+    expect(first).not.toEqual(altered);
+  });
+
+  it('can be read from a frozen result', async () => {
+    expect(Object.freeze(await reconcile(options)).manifest).toMatchObject({ dryRun: true });
+  });
+
+  it('has new keys in each run without a seed', async () => {
+    const unseeded = { schema, datasets, statistics: 'none' } as const;
+    const results = [await reconcile(unseeded), await reconcile(unseeded)];
+    const banks = results.flatMap(({ manifest }) => manifest.banks);
+    const keys = banks.flatMap(({ bls, identity, vrf, x25519 }) => [bls, identity, vrf, x25519]);
+    expect(new Set(keys).size).toBe(2 * 4 * 4);
   });
 });
 
