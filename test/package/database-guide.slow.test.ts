@@ -13,6 +13,7 @@ import { blocksOf, textOf } from './documents.js';
 
 const block = (title: string): string =>
   blocksOf(textOf('docs/guides/load-results.md')).find((each) => each.title === title)!.code;
+const example = (file: string): string => textOf(`examples/mirror/${file}`);
 
 const SCHEMA = {
   name: 'accounts',
@@ -90,9 +91,9 @@ describe.each([
     const shell = (script: string, input = '') =>
       execFileSync('sh', ['-c', script], { cwd: folder.path, env, input, encoding: 'utf8', stdio: 'pipe' });
     const sql = (text: string) => shell(client, text);
-    folder.write('apply.sql', block('apply.sql'));
-    folder.write('load.sh', block(name));
-    sql(block('create.sql'));
+    folder.write('apply.sql', example('apply.sql'));
+    folder.write('load.sh', example(`${name}.sh`));
+    sql(example('create.sql'));
     const columns = ['account', 'owner', 'balance', 'unresolved', 'is_undecided'].map(
       (column) => `coalesce(${column}::text, '-')`,
     );
@@ -167,7 +168,7 @@ describe.each([
     );
     // The server may run as another user.
     for (const path of [folder.path, file]) chmodSync(path, 0o755);
-    folder.write('load.sh', block(name).replace('\\copy', 'COPY').replace('pstdin', `'${file}'`));
+    folder.write('load.sh', example(`${name}.sh`).replace('\\copy', 'COPY').replace('pstdin', `'${file}'`));
     shell('sh load.sh table.csv 0 null 0');
     expectRows(['A|a\n\\.\nb|1.00|-|false']);
   });
