@@ -1,4 +1,4 @@
-// Follows "Change the manifest" of docs/guides/core.md, with the keystores that `createConsortium` has made.
+// Follows "Change the manifest" in the docstring of `concordat/protocol`, with the keystores that `createConsortium` has made.
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { keys } from '../../src/crypto/index.js';
 import {
