@@ -14,7 +14,7 @@ import { Folder } from '../folder.js';
 import { banks, password, schema } from './setup-fixture.js';
 
 const suite = defaultSuite(await loadBls());
-const guide = textOf('docs/guides/oprf-key.md');
+const guide = textOf('docs/guides/private-profile.md');
 /** Returns the arguments of the `concordat` commands in a guide, as one list for each block that has any. */
 const commandsIn = (text: string): string[][] =>
   blocksOf(text)
