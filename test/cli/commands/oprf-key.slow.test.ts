@@ -18,6 +18,7 @@ const guide = textOf('docs/guides/private-profile.md');
 /** Returns the arguments of the `concordat` commands in a guide, as one list for each block that has any. */
 const commandsIn = (text: string): string[][] =>
   blocksOf(text)
+    .filter(({ language }) => language === 'sh')
     .map(({ code }) => code.match(/(?<=^concordat ).*/gm))
     .filter((commands) => commands !== null);
 const [SETUP = [], VERIFY = []] = commandsIn(guide);
