@@ -72,7 +72,7 @@ describe('the operator’s page, in one visit by keyboard', () => {
       bank.monitor.phase(13, phase);
       bank.node.now += 1300;
     }
-    await shows('[role=status]', 'Epoch 13: banks elect a leader');
+    await shows('[role=status]', 'Epoch 13: banks compare their tables');
     await shows('[aria-current=step]', 'Agree');
     await shows('#epoch-12', 'sealed');
     expect(await focused()).toBe('Breaks of epoch 11');
