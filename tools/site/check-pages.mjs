@@ -67,8 +67,8 @@ test('the home page has the problem and the commands before the table of entry p
   );
 });
 
-test('the navigation lacks only the tables for auditors, which their page links and no search lists', async () => {
-  await open('documents/docs_auditors.html');
+test('the navigation lacks only the tables for auditors, which the contents link and no search lists', async () => {
+  await open('documents/docs_contents.html');
   const listed = (await navigatedDocuments()).map(({ url }) => url);
   const built = readdirSync(resolve(SITE, 'documents')).map((name) => `documents/${name}`);
   const tables = readAuditTables();

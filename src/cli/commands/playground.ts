@@ -7,11 +7,17 @@ import type { Command } from 'commander';
 import { inputError, systemReason, usageError } from '../../system/errors.js';
 import { wholeNumber } from '../options.js';
 
+const HELP = `
+The page runs the real protocol, under the profile shared or guarded. It also
+shows PBFT and Raft, which do another job, so their bytes are not comparable.
+To share a run, copy the page's address. The page is tested only in Chromium.`;
+
 /** `concordat playground`: serves the page that runs the simulator in a browser. */
 export function define(command: Command): void {
   command
     .option('--port <n>', 'port on 127.0.0.1; 0 picks a free one', wholeNumber(0, 65_535), 0)
     .option('--json', 'print the address and the file as JSON')
+    .addHelpText('after', HELP)
     .action(async ({ port, json }: { port: number; json?: boolean }) => {
       const file = fileURLToPath(new URL('../../../dist/playground/index.html', import.meta.url));
       const { url } = await servePage(file, port);
