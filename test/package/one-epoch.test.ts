@@ -25,7 +25,7 @@ describe('docs/explanation/one-epoch.md', () => {
   });
 
   it('names only messages that exist', () => {
-    const rows = page.match(/^\| \d+ \|.*/gm)!;
+    const rows = page.match(/^\|[\w ]+\| \d+ \|.*/gm)!;
     const named = rows.flatMap((row) => row.match(/(?<=`)[a-z-]+(?=`)/g)!);
     expect(Object.keys(ROUTES)).toEqual(expect.arrayContaining(named));
   });

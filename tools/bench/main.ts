@@ -5,7 +5,7 @@
 //   npm run bench -- nodes [PART…]      whole epochs of real nodes, and `reconcile`; see nodes --help
 //
 // `npm run bench -- --against COMMIT` compares simulated epochs with those of another build; see --help.
-// `npm run bench -- truth` prints the figures of docs/explanation/accuracy.md.
+// `npm run bench -- truth` prints the figures of docs/explanation/overview.md.
 // `npm run bench -- sweep [COMMIT]` compares the processor time of a sweep with that of separate simulations.
 // `npm run bench -- camt [COMMIT]` compares the processor time of reading a camt.053 file with that of an earlier build.
 const hasOptions = process.argv.slice(2).some((word) => word.startsWith('-'));
