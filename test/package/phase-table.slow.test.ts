@@ -6,17 +6,17 @@ import { ProcessorMeter } from '../../src/sim/metrics/processor-meter.js';
 import { planOnGeneratedData } from '../../src/sim/simulate/generated-plan.js';
 import { textOf } from './documents.js';
 
-/** The message types of each step of the overview. */
-const PHASES: Readonly<Record<string, readonly string[]>> = {
-  Start: ['start-barrier'],
-  Elect: ['new-view'],
-  Commit: ['commitment'],
-  Compare: ['draft'],
-  Disperse: ['slices'],
-  Agree: ['vote', 'certificate'],
-  Open: ['release', 'records'],
-  Seal: ['result', 'seal', 'compact-seal'],
-};
+/** The rows of the table: the overview's step, the part of that step, and its message types. */
+const PHASES: readonly (readonly [step: string, part: string, types: readonly string[]])[] = [
+  ['(before)', 'agreeing to start', ['start-barrier']],
+  ['Compare', "the leader's VRF proofs", ['new-view']],
+  ['Compare', 'commitments and sketches', ['commitment']],
+  ['Compare', 'the list of differences', ['draft']],
+  ['Escrow', 'slices', ['slices']],
+  ['Agree', 'votes', ['vote', 'certificate']],
+  ['Resolve', 'disclosure', ['release', 'records']],
+  ['Resolve', 'the seal', ['result', 'seal', 'compact-seal']],
+];
 
 /** Every message takes equally long, so the time at which it is sent gives its round after the start. */
 const LATENCY_MS = 10;
@@ -28,9 +28,10 @@ it('the evaluators’ table has the rounds, bytes and verifications of each phas
   const work = { signatures: 0, verifications: 0 };
   // With verifications as its clock, the meter also counts those that the simulator computes only once.
   const meter = new ProcessorMeter(7, () => work.verifications);
-  const phases = Object.entries(PHASES).map(([name, types]) => {
-    return { name, types, sentAt: [] as number[], bytes: 0, verified: 0 };
+  const phases = PHASES.map(([step, part, types]) => {
+    return { step, part, types, sentAt: [] as number[], bytes: 0, verified: 0 };
   });
+  const start = phases[0]!;
   let current = phases[1]!;
   const record = new SimulatedConsortium({
     schema: plan.schema,
@@ -50,7 +51,7 @@ it('the evaluators’ table has the rounds, bytes and verifications of each phas
       phase.sentAt.push(event.sentAt);
       phase.bytes += event.bytes.length;
       // Statuses have no signatures. The work that follows the last of them is that of the first leader.
-      if (phase.name !== 'Start') current = phase;
+      if (phase !== start) current = phase;
     },
   }).runEpoch();
   current.verified += sum(meter.take());
@@ -61,10 +62,11 @@ it('the evaluators’ table has the rounds, bytes and verifications of each phas
   );
   const delays = record.startDelays;
   const roundAt = (ms: number) => delays + 1 + (ms - phases[1]!.sentAt[0]!) / LATENCY_MS;
-  const rows = phases.map(({ name, sentAt, bytes, verified }) => {
-    const rounds = name === 'Start' ? [1, delays] : sentAt.map(roundAt);
+  const rows = phases.map((phase) => {
+    const { step, part, sentAt, bytes, verified } = phase;
+    const rounds = phase === start ? [1, delays] : sentAt.map(roundAt);
     const span = [...new Set([Math.min(...rounds), Math.max(...rounds)])].join('–');
-    return `| ${name} | ${span} | ${sentAt.length} | ${grouped(bytes)} | ${verified} |\n`;
+    return `| ${step} | ${part} | ${span} | ${sentAt.length} | ${grouped(bytes)} | ${verified} |\n`;
   });
   expect(textOf('docs/evaluation.md')).toContain(rows.join(''));
 });
