@@ -104,8 +104,8 @@ describe('an input that cannot be read ends with 2, one line, and no output', ()
     else expect(line).toMatch(reason);
     expect(line).toMatch(/^schema\.json:\d+:\d+: schema/);
   });
-  it('an unknown adversary, with the list of known ones', async () =>
-    expect(await refused('--adversary', 'bank-2=gremlin')).toMatch(/"gremlin".*falsify/));
+  it('an unknown adversary, with the nearest name', async () =>
+    expect(await refused('--adversary', 'bank-2=falsfy')).toMatch(/"falsfy"; did you mean "falsify"/));
   it('more faults than the number of files tolerates', async () =>
     expect(await refused('--faults', '2')).toBe(
       '4 files for 2 Byzantine banks: tolerating F of them takes 3F + 1 files, here 7',

@@ -35,6 +35,7 @@ describe('the grid of a sweep', () => {
     [{ network: 'slow' }, 'network is "slow", not one of'],
     [{ latencyMs: -1 }, 'latencyMs is -1'],
     [{ adversaries: ['nobody'] }, 'unknown adversary "nobody"'],
+    [{ adversaries: ['equivocat'] }, 'did you mean "equivocate"?'],
     [{ epochs: 0 }, 'epochs is 0'],
     [{ churn: 2 }, 'churn is 2, not a share'],
     [{ statistics: ['all'] }, 'statistics is "all"'],
