@@ -35,12 +35,12 @@ describe('the commands of the guide', () => {
   });
 
   it('to bank statements find five unanimous entries', async () => {
-    expect((await follow('bank-statements')).stdout).toContain('5 unanimous');
+    expect((await follow('bank-statements')).stdout).toContain('5 identical');
   });
 
   it('to comparing a ledger find exactly the breaks in its table', async () => {
     const { folder, stdout } = await follow('compare-a-ledger');
-    expect(stdout).toContain('3 unanimous');
+    expect(stdout).toContain('3 identical');
     const breaks = folder.text('out/breaks.csv').trimEnd().split('\n').slice(1);
     const rows = breaks.map((line) => {
       const reference = /EUR \/ ([\w-]+),\w*,unresolved,/.exec(line)?.[1];

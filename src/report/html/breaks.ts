@@ -7,7 +7,7 @@ import type { NamedBreak, NamedRecord, NamedSide } from '../model/outcome-detail
 import type { KeyCounts } from '../model/report.js';
 import { patternInWords } from '../text/bank-words.js';
 import { excerpts, visibleText } from '../text/excerpts.js';
-import { countsByState } from '../text/findings.js';
+import { CLASS_WORD, COUNT_WORDS, countsByState } from '../text/findings.js';
 import { counted, distance, grouped } from '../text/numbers.js';
 import { clipped as shortened } from '../text/printable.js';
 import { type Html, html } from './html.js';
@@ -45,6 +45,13 @@ const STATES: Readonly<Record<NamedBreak['state'], string>> = {
   divergent: 'decided, but some bank holds another version or none',
   unresolved: 'no rule could decide it',
   unvouched: 'so few banks hold it that all of them may be Byzantine',
+};
+
+/** The name of each state for people. breaks.csv has the names on the left. */
+const STATE_NAMES: Readonly<Record<NamedBreak['state'], string>> = {
+  divergent: 'outvoted',
+  unresolved: 'unresolved',
+  unvouched: CLASS_WORD.unvouched,
 };
 
 /** The note that is appended to a side's value, by the value's relation to the agreed one. */
@@ -88,8 +95,8 @@ export interface BreaksContext {
  */
 export function breaksTable(breaks: readonly ShownBreak[], context: BreaksContext): Html {
   const { banks, rest, keys, reportOf } = context;
-  const whose = html`<p class="soft">A key has one break for each field that differs. \
-Marked values differ from the agreed one or, in an open break, from the most common one. ${whoseReport(reportOf)}</p>`;
+  const whose = html`<p class="soft">A row has one break for each field that differs. \
+Marked values differ from the agreed one or, if none was agreed, from the most common one. ${whoseReport(reportOf)}</p>`;
   if (breaks.length === 0 && keys.total === 0) return html`<p>None: no bank has a record.</p>`;
   if (breaks.length === 0)
     return keys.unanimous === keys.total
@@ -107,7 +114,7 @@ Marked values differ from the agreed one or, in an open break, from the most com
   const meanings = states.map((state) => {
     const own = breaks.filter((each) => each.state === state);
     const ownKeys = new Set(own.map(({ id }) => id)).size;
-    return html`<li><b>${grouped(own.length)} ${state}</b>, on ${counted(ownKeys, 'key')}: ${STATES[state]}</li>`;
+    return html`<li><b>${grouped(own.length)} ${COUNT_WORDS[state]}</b>, on ${counted(ownKeys, 'row')}: ${STATES[state]}</li>`;
   });
   const cut = [...open.slice(openRows.length), ...decided.slice(decidedRows.length)];
   const heads: readonly ColumnHead[] = [
@@ -124,7 +131,7 @@ Marked values differ from the agreed one or, in an open break, from the most com
   const excerpt = excerptNote(listedRows.length, breaks.length, rest, countsByState(cut));
   return html`<ul class="soft plain">${meanings}</ul>${excerpt}<form class="search" role="search" data-searches="breaks" hidden>
 <label>Search the breaks <input type="search" autocomplete="off" spellcheck="false"></label>
-<label>State <select><option value="">all</option>${states.map((state) => html`<option>${state}</option>`)}</select></label>
+<label>State <select><option value="">all</option>${states.map((state) => html`<option value="${state}">${STATE_NAMES[state]}</option>`)}</select></label>
 <output role="status" aria-live="polite"></output>
 </form>
 <div class="${hasColumns ? 'by-bank' : 'by-side'}">\
@@ -194,9 +201,9 @@ const whoseReport = (reportOf: string | null): string =>
   reportOf === null
     ? [
         'Every value and key is shown, because this run has the datasets of all banks.',
-        'In a real consortium a bank sees only its own records, the agreed ones, and what was opened to all.',
+        'In a real consortium a bank sees only its own records, the agreed ones, and what was disclosed to all.',
       ].join(' ')
-    : `The report of ${reportOf}: its own records, the agreed ones, and what was opened to all. What it may not know is hidden.`;
+    : `The report of ${reportOf}: its own records, the agreed ones, and what was disclosed to all. What it may not know is hidden.`;
 
 function* breakRows(
   breaks: readonly ShownBreak[],
@@ -210,7 +217,7 @@ function* breakRows(
       ? html`<td class="value">${agreedOf(each, true)}</td>${bankCells(each, banks)}`
       : html`<td>${sidesList(each, layout)}</td>`;
     yield html`<tr data-state="${state}">${keyCell(each)}<td class="word">${field ?? 'whole record'}</td>\
-<td class="word" data-value="${URGENCY.indexOf(state)}">${state}</td>\
+<td class="word" data-value="${URGENCY.indexOf(state)}">${STATE_NAMES[state]}</td>\
 ${holdings}${hasDistances ? distanceCell(difference) : []}\
 <td class="value">${clipped(reason)}${hasColumns ? recordLines(each) : []}</td></tr>`;
   }
@@ -249,7 +256,7 @@ function agreedOf(
   { field, state, agreed, agreedRecord, sides }: ShownBreak,
   hasColumns: boolean,
 ): Html | string {
-  if (state !== 'divergent') return html`<b class="odd">open</b>`;
+  if (state !== 'divergent') return html`<b class="odd">none</b>`;
   if (field !== null) return agreed === '' ? 'empty' : agreed ? html`<q>${agreed}</q>` : 'as decided';
   if (agreedRecord) return hasColumns ? 'a record' : clipped(recordText(agreedRecord));
   return isAgreedAbsent(sides) ? 'no record' : 'the record in the table';

@@ -1,5 +1,6 @@
 import type { BankReport, KeyCounts, Report } from '../model/report.js';
 import { STATE_MARK } from '../text/bank-words.js';
+import { CLASS_WORD } from '../text/findings.js';
 import { byteSize, comparedWith, counted, grouped, percent, ratio } from '../text/numbers.js';
 import { type Html, html } from './html.js';
 import { stepOf } from './phases.js';
@@ -42,18 +43,18 @@ export const bankAxis = (
 /** Returns the chart of keys by class, or null if no key was classified. */
 export function keysFigure(keys: KeyCounts): Figure | null {
   const parts = [
-    { name: 'unanimous', count: keys.unanimous, colour: 'green' },
-    { name: 'settled', count: keys.settled, colour: 'blue' },
+    { name: CLASS_WORD.unanimous, count: keys.unanimous, colour: 'green' },
+    { name: CLASS_WORD.settled, count: keys.settled, colour: 'blue' },
     { name: 'disputed, decided', count: keys.disputed - keys.unresolved, colour: 'teal' },
     { name: 'disputed, unresolved', count: keys.unresolved, colour: 'amber' },
-    { name: 'unvouched', count: keys.unvouched, colour: 'red' },
+    { name: CLASS_WORD.unvouched, count: keys.unvouched, colour: 'red' },
   ];
   const total = parts.reduce((sum, { count }) => sum + count, 0);
   if (total === 0) return null;
   const differing = total - keys.unanimous;
   const share = (count: number, of: number): number => (of === 0 ? 0 : (count / of) * 100);
-  const all = { name: 'not unanimous', count: differing, colour: 'line' };
-  const bars = differing === 0 || differing === total ? ['all keys'] : ['all keys', 'not unanimous'];
+  const all = { name: 'not identical', count: differing, colour: 'line' };
+  const bars = differing === 0 || differing === total ? ['all keys'] : ['all keys', 'not identical'];
   const shown = bars.length === 1 ? parts : [parts[0]!, all, ...parts.slice(1)];
   const legendItems = parts.map(({ name, count, colour }) =>
     legendItem('■', colour, html`${name} <b>${grouped(count)}</b>`),

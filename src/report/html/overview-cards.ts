@@ -10,7 +10,7 @@ function card(answer: Answer): Html {
   const { topic, headline, tone, root, bars, details } = answer;
   return html`<div class="answer${bars ? ' full' : ''}"><h2>${topic}</h2>
 <p class="headline ${tone === 'plain' ? 'ink' : tone}">${headline}</p>
-${root === undefined ? [] : html`<p><code>${root}</code></p>`}${barChart(answer)}\
+${root === undefined ? [] : html`<p><span class="soft">Root hash</span> <code>${root}</code></p>`}${barChart(answer)}\
 ${details.map((sentence) => html`<p class="detail">${sentence}</p>`)}</div>`;
 }
 

@@ -19,8 +19,8 @@ export function totalsTables({ byBank, byField, tolerated }: Differences): Html 
   );
   const heads = [
     'Field',
-    ['Keys open'],
-    ['Keys divergent'],
+    ['Rows without a result'],
+    ['Rows outvoted'],
     ...(tolerated > 0 ? ([['Within tolerance']] as const) : []),
     ['Largest difference'],
   ] as const;
@@ -43,7 +43,7 @@ function bankGrid(byBank: readonly BankTotal[]): Html {
   });
   const heads = ['Bank', ...names.map((name) => [name] as const), ['In all']] as const;
   const table = dataTable(heads, rows, 'Banks against fields', { id: 'grid', isLong: rows.length > 12 });
-  return html`<p>Each cell counts the keys on which a bank is known to differ from what was agreed.</p>${table}`;
+  return html`<p>Each cell counts the rows on which a bank is known to differ from what was agreed.</p>${table}`;
 }
 
 function largestCell({ largest }: FieldTotal): Html {

@@ -63,7 +63,7 @@ const mostFrequent = (texts: readonly string[]): [text: string, count: number][]
 const whoseInWords = ({ reportOf = null }: OutcomeDetails): string =>
   reportOf === null
     ? 'all datasets are shown; --for BANK shows what one bank would learn'
-    : `as ${reportOf} would see it: its own records, the agreed ones, and those opened to all`;
+    : `as ${reportOf} would see it: its own records, the agreed ones, and those disclosed to all`;
 
 /** The most reasons or patterns that are listed in the terminal. */
 const MAX_REASONS = 5;

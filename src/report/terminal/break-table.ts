@@ -72,7 +72,7 @@ function rowOf(each: NamedBreak, key: string, column: string): BreakRow {
 }
 
 /** Describes a side that has no value to show. Brackets set the description apart from the values of other sides. */
-function holdingOf({ hasRecord, holds, value, record }: NamedSide, { about }: NamedBreak): string {
+export function holdingOf({ hasRecord, holds, value, record }: NamedSide, { about }: NamedBreak): string {
   if (about === 'existence') return hasRecord ? 'present' : 'missing';
   if (!hasRecord) return '(no row)';
   if (value === '' || holds === 'empty') return '(empty)';

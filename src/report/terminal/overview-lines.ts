@@ -15,9 +15,9 @@ function answerLines(answer: Answer, paint: Paint): string[] {
   const { root, details } = answer;
   return [
     ...headlineLines(answer, paint),
-    ...(root === undefined ? [] : label('', root, paint)),
     ...barLines(answer, paint),
     ...details.flatMap((sentence) => label('', sentence, paint)),
+    ...(root === undefined ? [] : label('Root hash', root, paint)),
   ];
 }
 

@@ -23,30 +23,28 @@ export function primitiveFacts({ consortium, last, adversaries }: FinishedDryRun
       `roots fix the data of ${inputs}, and the result’s ${counted(countRows(sealed.outcome), 'row')}`,
     ],
     ['Pedersen', commitmentsInWords(consortium.manifest, report)],
-    ['Shamir', slicesInWords(consortium.manifest, sealed.seal, report, last.hasOpenedSlices)],
+    ['Shamir', slicesInWords(consortium.manifest, sealed.seal, last.hasOpenedSlices)],
     ['BLS', `one signature of ${commit.signature.length} bytes certifies the decision, with ${votes}`],
     ['VRF', leaderInWords(consortium.manifest, sealed.seal)],
   ];
 }
 
 function commitmentsInWords({ parameters }: Manifest, { statistics }: Report): string {
-  if (parameters.statistics === 'none') return 'no commitment was needed; --statistics on adds totals';
-  if (statistics === null) return 'the banks committed to their figures, but the result has no totals';
-  return `the totals match the summed commitments of ${counted(statistics.banks.length, 'bank')}`;
+  if (parameters.statistics === 'none') return 'no commitment was needed; --statistics on adds column totals';
+  if (statistics === null) return 'the banks committed to column totals, but the result has none';
+  return `the column totals match the summed commitments of ${counted(statistics.banks.length, 'bank')}`;
 }
 
 function slicesInWords(
-  { size, faults, totalsRoute }: Manifest,
+  { faults, totalsRoute }: Manifest,
   { agreed }: Seal,
-  report: Report,
   hasOpenedSlices: boolean,
 ): string {
-  if (agreed.holdings.length === 0) return 'no slice was needed, because no disputed record was opened';
-  // If statistics are secret-shared, every input deals its figures, and the seal does not say who also dealt slices.
-  const withFigures = hasOpenedSlices ? 'slices and figures' : 'their figures';
-  const what = totalsRoute === 'sharing' ? withFigures : 'slices';
-  const dealt = `${counted(agreed.holdings.length, 'bank')} dealt ${what} with ${faults + 1}-of-${size} shares`;
-  return `${dealt}; ${counted(report.rebuiltDealers.length, 'dealing')} rebuilt`;
+  if (agreed.holdings.length === 0) return 'no share was needed, because no disputed record was disclosed';
+  // If totals are secret-shared, every input deals them, and the seal does not say who also dealt records.
+  const withTotals = hasOpenedSlices ? 'disputed records and column totals' : 'column totals';
+  const what = totalsRoute === 'sharing' ? withTotals : 'disputed records';
+  return `${counted(agreed.holdings.length, 'bank')} secret-shared ${what}; any ${faults + 1} can recover them`;
 }
 
 /** Names the leader that made the sealed draft. Its proof seeds the next epoch even if a later view decided that draft. */

@@ -65,7 +65,7 @@ it('two disjoint halves agree on nothing: every key is unresolved, and nobody is
   );
   expect(run.stderr).toContain('the agreed table is empty');
   expect(run.stdout).not.toContain('✔');
-  expect(run.stdout).toContain('6 keys have no agreed value');
+  expect(run.stdout).toContain('6 rows have no agreed value');
 });
 
 it('whether a key exists is decided first, by all inputs, and every key on which they differ is a break', async () => {

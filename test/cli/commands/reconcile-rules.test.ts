@@ -33,7 +33,7 @@ it('marks a composed row in the summary, the files and the page', async () => {
     '1000,BGN',
   ]);
   expect(stdout).toMatch(/Notices +1 composed row: no bank holds such a row/);
-  expect(stdout).toContain('1 agreed, of 1 key; 1 composed');
+  expect(stdout).toContain('1 agreed; 1 composed');
   expect(read('explain.jsonl')).toMatch(/"value":"511.29".*"composed":true/);
   expect(read('breaks.csv')).toContain('the agreed row is composed');
   expect(read('report.html')).toContain(
@@ -44,7 +44,7 @@ it('marks a composed row in the summary, the files and the page', async () => {
 it('points to a break in which no single bank is wrong', async () => {
   const fields = { amount: { type: 'integer', resolve: 'median', tolerance: '5' } };
   const { stdout } = await reconcile(fields, 'amount', ['100', '110', '110', '105']);
-  expect(stdout).toMatch(/Next +Look into 1 key on which banks differ, in breaks.csv/);
+  expect(stdout).toMatch(/Next +Look into 1 row on which banks differ, in breaks.csv/);
   expect(stdout).not.toContain('no breaks');
 });
 

@@ -215,7 +215,7 @@ describe('simulate', () => {
     );
     const args = [...SMALL, '--disputed', '0.1', '--function-module', module];
     const { stdout } = await concordat(cwd, ...args, '--report', 'failing.html');
-    expect(stdout.replace(/\s+/g, ' ')).toMatch(/keys open.* Error .*no rates/);
+    expect(stdout.replace(/\s+/g, ' ')).toMatch(/rows unresolved.* Error .*no rates/);
     expect(readFileSync(join(cwd, 'failing.html'), 'utf8')).toMatch(/--function-module \S*failing\.mjs/);
     expect(refusal(await concordat(cwd, ...args, '--protocol', 'naive'), 2)).toBe(
       '--function-module cannot go with naive broadcast',
@@ -226,7 +226,7 @@ describe('simulate', () => {
     const args = ['simulate', '--protocol', 'naive', '--adversary', 'equivocate'];
     const split = await concordat(cwd, ...args, '--report', 'split.html');
     expect(split.code).toBe(1);
-    expect(split.stdout).toMatch(/Naive broadcast +✘.*different roots.*--disputed 0.01 by default/s);
+    expect(split.stdout).toMatch(/Naive broadcast +✘.*different tables.*--disputed 0.01 by default/s);
     const page = readFileSync(join(cwd, 'split.html'), 'utf8');
     expect(page).toMatch(/<h1>Naive broadcast.*--disputed 0.01/s);
     expect(page).not.toMatch(/sealed|views without/);

@@ -93,7 +93,7 @@ describe('the breaks', () => {
 
   it('are counted by state, with the number of their keys, even if the keys are masked', () => {
     const breaks = [...'112'].map((id) => ({ ...aBreak, id, key: '***', state: 'unresolved' }));
-    expect(page(undefined, { breaks })).toContain('<b>3 unresolved</b>, on 2 keys');
+    expect(page(undefined, { breaks })).toContain('<b>3 unresolved</b>, on 2 rows');
   });
 
   it('count for each bank the keys on which it differs, each once', () => {
@@ -104,7 +104,7 @@ describe('the breaks', () => {
     const named = breaks.map((each) => ({ ...each, id: each.key })) as never;
     const differences = differencesOf({ breaks: named, tolerated: [], rowCounts: { all: 3, complete: 2 } });
     const text = outside(page(sampleReport({ perBank }), { breaks, differences }));
-    expect(text).toMatch(/but was outvoted on unusually many keys; differs on 2 keys</);
+    expect(text).toMatch(/but was outvoted on unusually many rows; differs on 2 rows</);
     expect(text.match(/differs on/g)).toHaveLength(1);
   });
 

@@ -17,8 +17,8 @@ describe('the verdict on a run', () => {
     expect(verdictOf(report(), found())).toEqual({ tone: 'good', mark: '✔', text: 'agreed' }));
 
   it.each<[string, Partial<Report>, Partial<Findings>, string]>([
-    ['unresolved keys', { keys: counts({ unresolved: 1 }) }, {}, 'agreed, 1 key open'],
-    ['unvouched keys', { keys: counts({ unvouched: 2 }) }, {}, 'agreed, 2 keys open'],
+    ['unresolved keys', { keys: counts({ unresolved: 1 }) }, {}, 'agreed, 1 row unresolved'],
+    ['unvouched keys', { keys: counts({ unvouched: 2 }) }, {}, 'agreed, 2 rows with too few holders'],
     ['rows left out', doubting('skipped'), {}, 'agreed, 3 rows left out'],
     ['repeated rows', doubting('repeated'), {}, 'agreed, 3 rows repeated'],
     ['other spellings', doubting('key-spelling'), {}, 'agreed, 3 keys written differently'],
@@ -65,14 +65,13 @@ describe('the first screen', () => {
       .join(' ')
       .replace(/\s+/g, ' ');
     for (const part of [
-      'Rows 95 agreed, 2 in part, of 100 keys',
-      'Open 5 keys: 2 unresolved, 3 unvouched',
-      'Differences b on 40 keys: city (39)',
+      'Rows 95 agreed, 2 in part, 3 not agreed',
+      'Differences b on 40 rows: city (39)',
       'and 2 other banks',
       'Tolerated 12 values of amount within tolerance of the agreed ones: no breaks',
-      'Next 2 keys have no agreed value: see the top of breaks.csv',
-      'Ask the holders about 3 unvouched keys that the others lack, in breaks.csv',
-      'Let b (40 keys), c (1), d (1), e (1) and 1 other bank correct or explain where they differ',
+      'Next 2 rows have no agreed value: see the top of breaks.csv',
+      'Ask the holders about 3 rows that the others lack, in breaks.csv',
+      'Let b (40 rows), c (1), d (1), e (1) and 1 other bank correct or explain where they differ',
     ])
       expect(screen).toContain(part);
   });
@@ -80,15 +79,11 @@ describe('the first screen', () => {
   it('of the HTML page shows the same findings, with the costs further down', () => {
     const markup = outside(page(report({ keys: counts({ unresolved: 2 }) }), { differences: mostly }));
     const [head, rest] = markup.split('<main');
-    for (const part of [
-      'rows agreed, of 9 keys',
-      'keys open, unresolved',
-      'b differs, more than any other: city (39)',
-    ])
+    for (const part of ['rows agreed', 'rows unresolved', 'b differs, more than any other: city (39)'])
       expect(head).toContain(part);
-    expect(head).toContain('2 keys have no agreed value: see the top of breaks.csv');
-    expect(head).not.toMatch(/message delays|in the certificate/);
-    expect(rest).toContain('message delays to agree');
+    expect(head).toContain('2 rows have no agreed value: see the top of breaks.csv');
+    expect(head).not.toMatch(/to agree|in the certificate/);
+    expect(rest).toContain('to agree');
   });
 
   it('moves the verdict to its own line if it does not fit beside the title', () => {
@@ -100,7 +95,7 @@ describe('the first screen', () => {
       found(),
     );
     for (const line of lines) expect(widthOf(line)).toBeLessThanOrEqual(80);
-    expect(lines).toContain('  ! agreed, 123,456 keys open, 123,456 rows left out');
+    expect(lines).toContain('  ! agreed, 123,456 rows unresolved, 123,456 rows left out');
   });
 
   it('wraps a verdict with many doubts', () => {
@@ -110,9 +105,9 @@ describe('the first screen', () => {
       expect(widthOf(line)).toBeLessThanOrEqual(80);
   });
 
-  it('labels a bank "differs much", because "divergent" describes keys', () => {
+  it('labels a bank "outlier", because "divergent" describes keys', () => {
     const perBank = [sampleBank('a', { state: 'divergent' })];
-    expect(summarise(report({ perBank }), 't', plain).join('\n')).toContain('≠ differs much');
+    expect(summarise(report({ perBank }), 't', plain).join('\n')).toContain('≠ outlier');
     const banks = /<section id="banks".*?<\/section>/s;
     expect(banks.exec(outside(page(report({ perBank }))))![0]).not.toContain('divergent');
   });
@@ -122,17 +117,17 @@ describe('rows', () => {
   it('are agreed only where every field is', () =>
     expect(
       rowsInWords(report({ keys: counts({ unresolved: 2 }) }), differences({ rows: 9, rowsAgreed: 7 })),
-    ).toBe('7 agreed, 2 in part, of 9 keys'));
+    ).toBe('7 agreed, 2 in part'));
 
   it('distinguish open keys from keys that were agreed not to exist', () => {
     const keys = counts({ total: 12, unresolved: 1, unvouched: 1 });
     expect(rowsInWords(report({ keys }), differences({ rows: 9, rowsAgreed: 9 }))).toBe(
-      '9 agreed, of 12 keys; 1 agreed not to exist',
+      '9 agreed, 2 not agreed; 1 more was voted out',
     );
     const none = differences({ rows: 10, rowsAgreed: 9 });
     expect(rowsInWords(report({ keys }), none)).toBe(
-      '9 agreed, 1 in part, of 12 keys; 1 agreed not to exist',
+      '9 agreed, 1 in part, 1 not agreed; 1 more was voted out',
     );
-    expect(rowsInWords(report({ keys: counts() }), differences())).toBe('9 agreed, of 9 keys');
+    expect(rowsInWords(report({ keys: counts() }), differences())).toBe('9 agreed');
   });
 });

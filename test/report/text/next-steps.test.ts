@@ -21,10 +21,10 @@ describe('the advice on next steps', () => {
     const steps = (...byBank: ReturnType<typeof bank>[]) =>
       nextSteps(report(), found({ differences: differences({ byBank }) }));
     expect(steps(bank('b', 40, ['city', 39], ['name', 2]))).toEqual([
-      'Let b correct or explain the 40 keys on which it differs: city (39), name (2)',
+      'Let b correct or explain the 40 rows on which it differs: city (39), name (2)',
     ]);
     expect(steps(bank('b', 2, ['city', 2]), bank('c', 1, ['city', 1]))).toEqual([
-      'Let b (2 keys), c (1) correct or explain where they differ, in breaks.csv',
+      'Let b (2 rows), c (1) correct or explain where they differ, in breaks.csv',
     ]);
     expect(nextSteps(report(), found({ differences: mostly })).join()).toContain('e (1) and 1 other bank');
   });
@@ -33,7 +33,7 @@ describe('the advice on next steps', () => {
     const perBank = [sampleBank('b', { state: 'faulty' })];
     const [read, others] = nextSteps(report({ perBank }), found({ differences: mostly }));
     expect(read).toBe('Read what is proven against b');
-    expect(others).toMatch(/^Let c \(1 key\), d \(1\), e \(1\), f \(1\) correct/);
+    expect(others).toMatch(/^Let c \(1 row\), d \(1\), e \(1\), f \(1\) correct/);
   });
 
   it('names the first few banks that dropped out or could not be compared', () => {
@@ -52,7 +52,7 @@ describe('the advice on next steps', () => {
     const told = (reportOf: string) =>
       nextSteps(report(), found({ differences: differences({ byBank, keys: 9 }), reportOf }));
     expect(told('b')).toEqual([
-      'Correct or explain the 3 keys on which you differ: qty (1), records you lack (2)',
+      'Correct or explain the 3 rows on which you differ: qty (1), records you lack (2)',
     ]);
     expect(told('a')).toEqual(['Nothing: the table is complete, and you hold nothing else']);
   });
@@ -65,11 +65,11 @@ describe('the advice on next steps', () => {
     ];
     const told = (reportOf: string | null) =>
       nextSteps(report({ keys }), found({ differences: differences({ unvouchedOf }), reportOf }));
-    expect(told(null)).toEqual(['Ask d, c about 5 unvouched keys that the others lack, in breaks.csv']);
+    expect(told(null)).toEqual(['Ask d, c about 5 rows that the others lack, in breaks.csv']);
     expect(told('a')).toEqual(told(null));
     expect(told('d')).toEqual([
-      'Ask the others why they lack 4 unvouched keys that you hold, in breaks.csv',
-      'Ask c about 1 unvouched key that the others lack, in breaks.csv',
+      'Ask the others why they lack 4 rows that you hold, in breaks.csv',
+      'Ask c about 1 row that the others lack, in breaks.csv',
     ]);
   });
 
@@ -77,7 +77,7 @@ describe('the advice on next steps', () => {
     const open = report({ keys: counts({ disputed: 3, unresolved: 3 }) });
     const unopened = [{ bank: 'b', keys: 3 }];
     expect(nextSteps(open, found({ differences: differences({ unopened }) }))).toContain(
-      'Ask b for its records of 3 disputed keys: it claims them, and they were not opened',
+      'Ask b for its records of 3 disputed rows: it claims them, and they were not disclosed',
     );
     expect(nextSteps(open, found()).join()).not.toContain('not opened');
   });

@@ -23,8 +23,8 @@ describe('the lines on the primitives', () => {
     const { facts, drafter, report } = await run({ epochs, churn: 0.2 });
     expect(facts).toEqual({
       Merkle: 'roots fix the data of 4 banks, and the result’s 20 rows',
-      Pedersen: 'the totals match the summed commitments of 4 banks',
-      Shamir: 'no slice was needed, because no disputed record was opened',
+      Pedersen: 'the column totals match the summed commitments of 4 banks',
+      Shamir: 'no share was needed, because no disputed record was disclosed',
       BLS: 'one signature of 96 bytes certifies the decision, with 3 votes',
       VRF: `${drafter} led; its proof orders the next epoch’s leaders`,
     });
@@ -36,7 +36,7 @@ describe('the lines on the primitives', () => {
     const silent = report.perBank.find(({ honest }) => !honest)!.id;
     expect(facts.VRF).toContain(`${drafter} led after ${silent};`);
     expect(facts.Merkle).toContain('of 3 banks');
-    expect(facts.Pedersen).toContain('no totals');
+    expect(facts.Pedersen).toContain('the result has none');
     expect(report.leaders).toEqual([silent, drafter]);
   });
 
@@ -45,23 +45,25 @@ describe('the lines on the primitives', () => {
     async (profile) => {
       const { facts } = await run({ profile, disputed: 0.5 });
       expect(facts.Pedersen).toContain('no commitment was needed');
-      expect(facts.Shamir).toBe('4 banks dealt slices with 2-of-4 shares; 0 dealings rebuilt');
+      expect(facts.Shamir).toBe('4 banks secret-shared disputed records; any 2 can recover them');
     },
   );
 
   it('claim no slice if the banks share only their statistics', async () => {
     const { facts } = await run({ profile: 'guarded', statistics: 'on' });
-    expect(facts.Shamir).toBe('4 banks dealt their figures with 2-of-4 shares; 0 dealings rebuilt');
+    expect(facts.Shamir).toBe('4 banks secret-shared column totals; any 2 can recover them');
   });
 
   it('name both slices and figures if the banks share their statistics and dispute records', async () => {
     const { facts } = await run({ profile: 'guarded', statistics: 'on', disputed: 0.5 });
-    expect(facts.Shamir).toBe('4 banks dealt slices and figures with 2-of-4 shares; 0 dealings rebuilt');
+    expect(facts.Shamir).toBe(
+      '4 banks secret-shared disputed records and column totals; any 2 can recover them',
+    );
   });
 
   it.each(['withdraw', 'open-selectively', 'wrong-key'])('count the rebuilt dealing of %s', async (name) => {
-    const { facts, report } = await run({ adversaries: [name], disputed: 0.5 });
-    expect(facts.Shamir).toContain('; 1 dealing rebuilt');
+    const { report } = await run({ adversaries: [name], disputed: 0.5 });
+    expect(report.rebuiltDealers).toHaveLength(1);
     const [attack] = overviewOfDryRun(report, NO_FINDINGS, 'simulate');
     expect(attack!.details[0]).toMatch(/it left no proof, but its records were rebuilt\.$/);
   });

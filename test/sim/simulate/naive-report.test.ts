@@ -15,7 +15,7 @@ describe('naive broadcast under attack', () => {
       const text = summarise(report, 'Simulation', paintFor({}, {}), undefined, { command: 'simulate' }).join(
         '\n',
       );
-      expect(text).toMatch(/no agreement.*The honest banks hold \d different roots/s);
+      expect(text).toMatch(/no agreement.*The honest banks hold \d different tables/s);
       for (const { honest, resultRoot, bytesSent, bytesReceived } of report.perBank)
         if (honest) expect(text).toContain(resultRoot!.slice(0, 8));
         else expect([resultRoot, bytesSent]).toEqual([null, bytesReceived]);

@@ -53,7 +53,7 @@ describe('the gallery says what happens', () => {
     ['Lying leader', /drafts.*thrown out.*had enough.*takes over/],
     ['Partition', /tears.*heals.*It is decided/],
     ['Collusion', /5 of 7/],
-    ['Withheld slices', /Not all slices have come.*records are opened/],
+    ['Withheld slices', /Not all slices have come.*records are decrypted/],
     ['Forged statistics', /A message of (Bank \d) is checked and thrown out.*without the dataset of \1/],
   ])('%s', (title, story) => {
     const [trace] = tracesOf(title);

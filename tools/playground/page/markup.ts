@@ -121,14 +121,15 @@ They can agree while fewer than a third are <em>Byzantine</em>, which means that
 <form><div class="fields">
 <fieldset><legend>Banks</legend>${number('banks', 'Banks')}${number('byzantine', 'Byzantine banks')}<p class="hint" id="tolerated"></p>${choice('lead', 'Byzantine banks lead')}</fieldset>
 <fieldset><legend>Attack</legend>${choice('strategy', 'Strategy')}${choice('second', 'Every second Byzantine bank')}${choice('fault', 'In PBFT and Raft')}</fieldset>
-<fieldset><legend>Data</legend>${number('records', 'Payments per bank')}${number('errors', '% with one slip')}${number('disputes', '% in dispute')}${choice('statistics', 'Secret totals')}${choice('profile', 'Privacy profile')}</fieldset>
+<fieldset><legend>Data</legend>${number('records', 'Payments per bank')}${number('errors', '% with one slip')}${number('disputes', '% in dispute')}${choice('statistics', 'Column totals')}${choice('profile', 'Privacy profile')}</fieldset>
 <fieldset><legend>Network</legend>${choice('network', 'Links')}${number('latency', 'Delay in ms')}${number('seed', 'Seed of chance')}</fieldset>
 </div><div class="controls"><button class="primary">Run</button><button type="button" id="share">Copy link</button><span id="shared" class="hint" role="status"></span></div></form>
 </section>
 <section><h2>Against naive broadcast, PBFT and Raft</h2>
-<div class="scroll" tabindex="0" role="group" aria-label="Comparison"><table id="comparison"><thead><tr><th>Protocol</th><th>Outcome</th><th>Bytes sent</th><th>Messages</th><th>Records shown to others</th></tr></thead>
+<div class="scroll" tabindex="0" role="group" aria-label="Comparison"><table id="comparison"><thead><tr><th>Protocol</th><th>Outcome</th><th>Bytes sent</th><th>Messages</th><th>Records disclosed</th></tr></thead>
 ${rows('Reconciling the same datasets', PROTOCOLS.slice(0, 2))}${rows('Another job: putting transfers in order', PROTOCOLS.slice(2))}</table></div>
-<p class="hint">All four are run here; no figure comes from a formula. Compare within a pair, not across. PBFT and Raft, in this project’s implementations, order as many small
+<p class="hint">All four are run here; no figure comes from a formula. Compare within a pair, not across.
+Naive broadcast is not compressed here, which would about halve its bytes. Besides the records disclosed, every bank gets the whole agreed table. PBFT and Raft, in this project’s implementations, order as many small
 transfers as a dataset has payments, among as many banks, on links of 50 ms of their own, not counting the messages that hand transfers to the leader. They do not meet your Byzantine banks, but a fault of their own: <strong id="fault"></strong>.</p>
 </section>
 <section><h2>What is real here</h2><ul class="notes">

@@ -40,7 +40,7 @@ const FIRST_MESSAGE_NARRATION: Readonly<Record<string, string>> = {
   'start-barrier': 'The banks tell each other that they are ready to begin.',
   vote: 'Banks vote with their signatures, in two rounds.',
   timeout: 'A bank has had enough of this leader and asks for the next.',
-  release: 'Now that nobody can change their story, the disputed records are opened.',
+  release: 'Now that nobody can change their story, the disputed records are decrypted.',
   fetch: 'A bank asks for the records that it lacks or has wrong.',
   result: 'Banks compute the result and sign it.',
 };
@@ -176,7 +176,7 @@ export function recordEpoch(
       isBeyond &&
         `${manifest.size} banks tolerate ${counted(manifest.faults, 'Byzantine bank')}; with ${adversaries.size} nothing is promised.`,
       agreement &&
-        `Of ${counted(keys.total, 'payment')}, ${grouped(keys.unanimous)} matched, ${grouped(keys.settled)} had a clear majority, ${grouped(keys.disputed)} were in dispute and ${grouped(keys.unvouched)} were held by too few banks.`,
+        `Of ${counted(keys.total, 'payment')}, ${grouped(keys.unanimous)} were identical, ${grouped(keys.settled)} had a clear majority, ${grouped(keys.disputed)} were disputed and ${grouped(keys.unvouched)} had too few holders.`,
       agreement && accuracyInWords(accuracy),
       total &&
         `The amounts of ${statistics!.banks.length} banks add up to ${groupedText(total.sum)}, as each bank stated its own.`,
