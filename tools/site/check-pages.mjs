@@ -57,7 +57,7 @@ test('the navigation begins with "Start here"', async () => {
 test('the home page has the problem and the commands before the table of entry points', async () => {
   await open('index.html');
   const text = await page.innerText('.col-content');
-  const positions = ['Several banks keep', 'npm start', 'concordat simulate', 'import from'].map((words) =>
+  const positions = ['Several banks keep', 'npm start', 'concordat sweep', 'import from'].map((words) =>
     text.indexOf(words),
   );
   assert.ok(positions[0] >= 0);
