@@ -5,7 +5,7 @@ import { adversaries } from '../../src/sim/adversaries/adversaries.js';
 import { readText } from '../../src/system/input.js';
 import { SimulatedNode } from '../../src/testing/cluster.js';
 import { createTestConsortium } from '../../src/testing/index.js';
-import { all, create, rowsWith } from './test-consortium-fixture.js';
+import { all, BANKS, create, rowsWith } from './test-consortium-fixture.js';
 
 describe('the clock', () => {
   it('stands still unless the test waits for it, and makes a schedule due', async () => {
@@ -18,6 +18,26 @@ describe('the clock', () => {
     clock.set(new Date('2030-01-01T18:30:00Z'));
     await clock.advance(5000);
     expect(banks.north.status()).toMatchObject({ epoch: 1, nextRun: new Date('2030-01-02T18:30:00Z') });
+  });
+
+  it('lets runEpoch pass over an epoch that was interrupted the day before', async () => {
+    let balance = '1.00';
+    const begun = new Set<unknown>();
+    const info = ({ bank }: { bank?: unknown }, event: string) =>
+      void (event === 'epoch begun' && begun.add(bank));
+    const logger = { debug() {}, info, warn() {}, error() {} };
+    const consortium = await create({ records: () => rowsWith(balance), logger });
+    const { clock, banks } = consortium;
+    for (const bank of BANKS) await banks[bank].requestEpoch();
+    for (let ms = 0; ms < 10_000 && begun.size < BANKS.length; ms++) await clock.advance(1);
+    for (const bank of BANKS) consortium.crash(bank);
+
+    balance = '2.00';
+    clock.set(new Date('2030-01-02T00:00:00Z'));
+    for (const bank of BANKS) await consortium.restart(bank);
+    const { epoch, rows } = await consortium.runEpoch();
+    expect([epoch, await all(rows)]).toEqual([1, rowsWith('2.00')]);
+    expect((await consortium.runEpoch()).epoch).toBe(2);
   });
 
   it('gives the same seal at the same time, however long the records really take', async () => {
