@@ -1,10 +1,11 @@
-/** The seeds with which the campaign has found a fault. The mutation tests use them too. */
+/** The scenarios in which the campaign has shown a fault. The mutation tests use them too. */
 
 import { attackTitled, once } from '../../mutation/attacks/attack.js';
 import { loadCryptography } from './cryptography.js';
 import { interruptRecovery } from './interrupted-recovery.js';
+import type { Night } from './night.js';
 import { runNodes } from './run.js';
-import { drawNodeScenario } from './scenario.js';
+import { drawNodeScenario, type NodeScenario } from './scenario.js';
 
 const cryptography = once(loadCryptography);
 
@@ -26,14 +27,33 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
   'a stated loss reaches a replica that only opens under the next manifest': () => runSeed(710240),
   'a bank that repeats an epoch whose folder it has written keeps the base of that epoch': () =>
     runSeed(730091),
+  'a request passes over an epoch that a blackout interrupted last night': () => runNight('blackout'),
+  'a request passes over an epoch that a network cut interrupted last night': () => runNight('cut'),
 };
 
 /**
  * Runs a seed, and rejects with the first violation.
  * @param timingSeed the seed of the delays. If a change to the node hides a fault, another value may show it again.
  */
-async function runSeed(seed: number, timingSeed = seed): Promise<void> {
-  const scenario = { ...drawNodeScenario(seed), seed: timingSeed };
+const runSeed = (seed: number, timingSeed = seed): Promise<void> =>
+  runScenario({ ...drawNodeScenario(seed), seed: timingSeed });
+
+/** Runs a night that comes so late in an epoch that its draft is still sealed in the morning. */
+const runNight = (type: Night['type']): Promise<void> =>
+  runScenario({
+    ...drawNodeScenario(1),
+    source: 'function',
+    trigger: 'requests',
+    replicates: false,
+    skewsMs: [],
+    byzantine: null,
+    mistaken: null,
+    changes: [],
+    faults: [],
+    night: { type, share: 0.5, hours: 24 },
+  });
+
+async function runScenario(scenario: NodeScenario): Promise<void> {
   const { violations } = await runNodes(scenario, await cryptography());
   if (violations.length > 0) throw new Error(violations[0]);
 }

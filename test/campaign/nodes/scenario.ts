@@ -5,6 +5,7 @@ import type { BuiltInName } from '../../../src/sim/adversaries/adversaries.js';
 import type { ManifestChange } from '../../../src/testing/types.js';
 import { Random } from '../../../src/virtual/random.js';
 import type { DeadEnd } from './dead-end.js';
+import type { Night } from './night.js';
 
 export const DELTA = 200;
 /** The time between two epochs. */
@@ -79,6 +80,8 @@ export interface NodeScenario {
   /** The time at which all faults have ended. */
   readonly healMs: number;
   readonly deadEnd?: DeadEnd | undefined;
+  /** A night that follows all other faults and checks. It needs the source `function`. */
+  readonly night?: Night | undefined;
   /** Whether the banks have the linear start although they are few. */
   readonly hasLinearStart?: boolean | undefined;
 }
@@ -266,6 +269,7 @@ export function* smallerNodeScenarios(scenario: NodeScenario): Iterable<NodeScen
     reconcileFunction: undefined,
     slowLinks: undefined,
     hasLinearStart: undefined,
+    night: undefined,
   };
   for (const [name, value] of Object.entries(plain))
     if (scenario[name as keyof typeof plain] !== value) yield { ...scenario, [name]: value };

@@ -86,4 +86,14 @@ export const freshness = [
     attack: 'a bank restarts after it has begun',
     alarm: /^commitment:/,
   },
+  {
+    name: 'request-joins-an-old-read',
+    fault: 'answers a request with an epoch whose records it read last night',
+    file: 'node/reconciliation/session.ts',
+    find: 'hasOldRead ? epoch + 1 : epoch',
+    replace: 'epoch',
+    campaign: 'nodes',
+    attack: 'a request passes over an epoch that a blackout',
+    alarm: /^freshness: a request/,
+  },
 ];
