@@ -34,7 +34,8 @@ const start = (cluster: DailyCluster) => cluster.start(cluster.banks);
 const stop = (cluster: DailyCluster) => cluster.kill(cluster.banks);
 const request = (cluster: DailyCluster) =>
   Promise.all([...cluster.banks].map((bank) => cluster.node(bank).handle!.requestEpoch()));
-const keysOf = async (cluster: DailyCluster) => (await cluster.listOf('a')).map(({ key }) => key);
+const keysOf = async (cluster: DailyCluster, bank = 'a') =>
+  (await cluster.listOf(bank)).map(({ key }) => key);
 
 /** The second day has no export, so its epoch halts and is sealed with the third day's. */
 const HALT: Step[] = [
@@ -51,6 +52,63 @@ it('a halt that outlasts the next export is listed with its day, also after its 
   expect(await cluster.listOf('a')).toMatchObject([
     { key: 'day 2030-01-02', field: '(not run)', status: 'lapsed', age: 2 },
   ]);
+});
+
+it.each([
+  ['ab', 0.3],
+  ['a', 0.6],
+])('the day of a halt is listed although %s restart after %d of its epoch', async (banks, share) => {
+  const cluster = await played(EVENINGS, HALT.slice(0, 2));
+  cluster.setClocks(Date.parse(`${dateOf(3)}T17:00Z`));
+  cluster.events.length = 0;
+  for (const bank of cluster.banks) cluster.deliver(bank, [dateOf(3)]);
+  while (!cluster.events.includes('epoch begun')) await cluster.scheduler.advance(1);
+  await cluster.scheduler.advance(share * cluster.about('a', 0).durationMs);
+  cluster.kill(banks);
+  await cluster.start(banks);
+  await cluster.until('ab', (bank) => cluster.about(bank, 1));
+  // The restart has lost the time of the export.
+  expect(cluster.about('a', 1).exported).toBeUndefined();
+
+  await play(cluster, [[3, '18:30']]);
+  for (const bank of cluster.banks) expect(await keysOf(cluster, bank)).toEqual(['day 2030-01-02']);
+});
+
+describe('a day on which no node ran is listed at a bank that', () => {
+  /** All banks miss the second day, and d also misses the third day's epoch. */
+  async function withoutD(): Promise<DailyCluster> {
+    const cluster = new DailyCluster('abcd', EVENINGS);
+    await play(cluster, [
+      [1, '00:00', start],
+      [1, '18:30', 1],
+      [1, '19:00', stop],
+      [3, '18:00', 3],
+      [3, '18:30', () => cluster.start('abc')],
+    ]);
+    await cluster.until('abc', (bank) => cluster.about(bank, 1));
+    return cluster;
+  }
+
+  it('was left out of the next epoch', async () => {
+    const cluster = await withoutD();
+    await cluster.start('d');
+    await cluster.until('d', (bank) => cluster.about(bank, 1));
+    expect(cluster.about('d', 1).state).toBe('complete');
+    expect(await keysOf(cluster, 'd')).toContain('day 2030-01-02');
+  });
+
+  it('has only the seal of the next epoch', async () => {
+    const cluster = await withoutD();
+    // The other banks drop the data of old epochs.
+    for (const day of [4, 5, 6]) {
+      await play(cluster, [[day, '18:30', day]]);
+      await cluster.until('abc', (bank) => cluster.about(bank, day - 2));
+    }
+    await cluster.start('d');
+    await cluster.until('d', (bank) => cluster.about(bank, 1));
+    expect(cluster.about('d', 1).state).not.toBe('complete');
+    expect(await keysOf(cluster, 'd')).toContain('day 2030-01-02');
+  });
 });
 
 it('a listed day is in the metrics and on the page', async () => {
