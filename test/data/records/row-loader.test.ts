@@ -45,6 +45,22 @@ describe('a row of a program that lists several schemas', () => {
     }
   });
 
+  it.each([
+    ['adds another', ['comment'], ['city', 'note'], { city: 'Bern' }],
+    ['renames another', ['town', 'comment'], ['city', 'note'], { town: 'Bern', city: 'Bern' }],
+    ['drops another', ['town', 'comment'], ['note'], {}],
+  ])('must give both names if the schema that renames a field also %s', (_, before, after, others) => {
+    const listed = [schemaWith(1, ...before), schemaWith(2, ...after)];
+    const read = rowValues(listed[1]!, { listed });
+    expect(() => read({ id: 1, ...others, comment: 'rent' })).toThrow('"note" is missing');
+    expect(read({ id: 1, ...others, comment: 'rent', note: 'rent' })).toContain('rent');
+  });
+
+  it('must give both names if a third schema already has the new one', () => {
+    const read = rowValues(renamed, { listed: [first, added, renamed] });
+    expect(() => read({ id: 1, comment: 'rent' })).toThrow('"note" is missing');
+  });
+
   it('is also refused if it inherits the old name from its class', () => {
     class Payment {
       id = 1;
