@@ -140,6 +140,28 @@ describe('a change of schema', () => {
   });
 });
 
+it('refuses an empty change, and a rotation with any other change, as changeConsortium does', async () => {
+  const consortium = await createWith({ schema: [first, added], records: [] });
+  const before = await consortium.runEpoch();
+  const change = (options: object) => expect(consortium.changeManifest(options)).rejects;
+  const refusal = (text: string) => ({ code: 'USAGE_INVALID', message: expect.stringContaining(text) });
+  const rotate = ['north', 'south'] as const;
+  for (const other of [
+    { terms: { delta: 150 } },
+    { schema: added },
+    { add: ['central'] },
+    { remove: ['west'] },
+  ])
+    await change({ rotate, ...other }).toMatchObject(refusal('one after the other'));
+  for (const empty of [{}, { rotate: [], terms: { delta: undefined } }])
+    await change(empty).toMatchObject(refusal('name what is to change'));
+
+  await consortium.changeManifest({ rotate, add: [], terms: {} });
+  const { manifest } = await consortium.runEpoch();
+  const rotated = manifest.banks.filter(({ identity }, i) => identity !== before.manifest.banks[i]!.identity);
+  expect(rotated.map(({ id }) => id)).toEqual(rotate);
+});
+
 describe('a change of terms', () => {
   it('keeps the terms of earlier changes', async () => {
     const consortium = await create();
