@@ -13,8 +13,8 @@
  * Describe how one bank writes its numbers, dates and columns, or use a schema for bank statements.
  */
 
-// To add a format, create `readers/FORMAT/open.ts` and list it in `open.ts`. A binary format also gets a
-// `decoder.ts`, which runs in the process that `sandbox/main.ts` defines.
+// To add a format, create `readers/FORMAT/open.ts` and list it in `open.ts` and `locate.ts`. A binary format gets a
+// `decoder.ts` instead, which runs in the process that `readers/sandbox-process.ts` defines.
 export { type DebitMarks, type Dialect, defineDialect } from './dialects/dialect.js';
 export type { Encoding } from './encodings/encodings.js';
 export type { Notice } from './notice.js';

@@ -72,7 +72,7 @@ export const ENTRY_POINTS = Object.keys(PACKAGE.exports)
 
 /** Whether code is for Node alone. */
 export const isForNode = (code: string): boolean =>
-  /'concordat\/(node|testing|temporal|zk|sources[/a-z0-9]*)'|'node:/.test(code);
+  /'concordat\/(node|testing|temporal|zk|sources)'|'node:/.test(code);
 
 /** The globals that programs of the documentation use, for a project without anybody's: every platform has them. */
 export const GLOBALS = `

@@ -8,7 +8,7 @@ import { ROOT } from '../cli/built.js';
 import { childV8Flags } from '../runner/v8-flags.js';
 import { transpiled } from './consumer.js';
 import { docstringExamples } from './documents.js';
-import { FIXTURES, type Surroundings } from './example-fixtures.js';
+import { FIXTURES } from './example-fixtures.js';
 import { Installed, PACKAGE } from './installed.js';
 
 const run = promisify(execFile);
@@ -57,9 +57,9 @@ for (const path of process.argv.splice(2)) {
 `;
 
 /** Runs examples in one process, which loads the package only once, and returns the output of each. */
-async function outputsOf(paths: readonly string[], variables: Surroundings['env'] = {}): Promise<string[]> {
+async function outputsOf(paths: readonly string[]): Promise<string[]> {
   const args = [...childV8Flags(), project.write('runner.mjs', RUNNER), ...paths];
-  const env = { ...process.env, FORCE_COLOR: '0', ...variables };
+  const env = { ...process.env, FORCE_COLOR: '0' };
   // The limit kills an example that hangs, before the test's own limit abandons it.
   const { stdout } = await run(process.execPath, args, { env, timeout: TIMEOUT_MS - 20_000 });
   return stdout.split('\0');
@@ -104,13 +104,12 @@ describe('the examples in docstrings', () => {
   it.for(Object.entries(FIXTURES))(
     'print what their comments say, and exit: %s',
     { timeout: TIMEOUT_MS },
-    async ([file, fixture], { skip }) => {
-      if (fixture.lacks) skip(`needs ${fixture.lacks}`);
+    async ([file, fixture]) => {
       const examples = programs.filter((program) => program.file === file);
       const paths = examples.map(write);
       const surroundings = await fixture.start(dirname(paths[0]!));
       try {
-        const outputs = await outputsOf(paths, surroundings.env);
+        const outputs = await outputsOf(paths);
         for (const [i, example] of examples.entries()) expectPromisedOutput(example, outputs[i]);
       } finally {
         await surroundings.stop?.();
