@@ -113,6 +113,7 @@ const WRONG_EXAMPLE = `
 const FAULTS = {
   example: examplesIn('wrong.ts', WRONG_EXAMPLE)[0]!.code,
   internal: `import 'concordat/dist/protocol/epoch.js';`,
+  reader: `import 'concordat/sources/xlsx';`,
   unknown: `import 'concordat/node_modules';`,
   index: `import { simulate } from 'concordat/sim'; (await simulate()).report.perBank[0].id;`,
   optional: `import { simulate } from 'concordat/sim'; await simulate({ seed: undefined });`,
@@ -174,6 +175,34 @@ it('lets a project import the types of explanations, changes and loggers, typed 
     const partial: Logger = { info() {} };
   `;
   expect(typeErrors(project, [project.write('named-types.ts', program)], OWN_FILES_ONLY)).toEqual([]);
+});
+
+/** Modules that export a helper without stating its type, so that the compiler must write that type. */
+const HELPERS = {
+  'runs an epoch under any schema': `
+    import type { Schema } from 'concordat';
+    import type { TestConsortium } from 'concordat/testing';
+    export const run = <S extends Schema>(consortium: TestConsortium<S>) => consortium.runEpoch();`,
+  'waits for a complete epoch': `
+    import type { Schema } from 'concordat';
+    import type { BankHandle } from 'concordat/node';
+    export async function latest<S extends Schema>(bank: BankHandle<S>) {
+      const result = await bank.result();
+      return result.state === 'complete' ? result : null;
+    }`,
+  'adds a password to the options of openBank': `
+    import type { Schema } from 'concordat';
+    import type { OpenBankOptions } from 'concordat/node';
+    export const withPassword = (options: OpenBankOptions<Schema>, password: string) => ({ ...options, password });`,
+  'passes on the options of verifySeal': `
+    import { type VerifyOptions, verifySeal } from 'concordat';
+    export const audit = (manifest: unknown, seal: unknown, options: VerifyOptions) => verifySeal(manifest, seal, options);`,
+};
+
+// Each helper is a program of its own, because the compiler finds names only in the entry points that a program imports.
+it.each(Object.entries(HELPERS))('lets a project emit the declaration of a helper that %s', (_, helper) => {
+  const options = { ...OWN_FILES_ONLY.options, declaration: true };
+  expect(typeErrors(project, [project.write('helper.ts', helper)], { options, onNode: true })).toEqual([]);
 });
 
 it('accepts only its own transports for a bank, and hides what is not promised', () => {
