@@ -18,6 +18,11 @@ describe('the promise about the command line', () => {
     expect(promised.sort()).toEqual(commands.sort());
   });
 
+  it('promises keygen, but none of the steps that follow it', () => {
+    expect(listed('Stable commands')).toContain('keygen');
+    expect(listed('Experimental commands')).toEqual(expect.arrayContaining(['manifest', 'reveal', 'sign']));
+  });
+
   it('promises no option of a stable command that serves proofs or the replicated log', async () => {
     const stable = (await fullProgram()).commands.filter((command) =>
       listed('Stable commands').includes(command.name()),
