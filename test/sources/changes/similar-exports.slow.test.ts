@@ -41,6 +41,9 @@ const summaryOf = ({ table, failure }: TableReadResult) => ({
   columns: table?.columns.map(({ column, surplus }) => ({ column, surplus })),
 });
 
+const haveFirstOrder = (results: readonly TableReadResult[]): boolean[] =>
+  results.map(({ table }) => table?.order === results[0]!.table?.order);
+
 const filesOf = (texts: readonly string[], dialects: readonly object[] = []) =>
   texts.map((text, i) => ({
     bank: `b${i}`,
@@ -56,6 +59,7 @@ async function parsedOf(texts: readonly string[], dialects?: readonly object[]):
   parsing.mockClear();
   const read = await readTableFiles(schema, files, () => {}, {}, readerOfSimilarFiles(files, 0));
   expect(read.map(summaryOf)).toEqual(whole.map(summaryOf));
+  expect(haveFirstOrder(read)).toEqual(haveFirstOrder(whole));
   return parsing.mock.calls.length;
 }
 
@@ -71,6 +75,27 @@ describe('reading similar files', () => {
     const dialect = { where: ['v!=closed'], nulls: { v: ['none'] } };
     const texts = [csv(ROWS), csv([...ROWS, '200,closed,1.00,x', '201,open,1.00,x'])];
     expect(await parsedOf(texts, [dialect, dialect])).toBe(201);
+  });
+
+  it('tells whether the rows are in the order of the first file, as whole reads do', async () => {
+    const dialect = { where: ['v!=closed'] };
+    const [closed, other] = ['200,closed,1.00,x', '201,closed,1.00,x'];
+    const [fifth, sixth] = ['5,other,2.00,x', '6,other,2.00,x'];
+    const rows = [...ROWS, closed];
+    const copies = [
+      rows,
+      rows.with(5, fifth).with(6, sixth),
+      rows.with(5, sixth).with(6, fifth),
+      rows.with(5, ROWS[6]!).with(6, ROWS[5]!),
+      rows.with(200, other),
+      [closed, ...ROWS],
+      [...rows, closed],
+    ];
+    // Equal rows have no position of their own.
+    for (const first of [rows, [...rows, closed]]) {
+      const texts = [first, ...copies].map((each) => csv(each));
+      await parsedOf(texts, Array(texts.length).fill(dialect));
+    }
   });
 
   it('reports bad, repeated and doubtful rows as whole reads do', async () => {

@@ -139,7 +139,7 @@ describe('day_opening_balance', () => {
   ])('follows from camt in %s', async (_, text, expected) => {
     const { balances, said } = await read('a.xml', text);
     expect(balances).toEqual(expected);
-    expect(said).not.toContain('not compared');
+    expect(said).not.toContain('a balance is not compared');
   });
 
   it('is not computed from a closing balance that is older than the entries', async () => {

@@ -32,7 +32,10 @@ async function readPath(path: string, dialect: object = {}) {
   for await (const batch of source.batches())
     for (const { cells } of batch)
       rows.push(Object.fromEntries(source.header.cells.map((name, c) => [name, cells[c]])));
-  return { rows, notices: source.notices.map(noticeText).join('\n') };
+  // Every written transaction has amounts that reach no column.
+  const unread = source.notices.find(({ kind }) => kind === 'unread-elements');
+  const others = source.notices.filter((notice) => notice !== unread);
+  return { rows, notices: others.map(noticeText).join('\n'), unread: unread?.names };
 }
 const read = (content: string | Buffer, dialect?: object) => readPath(write(content), dialect);
 
@@ -260,8 +263,8 @@ describe('camt messages', () => {
     const charged = await read(day(0).replace(place, '<Chrgs><Amt Ccy="EUR">0.30</Amt></Chrgs>$&'));
     const plain = await read(day(0));
     expect(charged.rows).toEqual(plain.rows);
-    expect(charged.notices).toContain('an entry lists charges');
-    expect(plain.notices).not.toContain('charges');
+    expect(charged.unread).toContain('Chrgs');
+    expect(plain.unread).not.toContain('Chrgs');
   });
 
   it('say that a batch without its transactions is not split', async () => {
