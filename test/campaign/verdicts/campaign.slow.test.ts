@@ -42,6 +42,15 @@ describe.each<[string, Scenario]>([
   ['a row is booked twice under the private profile', { ...PRIVATE, carelessBank: 1 }],
   ['a row is skipped under the private profile', { ...PRIVATE, absence: 'abstain', carelessBank: 1 }],
   ['the files are equal', { ...PLAIN, days: [THREE] }],
+  ['all files are empty', { ...PLAIN, days: [dayOf('empty', 'empty')] }],
+  [
+    'one of three files is cut, and abstains',
+    { ...PLAIN, absence: 'abstain', days: [dayOf('none', 'none', 'cut')] },
+  ],
+  [
+    'a file is rounded within the tolerance',
+    { ...PLAIN, rule: 'median', tolerance: 1, days: [dayOf('none', 'none', 'rounding')] },
+  ],
   ['the files are drawn from a seed', drawDryRun(10)],
 ])('if %s', (_, scenario) => {
   it('the library tells the truth', async () => expect(await throughLibrary(scenario)).toEqual([]));
@@ -67,6 +76,11 @@ it.each([6, 8, 11, 19, 20, 23])(
 );
 
 it.each<[string, Partial<Scenario>, Day[]]>([
+  [
+    'the files are equal, and a bank is down for a day',
+    { faults: 1 },
+    [FOUR, without(1, 'down', FOUR), FOUR],
+  ],
   [
     'a wrong bank is late, and then too different',
     { faults: 1 },

@@ -7,7 +7,7 @@ import { defineSchema, reconcile } from '../../../src/index.js';
 import { parseCsv } from '../../../src/sources/dialects/csv-parser.js';
 import { readCsv } from '../../../src/sources/index.js';
 import { Folder } from '../../cli/folder.js';
-import { banksWith, entryOf, judge, judgeWords, type Told, toldBy } from './judge.js';
+import { banksWith, entryOf, judge, judgeVerdict, judgeWords, type Told, toldBy } from './judge.js';
 import { FIELDS, type Files, hasBreak, isLone, keysOf, lineOf, type Table } from './oracle.js';
 import { filesOf, nameOf, type Scenario, schemaOf } from './scenario.js';
 
@@ -40,6 +40,7 @@ function* judgeDryRun(scenario: Scenario, files: Files, told: Told): Generator<s
   if (!isDeepStrictEqual(listed, loss ? [{ bank: loss.bank, keys: 1, cause: loss.cause }] : []))
     yield `notCompared: the lost rows are listed as ${JSON.stringify(listed)}`;
   yield* judge(scenario, files, told);
+  yield* judgeVerdict(scenario, files, told, loss !== null);
 }
 
 /** Reconciles twice, with another seed and the files in reverse order. Both runs must give the oracle's result. */
@@ -116,14 +117,16 @@ export async function throughCommand(scenario: Scenario, run = spawnCommand): Pr
     const sealed = recordsOf(folder.text('out/breaks.csv')).filter(
       ({ reason }) => !reason!.includes('is repeated'),
     );
+    const { isClean, notCompared } = JSON.parse(json.stdout);
     const told = {
+      isClean,
       rows: new Map(recordsOf(folder.text('out/reconciled.csv')).map(entryOf)),
       breaks: sealed.map((each) => ({
         key: each.key_text!,
         field: each.field!,
         dissenters: each.dissenters!.match(/bank-\d/g) ?? [],
       })),
-      notCompared: JSON.parse(json.stdout).notCompared,
+      notCompared,
     };
     const isPartial = told.notCompared.length > 0;
     const isBroken = [...keysOf(files)].some((key) => hasBreak(scenario, files, key));
@@ -131,6 +134,9 @@ export async function throughCommand(scenario: Scenario, run = spawnCommand): Pr
     const codes = [json.code, summary.code];
     return [
       ...judgeDryRun(scenario, files, told),
+      ...(isClean === (json.code === 0)
+        ? []
+        : [`gates: isClean is ${isClean}, and the exit code ${json.code}`]),
       ...judgeWords(summary.stdout, told),
       ...judgeWords(folder.text('out/report.html'), told),
       ...(isBroken && /Breaks +none/.test(summary.stdout) ? ['words: the summary has no breaks'] : []),

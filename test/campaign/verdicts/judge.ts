@@ -7,6 +7,8 @@ import {
   type Files,
   fateOf,
   hasBreak,
+  hasOtherVersions,
+  isClean,
   isolatedBanks,
   keysOf,
   lineOf,
@@ -16,6 +18,7 @@ import type { Scenario } from './scenario.js';
 
 /** A result as any surface gives it. */
 export interface Told {
+  readonly isClean: boolean;
   /** The line of each whole or partial row, by key. */
   readonly rows: ReadonlyMap<string, string>;
   /** A key is null if it is hidden. The field is empty for a break about a whole record. */
@@ -28,8 +31,9 @@ export const entryOf = (row: Record<string, unknown>): [string, string] => [
   FIELDS.map((field) => row[field] ?? '').join(),
 ];
 
-export function toldBy({ rows, partialRows, breaks, notCompared }: ReconciledTable): Told {
+export function toldBy({ isClean, rows, partialRows, breaks, notCompared }: ReconciledTable): Told {
   return {
+    isClean,
     rows: new Map([...rows, ...partialRows].map(entryOf)),
     breaks: breaks.map(({ key, field, dissenters }) => ({
       key: key && String(key.id),
@@ -104,6 +108,27 @@ export function* judge(
         yield `breaks: on key ${key}, ${bank} is wrong in [${wrong.map(quoted)}] and accused of [${accused.map(quoted)}]`;
     }
   }
+}
+
+/**
+ * Judges the verdict by the files alone, and not by the lists from which the library derives it.
+ * @param files the files of all banks, also of those that were left out
+ * @param lacksRecords whether a bank was left out, or a row of its file was
+ * @param reader the bank whose view this is, or null for a dry run
+ */
+export function* judgeVerdict(
+  scenario: Scenario,
+  files: Files,
+  told: Told,
+  lacksRecords: boolean,
+  reader: string | null = null,
+): Generator<string> {
+  const expected = !lacksRecords && isClean(scenario, files);
+  if (told.isClean === expected) return;
+  // The schema allows these differences, but only a reader who gets the versions can know that.
+  const hasTolerated = expected && hasOtherVersions(files);
+  const isBlind = scenario.rateLimit !== undefined || (reader !== null && scenario.tolerance > 0);
+  if (!(hasTolerated && isBlind)) yield `verdict: isClean is ${told.isClean}`;
 }
 
 const quoted = (field: string): string => `"${field}"`;

@@ -142,3 +142,17 @@ export function acceptedLoneKeys(terms: Terms, files: Files, bank: string): numb
     (key) => isLone(files, key) && typeof fateOf(terms, files, key) === 'object',
   ).length;
 }
+
+/** Returns whether two files hold different records under one key. */
+export const hasOtherVersions = (files: Files): boolean =>
+  [...keysOf(files)].some((key) => {
+    const held = [...files.values()].flatMap((table) => table.get(key) ?? []);
+    return new Set(held.map(lineOf)).size > 1;
+  });
+
+/** Returns whether the files are clean: there are records, each meets another bank's, and no key has a break. */
+export function isClean(terms: Terms, files: Files): boolean {
+  const keys = [...keysOf(files)];
+  if (keys.length === 0 || isolatedBanks(terms, files).length > 0) return false;
+  return !keys.some((key) => isLone(files, key) || hasBreak(terms, files, key));
+}
