@@ -185,7 +185,12 @@ describe('a Simulation', () => {
 
   it('refuses to go on after an epoch that did not end', async () => {
     const simulation = await Simulation.create({ ...own, adversaries: { a: 'silent', b: 'silent' } });
-    expect(simulation.runEpoch()).toMatchObject({ seal: null, rows: [], report: { agreement: false } });
+    expect(simulation.runEpoch()).toMatchObject({
+      isClean: false,
+      seal: null,
+      rows: [],
+      report: { agreement: false },
+    });
     expect(() => simulation.runEpoch()).toThrow('did not end');
   });
 });
