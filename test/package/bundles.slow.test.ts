@@ -119,7 +119,7 @@ describe('concordat/verify', async () => {
     for (const file of split.outputs.keys()) if (!loaded.has(file)) rmSync(join(directory, file));
     expect(await resultsOf(ordinary)).toMatchObject(expectedOf(ordinary));
     expect(await resultsOf(onDemand)).toEqual(
-      onDemand.map(() => ({ failed: expect.stringMatching(/full-verifier|check-receipt/) })),
+      onDemand.map(() => ({ failed: expect.stringMatching(/full-verifier|check-receipt|table-verifier/) })),
     );
   });
 

@@ -16,7 +16,7 @@ import * as verify from '../../../src/verify.js';
 import { consortium, type Fixture, Net } from '../fixtures/network.js';
 import { issuerOf, onDemandCases, ordinaryCases } from './audit-cases.js';
 
-const { verifyReceipt, verifySeal } = verify;
+const { verifyReceipt, verifySeal, verifyTable } = verify;
 const refused = (error: { code: string }) => ({ refused: error.code });
 
 it('the root entry has the same verifySeal', () => {
@@ -25,8 +25,12 @@ it('the root entry has the same verifySeal', () => {
 
 it.for([...(await ordinaryCases()), ...(await onDemandCases())])(
   'judges $name, with an answer that can be written as JSON',
-  async ({ call, manifest, document, options, expected }) => {
-    const result = await { verifySeal, verifyReceipt }[call](manifest, document, options).catch(refused);
+  async ({ call, manifest, document, table, options, expected }) => {
+    const answer: Promise<object> =
+      call === 'verifyTable'
+        ? verifyTable(manifest, document, { ...table!, tree: Uint8Array.from(table!.tree) }, options)
+        : { verifySeal, verifyReceipt }[call](manifest, document, options);
+    const result = await answer.catch(refused);
     expect(JSON.parse(JSON.stringify(result))).toMatchObject(expected);
   },
 );
