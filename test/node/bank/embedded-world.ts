@@ -15,7 +15,7 @@ export const schema = defineSchema({
 
 export const ROWS = [{ k: 1n, v: 'one' }];
 
-/** Reads a stream of rows or changes to its end. */
+/** Reads a stream of a result to its end. */
 async function toArray<T>(items: AsyncIterable<T>): Promise<T[]> {
   const all: T[] = [];
   for await (const item of items) all.push(item);
@@ -25,7 +25,8 @@ async function toArray<T>(items: AsyncIterable<T>): Promise<T[]> {
 /** Replaces the streams of a result by arrays. */
 async function readStreams(result: EpochResult) {
   if (result.state !== 'complete') return result;
-  return { ...result, rows: await toArray(result.rows), changes: await toArray(result.changes) };
+  const { rows, changes, tree } = result;
+  return { ...result, rows: await toArray(rows), changes: await toArray(changes), tree: await toArray(tree) };
 }
 
 type ReadResult = Awaited<ReturnType<typeof readStreams>>;
