@@ -138,7 +138,7 @@ describe('simulate', () => {
     expect(code).toBe(0);
     // An epoch of four banks has fewer than a hundred messages: a terminal is told long before its end.
     expect(stderr).toMatch(/epoch 1 of 1, \d+ messages delivered/);
-    expect(stdout).toMatch(/of the disputed, 1\d decided, 0 unresolved/);
+    expect(stdout).toMatch(/▒ disputed 1\d\n {2}Dispute /);
     expect(stdout).toMatch(/Accuracy +100\.0 %/);
     const bounded = await concordat(
       cwd,

@@ -8,12 +8,12 @@ import { sampleReport } from '../html/sample-report.js';
 
 describe('the count of disclosed records', () => {
   it('comes with the agreed table, which an attacker can fetch although the count is zero', async () => {
-    const data = { banks: 4, records: 20, divergence: 0, churn: 0, epochs: 2 };
+    const data = { banks: 4, records: 200, divergence: 0, churn: 0, epochs: 2 };
     const { report } = await simulate({ ...data, profile: 'guarded', adversaries: ['base-beggar'] });
     expect(report.bytes.byStep['base-part']).toBeGreaterThan(0);
     const lines = summarise(report, 't', paintFor({}, {}));
-    expect(lines.join('\n')).toMatch(/Disclosed +0 of 80 records.*agreed table/);
-    expect(page(report)).toMatch(/of 80 records disclosed[^<]*agreed table/);
+    expect(lines.join('\n')).toMatch(/Disclosed +0 of 800 records.*agreed table/);
+    expect(page(report)).toMatch(/of 800 records disclosed[^<]*agreed table/);
   });
 
   it('comes alone if there is no agreed table', () => {
