@@ -1,13 +1,22 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { commandsPage, descendantsOf, fullProgram, pathOf } from '../../tools/docs/commands.js';
-import { CODES_FILE, codesDeclaration } from '../../tools/docs/error-codes.js';
+import { CODES_FILE, codesDeclaration, readSources } from '../../tools/docs/error-codes.js';
 import { FEATURE_TESTS, unprovenTests } from '../../tools/docs/features.js';
+import { pagesWithMemberTables, withMemberTables } from '../../tools/docs/member-tables.js';
 import { generatedPage, PAGES } from '../../tools/docs/pages.js';
 
 it.each(Object.keys(PAGES))('docs/generated/%s.md is up to date', async (name) => {
   const text = readFileSync(new URL(`../../docs/generated/${name}.md`, import.meta.url), 'utf8');
   expect(text, 'run npm run docs:generate').toBe(await generatedPage(name));
+});
+
+it('the tables of settings are up to date', () => {
+  const sources = readSources();
+  for (const path of pagesWithMemberTables()) {
+    const text = readFileSync(path, 'utf8');
+    expect(text, `${path}: run npm run docs:generate`).toBe(withMemberTables(text, sources));
+  }
 });
 
 it('the type ErrorCode has exactly the codes of the sources', () =>

@@ -1,0 +1,70 @@
+// Writes tables of settings into hand-written pages, from the docstrings of the types that declare the settings.
+import { readdirSync, readFileSync } from 'node:fs';
+import ts from 'typescript';
+
+/** The two comments with which a page asks for the table of one or more types, and the table between them. */
+const TABLE =
+  /^(<!-- Written by `npm run docs:generate` from the docstrings of (.+)\. -->)\n[\s\S]*?^(<!-- End of the table\. -->)$/gm;
+
+type Row = readonly [member: string, defaultValue: string, meaning: string];
+
+/** Returns the paths of the pages that ask for a table. */
+export function pagesWithMemberTables(): string[] {
+  return readdirSync('docs', { recursive: true, encoding: 'utf8' })
+    .map((path) => `docs/${path.replaceAll('\\', '/')}`)
+    .filter((path) => path.endsWith('.md') && !path.startsWith('docs/api/'))
+    .filter((path) => readFileSync(path, 'utf8').search(TABLE) >= 0);
+}
+
+/**
+ * Returns a page with its tables rewritten. Each member that has a docstring gets a row, and nested members get
+ * dotted names. The default is the text of `@defaultValue`, or else "required" or "none".
+ * @param sources the text of each TypeScript file, by its path
+ * @throws unless exactly one file exports each type
+ */
+export function withMemberTables(page: string, sources: ReadonlyMap<string, string>): string {
+  return page.replace(TABLE, (_, opening: string, names: string, closing: string) => {
+    const rows = names.split(' and ').flatMap((name) => rowsOf(declarationOf(name, sources), ''));
+    const lines = rows.map((row) => `| ${row.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`);
+    return [opening, '', '| member | default | meaning |', '|---|---|---|', ...lines, '', closing].join('\n');
+  });
+}
+
+function declarationOf(name: string, sources: ReadonlyMap<string, string>): ts.Node {
+  const beginning = new RegExp(`^export (interface|type) ${name}\\b`, 'm');
+  const files = [...sources].filter(([, text]) => beginning.test(text));
+  if (files.length !== 1)
+    throw new Error(`${files.length} files export a type ${name}, but exactly one must`);
+
+  const [path, text] = files[0]!;
+  const { statements } = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
+  return statements.find(
+    (node) => (ts.isInterfaceDeclaration(node) || ts.isTypeAliasDeclaration(node)) && node.name.text === name,
+  )!;
+}
+
+/** Returns the rows of the members that are written within a node. References to other types are not followed. */
+function rowsOf(node: ts.Node, prefix: string): Row[] {
+  if (!ts.isPropertySignature(node)) {
+    const rows: Row[] = [];
+    ts.forEachChild(node, (child) => {
+      rows.push(...rowsOf(child, prefix));
+    });
+    return rows;
+  }
+
+  const docstring = ts.getJSDocCommentsAndTags(node).find(ts.isJSDoc);
+  const tag = (name: string) => docstring?.tags?.find(({ tagName }) => tagName.text === name);
+  if (!docstring || tag('internal')) return [];
+
+  const path = prefix + node.name.getText();
+  const defaultValue = markdownOf(tag('defaultValue')) || (node.questionToken ? 'none' : 'required');
+  const meaning = markdownOf(docstring) + (tag('experimental') ? ' Experimental.' : '');
+  return [[`\`${path}\``, defaultValue, meaning], ...rowsOf(node.type!, `${path}.`)];
+}
+
+/** Returns the text of a docstring or a tag as one line, in which a link to a name has become code. */
+const markdownOf = (node: ts.JSDoc | ts.JSDocTag | undefined): string =>
+  (ts.getTextOfJSDocComment(node?.comment) ?? '')
+    .replaceAll(/\{@link ([\w.]+)\s*\}/g, '`$1`')
+    .replaceAll(/\s*\n\s*/g, ' ');
