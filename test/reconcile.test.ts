@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, it, vi } from 'vitest';
 import { defineSchema, parseSchema } from '../src/data/definition/schema-json.js';
-import type { ReconcileFunction } from '../src/data/outcome/reconcile-function.js';
 import { Dataset } from '../src/data/records/dataset.js';
+import type { ReconcileFunction } from '../src/data/resolve/reconcile-function.js';
 import { perField, perKey, reconcile } from '../src/reconcile.js';
 import { verifyReceipt, verifySeal } from '../src/verify.js';
 import type { ReconcileProgress } from '../src/virtual/run-locally.js';

@@ -94,11 +94,11 @@ export {
 } from '../consortium/reconfiguration/reconfiguration.js';
 export type { IdentityScheme, Suite } from '../consortium/signing/suite.js';
 export type { BaseStore, BaseSummary } from '../data/base/base.js';
-export { type Outcome, reconcileOutcome } from '../data/outcome/outcome.js';
-export type { ReconcileRequest } from '../data/outcome/request.js';
 export { Bank, type BankCoreOptions } from './bank.js';
 export type { Evidence } from './evidence/format.js';
 export { sealedTable } from './finalize/sealed-outcome.js';
+export { type Outcome, reconcileOutcome } from './outcome/outcome.js';
+export type { ReconcileRequest } from './outcome/request.js';
 export { ConfigurationHistory } from './seal/configuration-history.js';
 export { type SealDocument, sealDocument } from './seal/documents.js';
 export type { ReceiptClaim, ReceiptDocument } from './seal/receipts/receipt.js';

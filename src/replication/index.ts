@@ -18,26 +18,26 @@
 
 export type { Manifest } from '../consortium/manifest/manifest.js';
 export type { Classification, RequiredPermissions } from '../consortium/manifest/roles.js';
-export type { SubmissionStatus, SubmitOptions } from './core/client/submission.js';
+export type { SubmissionStatus, SubmitOptions } from './client/submission.js';
 export {
   type DecisionDocument,
   type DecisionSummary,
   type VerifiedDecision,
   verifyDecision,
-} from './core/decisions/document.js';
-export type { DecisionGuarantee, DecisionRule, DecisionTerms } from './core/decisions/terms.js';
+} from './decisions/document.js';
+export type { DecisionGuarantee, DecisionRule, DecisionTerms } from './decisions/terms.js';
 export type {
   DecisionOutcome,
   DecisionResult,
-} from './core/decisions/types.js';
-export type { DecisionChoice, DecisionVote } from './core/decisions/votes.js';
-export type { EngineStatus } from './core/engine/engine.js';
-export type { ReplicaHostStatus } from './core/host/hosted-replica.js';
-export type { ReplicaStatus } from './core/log/replica.js';
-export type { AuditedOperation, AuditRecord } from './core/operations/audit.js';
-export type { AuditDocument, VerifiedAudit } from './core/operations/audit-export.js';
-export type { Operation, OperationInput } from './core/operations/operation.js';
-export type { OperationOutcome } from './core/operations/outcome.js';
+} from './decisions/types.js';
+export type { DecisionChoice, DecisionVote } from './decisions/votes.js';
+export type { EngineStatus } from './engine/engine.js';
+export type { ReplicaHostStatus } from './hosted/hosted-replica.js';
+export type { ReplicaStatus } from './log/replica.js';
+export type { AuditedOperation, AuditRecord } from './operations/audit.js';
+export type { AuditDocument, VerifiedAudit } from './operations/audit-export.js';
+export type { Operation, OperationInput } from './operations/operation.js';
+export type { OperationOutcome } from './operations/outcome.js';
 export {
   failOperation,
   type ScanOptions,
@@ -45,7 +45,7 @@ export {
   type StateChange,
   type StateMachine,
   type StateReader,
-} from './core/operations/state-machine.js';
-export { type EngineName, verifyAuditLog, verifyReplicaEvidence } from './core/setup.js';
-export type { StateItem } from './core/state/node.js';
-export { type DurableEntries, MemoryStore, type ReplicaStore } from './core/state/store.js';
+} from './operations/state-machine.js';
+export { type EngineName, verifyAuditLog, verifyReplicaEvidence } from './setup.js';
+export type { StateItem } from './state/node.js';
+export { type DurableEntries, MemoryStore, type ReplicaStore } from './state/store.js';

@@ -2,13 +2,13 @@
 
 import { termsOfFunction } from '../consortium/manifest/find-function.js';
 import type { ConcordatError } from '../crypto/encoding/error.js';
+import type { ReconcileFunction } from '../data/resolve/reconcile-function.js';
 import {
   type CallResult,
   callFunction,
   type FunctionError,
   functionError,
-} from '../data/outcome/function-call.js';
-import type { ReconcileFunction } from '../data/outcome/reconcile-function.js';
+} from '../protocol/outcome/function-call.js';
 import type { CallRequest } from '../protocol/wire/effects.js';
 
 /** An answer that reaches the bank after this many virtual milliseconds. `take` is called only then. */

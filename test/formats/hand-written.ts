@@ -5,18 +5,18 @@ import { positionDigest } from '../../src/consortium/reconfiguration/recovery.js
 import { STATEMENT_TYPES, statementDigest } from '../../src/consortium/signing/statement.js';
 import { compareBytes, concatBytes } from '../../src/crypto/encoding/bytes.js';
 import { HASH_DOMAINS, hash } from '../../src/crypto/hashes/hash.js';
-import { abridgeTable } from '../../src/data/conflict/abridged.js';
-import { buildConflictTable } from '../../src/data/conflict/conflict.js';
 import { parseSchema } from '../../src/data/definition/schema-json.js';
-import { Sketch } from '../../src/data/sketch/sketch.js';
-import { SketchItems } from '../../src/data/sketch/sketch-items.js';
-import { SketchKey } from '../../src/data/sketch/sketch-key.js';
 import { CHANNELS, encodeFrame } from '../../src/host/transport/channels.js';
 import { frameHeader } from '../../src/host/transport/frames.js';
 import { endorseLink } from '../../src/host/transport/link-endorsement.js';
 import { encodeBarrierStatus } from '../../src/protocol/barrier/status.js';
+import { abridgeTable } from '../../src/protocol/conflict/abridged.js';
+import { buildConflictTable } from '../../src/protocol/conflict/conflict.js';
+import { Sketch } from '../../src/protocol/sketch/sketch.js';
+import { SketchItems } from '../../src/protocol/sketch/sketch-items.js';
+import { SketchKey } from '../../src/protocol/sketch/sketch-key.js';
 import { paddedLength } from '../../src/protocol/slices/padding.js';
-import { frameEngineMessage, frameLogMessage } from '../../src/replication/core/log/messages.js';
+import { frameEngineMessage, frameLogMessage } from '../../src/replication/log/messages.js';
 import { BANKS, RULE } from './codecs.js';
 
 const digestOf = (number: number): Uint8Array => hash('value', Uint8Array.of(number));

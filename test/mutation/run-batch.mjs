@@ -34,7 +34,7 @@ const SCRIPTED = {
 /** The attacks on real nodes. Each module exports `attack(title)`, which rejects if a rule is broken. */
 const NODE_ATTACKS = {
   'barrier-nodes': 'attacks/barrier-nodes.ts',
-  'decision-host': '../replication/node/decision-attacks.ts',
+  'decision-host': '../node/replication/decision-attacks.ts',
   feeds: 'attacks/feeds.ts',
   nodes: '../campaign/nodes/regressions.ts',
   'recovery-checks': 'attacks/recovery-checks.ts',

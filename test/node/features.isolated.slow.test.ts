@@ -12,7 +12,7 @@ import { enrolInToken } from '../../src/host/pkcs11/token-keystore.js';
 import { openBank } from '../../src/node/bank/open-bank.js';
 import type { BankHandle } from '../../src/node/bank/types.js';
 import { successorKeystore } from '../../src/node/service/config.js';
-import { verifyDecision } from '../../src/replication/core/decisions/document.js';
+import { verifyDecision } from '../../src/replication/decisions/document.js';
 import { Folder } from '../cli/folder.js';
 import { createTokens, hasSoftHsm, MODULE, PIN } from '../host/pkcs11/softhsm.js';
 import { Api, COUNTING_MACHINE } from './service/ledger-api.js';

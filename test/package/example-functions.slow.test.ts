@@ -4,13 +4,13 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { transformSync } from 'esbuild';
 import { expect, it } from 'vitest';
-import { inputOf, resultOf } from '../../src/data/outcome/function-call.js';
-import { reconcileOutcome } from '../../src/data/outcome/outcome.js';
-import { callOf, resolveOutcome } from '../../src/data/outcome/resolution.js';
 import type { Value } from '../../src/data/schema/value.js';
 import * as concordat from '../../src/index.js';
+import { inputOf, resultOf } from '../../src/protocol/outcome/function-call.js';
+import { reconcileOutcome } from '../../src/protocol/outcome/outcome.js';
+import { callOf, resolveOutcome } from '../../src/protocol/outcome/resolution.js';
 import { ROOT } from '../cli/built.js';
-import { requestOf } from '../data/outcome/reconcile-fixture.js';
+import { requestOf } from '../protocol/outcome/reconcile-fixture.js';
 import { blocksOf, docstringExamples, markdownFiles, type Snippet, textOf } from './documents.js';
 
 type Table = readonly (readonly Value[])[];

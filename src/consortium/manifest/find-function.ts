@@ -1,7 +1,7 @@
 /** Checks the option `reconcileFunction`, for dry runs and for real banks. */
 
 import { optionError } from '../../data/option-error.js';
-import type { ReconcileFunction } from '../../data/outcome/reconcile-function.js';
+import type { ReconcileFunction } from '../../data/resolve/reconcile-function.js';
 import {
   DEFAULT_TIME_LIMIT_MS,
   type FunctionTerms,

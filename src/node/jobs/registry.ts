@@ -6,9 +6,9 @@
 import { genesisChain } from '../../consortium/manifest/chain.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Schema } from '../../data/schema/schema-types.js';
-import { LOG_RULES } from '../../replication/node/rules.js';
 import { usageError } from '../../system/errors.js';
 import { TABLE_RULES } from '../reconciliation/rules.js';
+import { LOG_RULES } from '../replication/rules.js';
 import type { ConsortiumRules, SideJob } from '../service/consortium-rules.js';
 import type { Inspection } from '../service/inspection.js';
 import type { CreateJobs, Job, JobContext } from '../service/job.js';
@@ -22,7 +22,7 @@ interface ConsortiumKind extends ConsortiumRules {
 
 /** The jobs that may run beside reconciliation. */
 const SIDE_JOBS: readonly (() => Promise<SideJob>)[] = [
-  async () => (await import('../../replication/node/inspect.js')).REPLICATION,
+  async () => (await import('../replication/inspect.js')).REPLICATION,
 ];
 
 /** Imports the jobs that may run beside reconciliation. */

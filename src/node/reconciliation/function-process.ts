@@ -6,9 +6,9 @@ import { findFunction } from '../../consortium/manifest/find-function.js';
 import type { FunctionTerms } from '../../consortium/manifest/parameters.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { isError } from '../../crypto/encoding/error.js';
-import { type CallResult, callFunction, type FunctionCall } from '../../data/outcome/function-call.js';
 import { schemaCodec } from '../../data/schema/schema.js';
 import { openBaseStore } from '../../host/storage/base-store.js';
+import { type CallResult, callFunction, type FunctionCall } from '../../protocol/outcome/function-call.js';
 import { ignoreUserSignals } from '../../system/signals.js';
 import { connectToParent, startWatchdog } from '../../system/subprocess.js';
 

@@ -1,10 +1,10 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { notComparedIn } from '../../data/outcome/not-compared.js';
-import type { Outcome } from '../../data/outcome/outcome.js';
-import { type ReconciledTable, reconciledTable } from '../../data/outcome/reconciled-table.js';
-import { resultRows } from '../../data/outcome/result.js';
+import { notComparedIn } from '../outcome/not-compared.js';
+import type { Outcome } from '../outcome/outcome.js';
+import { type ReconciledTable, reconciledTable } from '../outcome/reconciled-table.js';
+import { resultRows } from '../outcome/result.js';
 import { resultRootOf } from '../seal/seal.js';
 import type { SealedOutput } from '../wire/effects.js';
 

@@ -6,9 +6,9 @@
 import { Outbox, type StepEffects } from '../../consortium/machine/effects.js';
 import { equalBytes, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { OprfElementCache } from '../../data/oprf/element-cache.js';
-import type { LearnedElement } from '../../data/outcome/outcome.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Instant } from '../barrier/time.js';
+import type { LearnedElement } from '../outcome/outcome.js';
 import { OprfClient, type OprfClientOptions } from './client.js';
 import type { OprfEffect, OprfJob, OprfJobResult } from './effects.js';
 import { isOprfRequest, OPRF_BATCH_SIZE } from './messages.js';

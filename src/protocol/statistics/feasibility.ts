@@ -10,7 +10,6 @@
  * them, and one Byzantine bank can make them fail.
  */
 
-import type { ReconcileRequest } from '../../data/outcome/request.js';
 import {
   BOUND,
   FIGURES,
@@ -19,7 +18,8 @@ import {
   statisticsUpdater,
 } from '../../data/records/statistics.js';
 import type { Field } from '../../data/schema/field.js';
-import { type NumberedClaims, tableStatistics } from '../../data/sketch/numbered-claims.js';
+import type { ReconcileRequest } from '../outcome/request.js';
+import { type NumberedClaims, tableStatistics } from '../sketch/numbered-claims.js';
 
 /**
  * Returns whether the summed banks could have these totals, given what the epoch has shown of their records. The time is

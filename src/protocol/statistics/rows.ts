@@ -4,8 +4,6 @@ import { joinBytes, uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { isValue } from '../../crypto/proofs/limits.js';
 import { type ProofRow, type ProofSubject, rowCommitment } from '../../crypto/proofs/statistics-proof.js';
-import { claimIn } from '../../data/conflict/base-version.js';
-import type { ConflictRow } from '../../data/conflict/conflict-row.js';
 import { getOrInsert } from '../../data/maps.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Entry } from '../../data/records/entry.js';
@@ -13,9 +11,11 @@ import { forEachNumber } from '../../data/records/number-columns.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { valueError } from '../../data/schema/value.js';
-import { baseEntry } from '../../data/sketch/numbered-claims.js';
 import type { OwnData } from '../commitment/own-data.js';
+import { claimIn } from '../conflict/base-version.js';
+import type { ConflictRow } from '../conflict/conflict-row.js';
 import type { DecodedDraft } from '../draft/decoded-draft.js';
+import { baseEntry } from '../sketch/numbered-claims.js';
 
 /** A row of the conflict table in which a given input bank holds a record. */
 export interface HeldRow {

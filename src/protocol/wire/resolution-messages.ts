@@ -9,7 +9,7 @@ import {
   struct,
   varint,
 } from '../../crypto/encoding/encoding.js';
-import { FUNCTION_FAILURES, MAX_ANSWER_BYTES } from '../../data/outcome/function-call.js';
+import { FUNCTION_FAILURES, MAX_ANSWER_BYTES } from '../outcome/function-call.js';
 import { resolutionClaimCodec } from '../seal/resolution.js';
 
 /** An executor's vote for a resolution, or its reason for having no output, or both if it signs the output of others. */

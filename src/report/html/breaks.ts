@@ -1,5 +1,5 @@
-import type { BreakPattern } from '../../data/diagnostics/patterns.js';
 import { quotedName } from '../../data/resolve/bank-names.js';
+import type { BreakPattern } from '../diagnostics/patterns.js';
 import { isAgreedAbsent, ownSide } from '../files/breaks-csv.js';
 import type { ContestedField } from '../files/result-texts.js';
 import { URGENCY } from '../model/break-order.js';

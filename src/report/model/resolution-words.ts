@@ -3,8 +3,8 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { functionLabel } from '../../consortium/manifest/parameters.js';
 import { getOrInsert } from '../../data/maps.js';
-import { FAILURE_WORDS } from '../../data/outcome/function-call.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
+import { FAILURE_WORDS } from '../../protocol/outcome/function-call.js';
 import type { ResolutionSummary } from '../../protocol/seal/seal.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 

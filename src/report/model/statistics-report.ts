@@ -1,11 +1,11 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { AS_DECLARED } from '../../data/outcome/named-statistics.js';
-import type { Outcome } from '../../data/outcome/outcome.js';
 import { FIGURES, type OpenedStatistics, statisticsFields } from '../../data/records/statistics.js';
 import { divideHalfEven } from '../../data/resolve/order-statistics.js';
 import { redactValue } from '../../data/schema/redaction.js';
 import { formatValue } from '../../data/schema/value.js';
 import { minSummedBanks } from '../../protocol/draft/draft.js';
+import { AS_DECLARED } from '../../protocol/outcome/named-statistics.js';
+import type { Outcome } from '../../protocol/outcome/outcome.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import type { StatisticsReport } from './report.js';
 

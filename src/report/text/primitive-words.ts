@@ -2,7 +2,7 @@
 // sealed, and do not count the work on drafts that failed.
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { countRows } from '../../data/outcome/result.js';
+import { countRows } from '../../protocol/outcome/result.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import type { FinishedDryRun } from '../model/dry-run-report.js';
 import type { Report } from '../model/report.js';

@@ -1,6 +1,6 @@
 /** The reconcile function of a campaign of nodes. With one, every bank holds its own value for one more key. */
 
-import type { ReconcileFunction } from '../../../src/data/outcome/reconcile-function.js';
+import type { ReconcileFunction } from '../../../src/data/resolve/reconcile-function.js';
 import type { BuiltInName } from '../../../src/sim/adversaries/adversaries.js';
 import { Random } from '../../../src/virtual/random.js';
 import { DELTA, type NodeScenario } from './scenario.js';

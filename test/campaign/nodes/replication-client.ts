@@ -2,7 +2,7 @@
 
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { BankHandle } from '../../../src/node/bank/types.js';
-import type { StateMachine } from '../../../src/replication/core/operations/state-machine.js';
+import type { StateMachine } from '../../../src/replication/operations/state-machine.js';
 import type { SimulatedNode } from '../../../src/testing/cluster.js';
 
 /** Appends each payload to one value, which therefore shows the order and the number of executions. */

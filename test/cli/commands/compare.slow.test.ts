@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { comparisonLines } from '../../../src/replication/report/comparison/lines.js';
-import type { Comparison } from '../../../src/replication/report/comparison/model.js';
-import { compare } from '../../../src/replication/sim/comparison/compare.js';
-import { FAULTS } from '../../../src/replication/sim/comparison/faults.js';
+import { comparisonLines } from '../../../src/report/replication/comparison/lines.js';
+import type { Comparison } from '../../../src/report/replication/comparison/model.js';
 import { paintFor } from '../../../src/report/text/paint.js';
+import { compare } from '../../../src/sim/replication/comparison/compare.js';
+import { FAULTS } from '../../../src/sim/replication/comparison/faults.js';
 import { concordat, refusal } from '../built.js';
 import { Folder } from '../folder.js';
 

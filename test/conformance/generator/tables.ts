@@ -4,12 +4,12 @@ import { bytes, encode, list, u32 } from '../../../src/crypto/encoding/encoding.
 import { rootOfLeaves } from '../../../src/crypto/merkle/layers.js';
 import { hashLeaves } from '../../../src/data/base/leaf.js';
 import { LEAF_STATE } from '../../../src/data/base/opening.js';
-import { type ResultList, resultListCodec } from '../../../src/data/outcome/result.js';
-import { resultRoot } from '../../../src/data/outcome/result-tree.js';
 import { encodeRecord, keyDigest } from '../../../src/data/schema/record.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { defineSchema } from '../../../src/index.js';
 import { manifestDocument, sealDocument } from '../../../src/protocol/index.js';
+import { type ResultList, resultListCodec } from '../../../src/protocol/outcome/result.js';
+import { resultRoot } from '../../../src/protocol/outcome/result-tree.js';
 import { readSeal } from '../../../src/protocol/seal/documents.js';
 import { bytesOf, consortiumOf, four, guarded, range, solo, typed } from '../signing.js';
 import { vectorsOf } from './describe.js';

@@ -10,7 +10,7 @@ import { openBaseStore } from '../../../src/host/storage/base-store.js';
 import { loadSqlite } from '../../../src/host/storage/sqlite.js';
 import { SqliteFile } from '../../../src/host/storage/sqlite-file.js';
 import { LineHistory } from '../../../src/node/ledger/line-history.js';
-import { SqliteStore } from '../../../src/replication/node/sqlite/sqlite-store.js';
+import { SqliteStore } from '../../../src/node/replication/sqlite/sqlite-store.js';
 import { DiskDirectory, type DiskEntry, findEntry } from '../../../src/testing/disk.js';
 import { Random } from '../../../src/virtual/random.js';
 import { Folder } from '../../cli/folder.js';

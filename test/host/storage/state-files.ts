@@ -13,13 +13,13 @@ import { lastChangeOf } from '../../../src/node/ledger/observations.js';
 import { openOptionalFile } from '../../../src/node/oprf/optional-file.js';
 import { readSecret, writeSecret } from '../../../src/node/oprf/share-file.js';
 import { listJson, readListFile } from '../../../src/node/reconciliation/stored-result.js';
+import { SqliteStore } from '../../../src/node/replication/sqlite/sqlite-store.js';
 import {
   LABEL_FILE,
   OWN_LABEL,
   readStateLabel,
   writeStateLabel,
 } from '../../../src/node/storage/state-version.js';
-import { SqliteStore } from '../../../src/replication/node/sqlite/sqlite-store.js';
 import { withChecksum } from '../../../src/system/json-file.js';
 import { dryRunSecrets } from '../../../src/virtual/secrets.js';
 import { range, SHARED, show, Table } from '../../data/base/base-fixture.js';

@@ -2,18 +2,10 @@
  * Scripted attacks on the replication engines, for rules that need a precise order of messages: those of a
  * replica that lost its log, and those that random scenarios rarely put to the test.
  */
-import { digestOf } from '../../../src/replication/core/linear/block.js';
-import { Cluster as LinearCluster } from '../../replication/core/linear/cluster.js';
-import {
-  A,
-  B,
-  isKind,
-  Cluster as PbftCluster,
-  ROOT,
-  said,
-  status,
-} from '../../replication/core/pbft/cluster.js';
-import { RaftCluster } from '../../replication/core/raft/cluster.js';
+import { digestOf } from '../../../src/replication/linear/block.js';
+import { Cluster as LinearCluster } from '../../replication/linear/cluster.js';
+import { A, B, isKind, Cluster as PbftCluster, ROOT, said, status } from '../../replication/pbft/cluster.js';
+import { RaftCluster } from '../../replication/raft/cluster.js';
 import type { Attacks } from './attack.js';
 
 /** Returns the messages of the rules that are broken. */

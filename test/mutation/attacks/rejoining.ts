@@ -1,9 +1,9 @@
 /** Scripted losses of a store, on four whole replicas in the simulator. */
 import { decode, u53 } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { ReplicationChecker } from '../../../src/replication/sim/log/checker.js';
-import { tally } from '../../../src/replication/sim/log/payments.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
+import { ReplicationChecker } from '../../../src/sim/replication/log/checker.js';
+import { tally } from '../../../src/sim/replication/log/payments.js';
 import { Random } from '../../../src/virtual/random.js';
 import { World } from '../../../src/virtual/world.js';
 import { simulatedAuthenticators } from '../../campaign/replication/authenticators.js';

@@ -8,9 +8,9 @@ import { readToken, TICKET_MS } from '../../../src/node/operator/access.js';
 import { MAX_LABELS, MAX_NOTICES, Monitor } from '../../../src/node/operator/monitor.js';
 import { type HttpRoute, json } from '../../../src/node/operator/panel.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
+import { replicationRoutes } from '../../../src/node/replication/replication-api.js';
 import { describePendingChange } from '../../../src/node/service/pending-change.js';
 import { writeEvidenceFile } from '../../../src/node/storage/evidence-file.js';
-import { replicationRoutes } from '../../../src/replication/node/replication-api.js';
 import { expectMode, LACKS_MODES } from '../../platform.js';
 import { HOSTILE, served, TOKEN } from './served.js';
 

@@ -5,9 +5,9 @@ import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { NO_TABLE } from '../../../src/data/schema/schema.js';
 import { genesisConfiguration } from '../../../src/node/jobs/registry.js';
+import { ReplicationJob } from '../../../src/node/replication/job.js';
 import { successorKeystore } from '../../../src/node/service/config.js';
 import { nextConfiguration } from '../../../src/node/service/reconfiguration.js';
-import { ReplicationJob } from '../../../src/replication/node/job.js';
 import { COUNTING_MACHINE } from './ledger-api.js';
 import { BANKS, founded, KEYS, newKeys, suite, World } from './world.js';
 

@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { symbolsForBound } from '../../../src/data/sketch/sketch-estimate.js';
 import { HOLDER_TIMEOUT_DELTAS } from '../../../src/protocol/finalize/common-records-sync.js';
+import { symbolsForBound } from '../../../src/protocol/sketch/sketch-estimate.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { commonSketchRequestStatement } from '../../../src/protocol/wire/statements.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';

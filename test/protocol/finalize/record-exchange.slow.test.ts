@@ -1,11 +1,11 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
-import { sortedRows } from '../../../src/data/outcome/result.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { entryOf } from '../../../src/data/records/dataset.js';
-import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import { verifyDraftProofs } from '../../../src/protocol/draft/new-view.js';
+import { sortedRows } from '../../../src/protocol/outcome/result.js';
+import { SketchKey } from '../../../src/protocol/sketch/sketch-key.js';
 import { fetchStatement } from '../../../src/protocol/wire/statements.js';
 import { type LogEntry, logEntryCodec } from '../../../src/protocol/wire/write-ahead-log.js';
 import { consortium, type Fixture, Net, others, sampleDataset } from '../fixtures/network.js';

@@ -2,7 +2,6 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import type { QuorumCertificate } from '../../../src/consortium/consensus/certificate.js';
 import { Outbox } from '../../../src/consortium/machine/effects.js';
 import { genesisChain } from '../../../src/consortium/manifest/chain.js';
-import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
 import { OwnData } from '../../../src/protocol/commitment/own-data.js';
 import type { EpochContext } from '../../../src/protocol/context.js';
 import {
@@ -10,6 +9,7 @@ import {
   type DraftFetcherHost,
   WANT_TIMER,
 } from '../../../src/protocol/proposal/draft-fetcher.js';
+import { FIRST_SYMBOLS } from '../../../src/protocol/sketch/sketch-estimate.js';
 import { MAX_EARLY_BYTES } from '../../../src/protocol/wire/early-messages.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import { MessageSender } from '../../../src/protocol/wire/message-sender.js';

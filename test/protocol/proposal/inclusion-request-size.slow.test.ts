@@ -1,10 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { Sketch } from '../../../src/data/sketch/sketch.js';
-import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
-import { FIRST_SYMBOLS, maxEstimate, symbolsForBound } from '../../../src/data/sketch/sketch-estimate.js';
-import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
-import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import {
   areInclusionRequestsBounded,
   commonSketch,
@@ -13,6 +8,11 @@ import {
   maxRequestSymbols,
   symbolsToList,
 } from '../../../src/protocol/proposal/inclusion.js';
+import { Sketch } from '../../../src/protocol/sketch/sketch.js';
+import { SketchDecoder } from '../../../src/protocol/sketch/sketch-decoder.js';
+import { FIRST_SYMBOLS, maxEstimate, symbolsForBound } from '../../../src/protocol/sketch/sketch-estimate.js';
+import { SketchItems } from '../../../src/protocol/sketch/sketch-items.js';
+import { SketchKey } from '../../../src/protocol/sketch/sketch-key.js';
 import { symbolCounts } from '../../../src/sim/invariants/sketches.js';
 import { Random } from '../../../src/virtual/random.js';
 import { draftOf, testBankOf } from '../fixtures/drafting.js';

@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest';
-import { Sketch } from '../../../src/data/sketch/sketch.js';
-import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
-import { symbolsForBound } from '../../../src/data/sketch/sketch-estimate.js';
-import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
-import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import {
   estimateDifferingKeys,
   furtherSymbols,
   MAX_PARTS,
   observedDifference,
 } from '../../../src/protocol/proposal/sketch-exchange.js';
+import { Sketch } from '../../../src/protocol/sketch/sketch.js';
+import { SketchDecoder } from '../../../src/protocol/sketch/sketch-decoder.js';
+import { symbolsForBound } from '../../../src/protocol/sketch/sketch-estimate.js';
+import { SketchItems } from '../../../src/protocol/sketch/sketch-items.js';
+import { SketchKey } from '../../../src/protocol/sketch/sketch-key.js';
 import { Random } from '../../../src/virtual/random.js';
 
 /** Sketches of two sets that hold so many keys in different versions. */

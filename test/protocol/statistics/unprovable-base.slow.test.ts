@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { changesAgainstBase } from '../../../src/data/base/claims.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
-import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { Bank } from '../../../src/protocol/bank.js';
+import { sortedRows } from '../../../src/protocol/outcome/result.js';
 import { Net } from '../fixtures/network.js';
 import { proving } from './proving-fixture.js';
 

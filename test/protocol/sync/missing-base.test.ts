@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { changesAgainstBase } from '../../../src/data/base/claims.js';
-import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { Epoch } from '../../../src/protocol/epoch.js';
+import { reconcileOutcome } from '../../../src/protocol/outcome/outcome.js';
 import { baseAfter } from '../../../src/protocol/seal/sealed-epoch.js';
 import { gracePeriodOf } from '../../../src/protocol/sync/epoch-sync.js';
 import { encodeSealedEpoch } from '../../../src/protocol/sync/history-sync.js';

@@ -1,6 +1,6 @@
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
-import { type Result, storedChanges } from '../../../src/data/outcome/result.js';
 import { sealedOutcome } from '../../../src/protocol/finalize/sealed-outcome.js';
+import { type Result, storedChanges } from '../../../src/protocol/outcome/result.js';
 import { sealDocument } from '../../../src/protocol/seal/documents.js';
 import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
 import { changesCsv, tableStyleOf } from '../../../src/report/files/table-csv.js';

@@ -6,9 +6,9 @@ import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
-import { conflictTableCodec } from '../../../src/data/conflict/conflict.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { commitmentStatement } from '../../../src/protocol/commitment/commitment.js';
+import { conflictTableCodec } from '../../../src/protocol/conflict/conflict.js';
 import {
   classRule,
   draftDigest,

@@ -1,6 +1,6 @@
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
-import { encodeConflictTable } from '../../../src/data/conflict/conflict.js';
 import { entryOf } from '../../../src/data/records/dataset.js';
+import { encodeConflictTable } from '../../../src/protocol/conflict/conflict.js';
 import { dealerVersions } from '../../../src/protocol/draft/decoded-draft.js';
 import { classRule } from '../../../src/protocol/draft/draft.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';

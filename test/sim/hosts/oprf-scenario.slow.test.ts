@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { guessBound } from '../../../src/consortium/manifest/oprf-terms.js';
 import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
-import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { OprfMessageBody } from '../../../src/protocol/oprf/messages.js';
+import { sortedRows } from '../../../src/protocol/outcome/result.js';
 import { oprfTable } from '../../../src/report/html/dry-run-tables.js';
 import { adversaries, resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import { Dataset, type Entry } from '../../../src/data/records/dataset.js';
 import type { Value } from '../../../src/data/schema/value.js';
+import type { ReconcileRequest } from '../../../src/protocol/outcome/request.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import type { InvariantChecker } from '../../../src/sim/invariants/invariant-checker.js';

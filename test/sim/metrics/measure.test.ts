@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { DEFAULT_PARAMETERS } from '../../../src/consortium/manifest/parameters.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
-import type { OutcomeRow } from '../../../src/data/outcome/outcome.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { Value } from '../../../src/data/schema/value.js';
+import type { OutcomeRow } from '../../../src/protocol/outcome/outcome.js';
 import { accuracyOf, type MeasureContext, measureEpoch } from '../../../src/sim/metrics/measure.js';
 import type { EpochRecord } from '../../../src/virtual/epoch-record.js';
 

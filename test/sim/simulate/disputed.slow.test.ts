@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
-import { sortedRows } from '../../../src/data/outcome/result.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { keyDigest } from '../../../src/data/schema/record.js';
+import type { ReconcileRequest } from '../../../src/protocol/outcome/request.js';
+import { sortedRows } from '../../../src/protocol/outcome/result.js';
 import {
   AMOUNT,
   CUSTOMER,

@@ -1,11 +1,11 @@
 import { beforeAll, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
-import { explainFields } from '../../../src/data/outcome/explanations.js';
-import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { formatKey } from '../../../src/data/schema/record.js';
 import type { Value } from '../../../src/data/schema/value.js';
+import { explainFields } from '../../../src/protocol/outcome/explanations.js';
+import { sortedRows } from '../../../src/protocol/outcome/result.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
 import { datasetsOutcome } from '../../../src/sim/simulate/datasets-plan.js';
 import { defineDialect } from '../../../src/sources/dialects/dialect.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
-import type { ReconcileFunction } from '../../../src/data/outcome/reconcile-function.js';
+import type { ReconcileFunction } from '../../../src/data/resolve/reconcile-function.js';
 import { perField } from '../../../src/reconcile.js';
 import { simulate } from '../../../src/sim/simulate/simulate.js';
 import { Simulation } from '../../../src/sim/simulate/simulation.js';

@@ -1,20 +1,20 @@
 import { deepEqual, equal, notDeepEqual, ok } from 'node:assert/strict';
-import { MAX_FORGERIES } from '../../../../src/replication/core/engine/allowances.js';
-import { MAX_MESSAGE, MAX_PAYLOAD } from '../../../../src/replication/core/engine/engine.js';
-import { BatchPool } from '../../../../src/replication/core/log/batch-pool.js';
-import { TICKS_PER_TIMEOUT } from '../../../../src/replication/core/log/leader-monitor.js';
-import { frameLogMessage } from '../../../../src/replication/core/log/messages.js';
-import { refusalOf } from '../../../../src/replication/core/operations/admission.js';
-import { encodeEntry } from '../../../../src/replication/core/operations/entry.js';
+import { MAX_FORGERIES } from '../../../../src/replication/engine/allowances.js';
+import { MAX_MESSAGE, MAX_PAYLOAD } from '../../../../src/replication/engine/engine.js';
+import { BatchPool } from '../../../../src/replication/log/batch-pool.js';
+import { TICKS_PER_TIMEOUT } from '../../../../src/replication/log/leader-monitor.js';
+import { frameLogMessage } from '../../../../src/replication/log/messages.js';
+import { refusalOf } from '../../../../src/replication/operations/admission.js';
+import { encodeEntry } from '../../../../src/replication/operations/entry.js';
 import {
   BATCH_WINDOW,
   MAX_OPERATION,
   type SignedBatch,
   signBatch,
-} from '../../../../src/replication/core/operations/operation.js';
-import { PAYMENT_MACHINE, payment, tally } from '../../../../src/replication/sim/log/payments.js';
-import { Harness, many, one } from '../../../replication/core/log/harness.js';
-import { entry, executorOn, signed } from '../../../replication/core/operations-fixture.js';
+} from '../../../../src/replication/operations/operation.js';
+import { PAYMENT_MACHINE, payment, tally } from '../../../../src/sim/replication/log/payments.js';
+import { Harness, many, one } from '../../../replication/log/harness.js';
+import { entry, executorOn, signed } from '../../../replication/operations-fixture.js';
 
 /** Returns the numbers from `first` to `last`. */
 export const range = (first: number, last: number): number[] =>

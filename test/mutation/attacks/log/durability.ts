@@ -1,17 +1,14 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { fromHex, utf8 } from '../../../../src/crypto/encoding/bytes.js';
 import { decode, u53 } from '../../../../src/crypto/encoding/encoding.js';
-import { decodeAudit } from '../../../../src/replication/core/operations/audit.js';
-import {
-  CHECKPOINT_ENTRIES,
-  CHECKPOINT_INTERVAL,
-} from '../../../../src/replication/core/operations/executor.js';
-import { completeOperation } from '../../../../src/replication/core/operations/operation.js';
-import type { StateMachine } from '../../../../src/replication/core/operations/state-machine.js';
-import { ENGINE_NAMES } from '../../../../src/replication/core/setup.js';
-import { tally } from '../../../../src/replication/sim/log/payments.js';
-import { HostCluster } from '../../../replication/core/host-cluster.js';
-import { executorOn } from '../../../replication/core/operations-fixture.js';
+import { decodeAudit } from '../../../../src/replication/operations/audit.js';
+import { CHECKPOINT_ENTRIES, CHECKPOINT_INTERVAL } from '../../../../src/replication/operations/executor.js';
+import { completeOperation } from '../../../../src/replication/operations/operation.js';
+import type { StateMachine } from '../../../../src/replication/operations/state-machine.js';
+import { ENGINE_NAMES } from '../../../../src/replication/setup.js';
+import { tally } from '../../../../src/sim/replication/log/payments.js';
+import { HostCluster } from '../../../replication/host-cluster.js';
+import { executorOn } from '../../../replication/operations-fixture.js';
 
 /** Submits operations one at a time, each when the one before is answered, and stops at the last answer. */
 function countUp(cluster: HostCluster, at: number, operations: number): void {

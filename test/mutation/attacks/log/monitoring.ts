@@ -1,8 +1,8 @@
 import { deepEqual, doesNotThrow, equal, notDeepEqual, ok, throws } from 'node:assert/strict';
-import { PeerProgress } from '../../../../src/replication/core/engine/peer-progress.js';
-import { TICKS_PER_TIMEOUT } from '../../../../src/replication/core/log/leader-monitor.js';
-import { Harness, one } from '../../../replication/core/log/harness.js';
-import { executorOn } from '../../../replication/core/operations-fixture.js';
+import { PeerProgress } from '../../../../src/replication/engine/peer-progress.js';
+import { TICKS_PER_TIMEOUT } from '../../../../src/replication/log/leader-monitor.js';
+import { Harness, one } from '../../../replication/log/harness.js';
+import { executorOn } from '../../../replication/operations-fixture.js';
 
 /** A follower at which bank 0 always has a backlog of 40 batches. */
 class Backlog {

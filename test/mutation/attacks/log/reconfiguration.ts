@@ -1,26 +1,26 @@
 import { deepEqual, equal, match, ok, throws } from 'node:assert/strict';
 import { concatBytes, equalBytes } from '../../../../src/crypto/encoding/bytes.js';
 import { encode, list } from '../../../../src/crypto/encoding/encoding.js';
-import { Reconfigurer, successorFault } from '../../../../src/replication/core/host/reconfiguration.js';
-import { Chain, type DecidedBlock } from '../../../../src/replication/core/linear/block.js';
-import { LinearCheckpoints } from '../../../../src/replication/core/linear/checkpoints.js';
-import { LinearContext, votersOf } from '../../../../src/replication/core/linear/context.js';
+import { Reconfigurer, successorFault } from '../../../../src/replication/hosted/reconfiguration.js';
+import { Chain, type DecidedBlock } from '../../../../src/replication/linear/block.js';
+import { LinearCheckpoints } from '../../../../src/replication/linear/checkpoints.js';
+import { LinearContext, votersOf } from '../../../../src/replication/linear/context.js';
 import {
   consentOperation,
   type LogConfiguration,
-} from '../../../../src/replication/core/operations/configuration.js';
-import { raft } from '../../../../src/replication/core/raft/raft.js';
-import { type AuditAnchor, anchorCodec } from '../../../../src/replication/core/state/layout.js';
-import { tally } from '../../../../src/replication/sim/log/payments.js';
+} from '../../../../src/replication/operations/configuration.js';
+import { raft } from '../../../../src/replication/raft/raft.js';
+import { type AuditAnchor, anchorCodec } from '../../../../src/replication/state/layout.js';
+import { tally } from '../../../../src/sim/replication/log/payments.js';
 import { simulatedKeys, simulatedVote } from '../../../campaign/replication/linear/keys.js';
-import { Cluster } from '../../../replication/core/host/cluster.js';
+import { Cluster } from '../../../replication/hosted/cluster.js';
 import {
   AUTHENTICATORS,
   CONSORTIUM,
   entry,
   executorOn,
   signed,
-} from '../../../replication/core/operations-fixture.js';
+} from '../../../replication/operations-fixture.js';
 
 const idOf = (manifest: number): Uint8Array => new Uint8Array(32).fill(manifest);
 const RIVAL = 9;

@@ -1,19 +1,19 @@
 import { deepEqual, equal, match, notEqual, ok, throws } from 'node:assert/strict';
 import { decode, u53 } from '../../../../src/crypto/encoding/encoding.js';
 import type { ConcordatError } from '../../../../src/crypto/encoding/error.js';
-import type { Submission } from '../../../../src/replication/core/client/submission.js';
-import { decodeAudit } from '../../../../src/replication/core/operations/audit.js';
-import { BATCH_WINDOW, MAX_OPERATION } from '../../../../src/replication/core/operations/operation.js';
-import { MemoryStore } from '../../../../src/replication/core/state/store.js';
-import { PAYMENT_MACHINE, payment, tally } from '../../../../src/replication/sim/log/payments.js';
-import { type Call, Cluster, Disk } from '../../../replication/core/host/cluster.js';
+import type { Submission } from '../../../../src/replication/client/submission.js';
+import { decodeAudit } from '../../../../src/replication/operations/audit.js';
+import { BATCH_WINDOW, MAX_OPERATION } from '../../../../src/replication/operations/operation.js';
+import { MemoryStore } from '../../../../src/replication/state/store.js';
+import { PAYMENT_MACHINE, payment, tally } from '../../../../src/sim/replication/log/payments.js';
+import { type Call, Cluster, Disk } from '../../../replication/hosted/cluster.js';
 import {
   entry,
   executorOn,
   outcomesOf,
   signed,
   storedAudit,
-} from '../../../replication/core/operations-fixture.js';
+} from '../../../replication/operations-fixture.js';
 import { range } from './admission.js';
 
 const ENGINES = ['raft', 'pbft', 'linear'];

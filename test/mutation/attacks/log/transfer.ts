@@ -1,14 +1,14 @@
 import { deepEqual, equal, notEqual, ok } from 'node:assert/strict';
-import type { Checkpoint } from '../../../../src/replication/core/engine/engine.js';
+import type { Checkpoint } from '../../../../src/replication/engine/engine.js';
 import {
   NODES_PER_TICK,
   PIN_TICKS,
   SNAPSHOT_ALLOWANCES,
   SnapshotServer,
-} from '../../../../src/replication/core/log/snapshot-server.js';
-import { StateTransfer, TRANSFER_TIMER } from '../../../../src/replication/core/log/state-transfer.js';
-import { Harness, one } from '../../../replication/core/log/harness.js';
-import { entry, executorOn } from '../../../replication/core/operations-fixture.js';
+} from '../../../../src/replication/log/snapshot-server.js';
+import { StateTransfer, TRANSFER_TIMER } from '../../../../src/replication/log/state-transfer.js';
+import { Harness, one } from '../../../replication/log/harness.js';
+import { entry, executorOn } from '../../../replication/operations-fixture.js';
 
 const PART = Uint8Array.of(1);
 const POSITIONS = ['0', '1'];

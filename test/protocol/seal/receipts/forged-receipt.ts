@@ -1,7 +1,7 @@
 import { getOrInsert } from '../../../../src/data/maps.js';
-import type { Result } from '../../../../src/data/outcome/result.js';
-import { resultRoot } from '../../../../src/data/outcome/result-tree.js';
 import { Dataset } from '../../../../src/data/records/dataset.js';
+import type { Result } from '../../../../src/protocol/outcome/result.js';
+import { resultRoot } from '../../../../src/protocol/outcome/result-tree.js';
 import { ReceiptIssuer } from '../../../../src/protocol/seal/receipts/issuer.js';
 import type { ReceiptDocument } from '../../../../src/protocol/seal/receipts/receipt.js';
 import { executorsOf, resultStatement, type Seal } from '../../../../src/protocol/seal/seal.js';

@@ -4,12 +4,13 @@ import { toHex } from '../../../../src/crypto/encoding/bytes.js';
 import { refusalOf } from '../../../../src/crypto/encoding/error.js';
 import { MerkleTree } from '../../../../src/crypto/merkle/merkle.js';
 import { AT, digestAt, entryOfLeaf } from '../../../../src/data/base/leaf.js';
-import { type Outcome, reconcileOutcome } from '../../../../src/data/outcome/outcome.js';
-import { findRow } from '../../../../src/data/outcome/result.js';
-import { ResultTree } from '../../../../src/data/outcome/result-tree.js';
+import { type Outcome, reconcileOutcome } from '../../../../src/protocol/outcome/outcome.js';
+import { findRow } from '../../../../src/protocol/outcome/result.js';
+import { ResultTree } from '../../../../src/protocol/outcome/result-tree.js';
 import { checkReceipt } from '../../../../src/protocol/seal/receipts/check-receipt.js';
 import { ReceiptIssuer } from '../../../../src/protocol/seal/receipts/issuer.js';
 import type { ReceiptDocument } from '../../../../src/protocol/seal/receipts/receipt.js';
+import { consortium } from '../../fixtures/network.js';
 import {
   anyHistory,
   digestOf,
@@ -18,8 +19,7 @@ import {
   outcomesOf,
   requestFor,
   schema,
-} from '../../../data/outcome/history-fixture.js';
-import { consortium } from '../../fixtures/network.js';
+} from '../../outcome/history-fixture.js';
 import { sealFor } from './forged-receipt.js';
 
 const fixture = await consortium(4, 1, { schema });

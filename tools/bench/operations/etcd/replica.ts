@@ -5,11 +5,11 @@ import { defaultSuite } from '../../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../../src/crypto/bls/load.js';
 import { type Clock, nodeClock } from '../../../../src/host/clock.js';
 import { tlsTransport } from '../../../../src/host/transport/tls.js';
-import type { StateMachine } from '../../../../src/replication/core/operations/state-machine.js';
-import { type EngineName, replicaSetup } from '../../../../src/replication/core/setup.js';
-import { ReplicaHost } from '../../../../src/replication/node/replica-host.js';
-import { SqliteStore } from '../../../../src/replication/node/sqlite/index.js';
-import { dryRunConsortium } from '../../../../src/replication/sim/comparison/workload.js';
+import { ReplicaHost } from '../../../../src/node/replication/replica-host.js';
+import { SqliteStore } from '../../../../src/node/replication/sqlite/index.js';
+import type { StateMachine } from '../../../../src/replication/operations/state-machine.js';
+import { type EngineName, replicaSetup } from '../../../../src/replication/setup.js';
+import { dryRunConsortium } from '../../../../src/sim/replication/comparison/workload.js';
 import { type Counts, driver, KEY_LENGTH, type Load, SERVERS } from './cluster.js';
 
 /** Asks for a report, after running the load if there is one. */
