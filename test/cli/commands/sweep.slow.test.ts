@@ -65,8 +65,8 @@ describe('concordat sweep', () => {
     const { code, stdout } = await concordat(folder.path, ...args, '--threads', '1');
     expect(code).toBe(0);
     expect(stdout).toContain(table!.code);
-    for (const range of ['6 and 8', '10 and 15', '100 and 150'])
-      expect(stdout).toContain(`between ${range} records`);
+    const points = [...stdout.matchAll(/loses with (\d+) records, and wins with (\d+) records/g)];
+    expect(points.map(([, loses, wins]) => `${loses}–${wins}`)).toEqual(['6–8', '10–15', '100–150']);
   });
 
   it('tolerates as many Byzantine banks as -f says, and names that number', async () => {
