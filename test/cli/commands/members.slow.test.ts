@@ -32,9 +32,9 @@ async function seal(banks: readonly string[], epoch: number): Promise<string[]> 
   return lines.findLast(({ msg }) => msg === 'epoch sealed').inputs.sort();
 }
 
-const [keygenLine, addLine, joinLine, , removeLine, , changeLine] = blocksOf(
-  textOf('docs/guides/members.md'),
-).map(({ code }) => code.trim().replace('npx concordat ', '')) as [
+const [keygenLine, addLine, joinLine, , removeLine, , changeLine] = blocksOf(textOf('docs/guides/members.md'))
+  .filter(({ language }) => language === 'sh')
+  .map(({ code }) => code.trim().replace('npx concordat ', '')) as [
   string,
   string,
   string,
