@@ -20,7 +20,7 @@ import { consortiumLines } from '../report/text/consortium-lines.js';
 import { type Fact, labelledLines } from '../report/text/facts.js';
 import { grouped } from '../report/text/numbers.js';
 import { partitionFact } from '../report/text/partition.js';
-import { usageError } from '../system/errors.js';
+import { throwUsageError } from '../system/errors.js';
 import { deferSignals } from '../system/signals.js';
 import {
   type ChangeFlags,
@@ -85,7 +85,7 @@ export function defineRecover(node: Command): void {
 
 async function recover(flags: RecoverFlags): Promise<void> {
   if (flags.from === undefined && Object.keys(flags).some((name) => !GENERAL_OPTIONS.includes(name)))
-    usageError(
+    throwUsageError(
       'these options need --from. First run `concordat node recover` without them, which proposes an epoch. Then give them with --from',
     );
   const read = await readNode(flags.config);

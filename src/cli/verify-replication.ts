@@ -4,11 +4,11 @@ import type { Manifest } from '../consortium/manifest/manifest.js';
 import { toHex } from '../crypto/encoding/bytes.js';
 import { ConcordatError } from '../crypto/encoding/error.js';
 import { verifyDecision } from '../replication/decisions/document.js';
-import { decisionError } from '../replication/decisions/terms.js';
+import { throwDecisionError } from '../replication/decisions/terms.js';
 import { auditFacts, auditLines } from '../report/replication/audit-lines.js';
 import { verifiedDecisionLines } from '../report/replication/decision.js';
 import { asVerification } from '../report/text/not-verified.js';
-import { usageError } from '../system/errors.js';
+import { throwUsageError } from '../system/errors.js';
 import { readJson } from '../system/input.js';
 import {
   expectSchema,
@@ -51,12 +51,13 @@ export const REPLICATION_VERIFIER: JobVerifier = {
       .option('--trust-exporter', 'accept an audit log that only its exporter signed, as with Raft');
   },
   expectConsistentFlags(flags: Flags) {
-    if (flags.allowWeakRule && !flags.decision) usageError('--allow-weak-rule requires --decision');
-    if (flags.trustExporter && !flags.audit) usageError('--trust-exporter requires --audit');
-    if (flags.predecessors && !flags.audit) usageError('--predecessors requires --audit');
-    if (flags.audit && flags.decision) usageError('--audit and --decision exclude each other');
+    if (flags.allowWeakRule && !flags.decision) throwUsageError('--allow-weak-rule requires --decision');
+    if (flags.trustExporter && !flags.audit) throwUsageError('--trust-exporter requires --audit');
+    if (flags.predecessors && !flags.audit) throwUsageError('--predecessors requires --audit');
+    if (flags.audit && flags.decision) throwUsageError('--audit and --decision exclude each other');
     const other = (['partitions', 'receipt', 'result'] as const).find((name) => flags[name] !== undefined);
-    if (other && (flags.audit || flags.decision)) usageError(`--${other} excludes --audit and --decision`);
+    if (other && (flags.audit || flags.decision))
+      throwUsageError(`--${other} excludes --audit and --decision`);
   },
   verify(input: Input, trusted) {
     if (input.flags.decision) return verifyDecisionFile(input, trusted);
@@ -74,7 +75,7 @@ function verifyDecisionFile(input: Input, trusted: Manifest): Verified {
   const decision = asVerification(file, () => {
     for (let each = latest; each?.previous; each = each.previous)
       if (toHex(each.previous.manifest.consortiumId) === consortiumId) {
-        decisionError(
+        throwDecisionError(
           'DECISION_NOT_PROVEN',
           [
             `it names a manifest that was retired at epoch ${each.chain.epoch};`,

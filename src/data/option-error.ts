@@ -14,7 +14,7 @@ export type OptionError = {
 };
 
 /** Throws an {@link OptionError}. */
-export function optionError(option: string, reason: string): never {
+export function throwOptionError(option: string, reason: string): never {
   throw new ConcordatError<OptionError>({ code: 'OPTION_INVALID', option, reason }, `${option} ${reason}`);
 }
 
@@ -26,11 +26,11 @@ export function expectKnownOptions<O extends object>(
   options: O,
   known: Readonly<Record<keyof O, true | 'internal'>>,
 ): void {
-  if (!isObject(options) || Array.isArray(options)) optionError('options', 'is not an object');
+  if (!isObject(options) || Array.isArray(options)) throwOptionError('options', 'is not an object');
   const names = Object.keys(known).filter((name) => known[name as keyof O] === true);
   for (const name of Object.keys(options))
     if (!Object.hasOwn(known, name))
-      optionError(
+      throwOptionError(
         name,
         `is not an option${didYouMean(name, names) || `; the options are ${names.join(', ')}`}`,
       );
@@ -39,28 +39,28 @@ export function expectKnownOptions<O extends object>(
 /** Returns `schema` if it is one. A definition looks much like a schema, so it is easily passed in its place. */
 export function expectSchema<S extends Schema>(schema: S): S {
   if (!Array.isArray(schema?.keyIndexes))
-    optionError('schema', 'is not a schema; defineSchema or parseSchema creates one');
+    throwOptionError('schema', 'is not a schema; defineSchema or parseSchema creates one');
   return schema;
 }
 
 /** Returns the option `signal` if it is undefined or an `AbortSignal`. */
 export function signalOption(signal: AbortSignal | undefined): AbortSignal | undefined {
   if (signal !== undefined && typeof signal?.throwIfAborted !== 'function')
-    optionError('signal', 'is not an AbortSignal');
+    throwOptionError('signal', 'is not an AbortSignal');
   return signal;
 }
 
 /** Returns `value` if it is a whole number from `min` to `max`, and throws an {@link OptionError} otherwise. */
 export function integerOption(option: string, value: number, min: number, max: number): number {
   if (!Number.isSafeInteger(value) || value < min || value > max)
-    optionError(option, `is ${value}, not a whole number from ${min} to ${max}`);
+    throwOptionError(option, `is ${value}, not a whole number from ${min} to ${max}`);
   return value;
 }
 
 /** Returns `value` if it is one of `choices`, and throws an {@link OptionError} otherwise. */
 export function choiceOption<T extends string>(option: string, value: T, choices: readonly T[]): T {
   if (!choices.includes(value))
-    optionError(option, `is ${JSON.stringify(value)}, not one of ${choices.join(', ')}`);
+    throwOptionError(option, `is ${JSON.stringify(value)}, not one of ${choices.join(', ')}`);
   return value;
 }
 
@@ -71,6 +71,6 @@ export function choiceOption<T extends string>(option: string, value: T, choices
 export function bankIndexOf(banks: readonly { id: string }[], id: string, option: string): number {
   const index = banks.findIndex((bank) => bank.id === id);
   if (index < 0)
-    optionError(option, `names "${id}", which is none of ${banks.map((bank) => bank.id).join(', ')}`);
+    throwOptionError(option, `names "${id}", which is none of ${banks.map((bank) => bank.id).join(', ')}`);
   return index;
 }

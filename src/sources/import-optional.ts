@@ -1,6 +1,6 @@
 // This is separate from `source-error.ts`, which browsers load too.
 import { importPackages, type OptionalPackage } from '../system/optional-packages.js';
-import { sourceError } from './source-error.js';
+import { throwSourceError } from './source-error.js';
 
 /**
  * Imports a module that needs optional packages to read a source.
@@ -12,6 +12,6 @@ export function importOptional<T>(
   load: () => Promise<T>,
 ): Promise<T> {
   return importPackages(names, load, ({ needs }) =>
-    sourceError('SOURCE_PACKAGE_MISSING', source, `reading it needs ${needs}`),
+    throwSourceError('SOURCE_PACKAGE_MISSING', source, `reading it needs ${needs}`),
   );
 }

@@ -1,6 +1,6 @@
 import { expectApplicable, type SourceTrait } from './dialects/dialect.js';
 import type { SourceOptions } from './source.js';
-import { sourceError } from './source-error.js';
+import { throwSourceError } from './source-error.js';
 
 /**
  * Validates the time and memory limits for reading a source, and applies their defaults.
@@ -11,9 +11,9 @@ export function limitsOf(
   { timeoutSeconds = 300, memoryMiB = 1024 }: SourceOptions,
 ): { timeoutMs: number; memoryMiB: number } {
   if (!(timeoutSeconds > 0 && timeoutSeconds <= 86_400))
-    sourceError('SOURCE_INVALID', name, '"timeoutSeconds" must be above 0 and at most 86400');
+    throwSourceError('SOURCE_INVALID', name, '"timeoutSeconds" must be above 0 and at most 86400');
   if (!Number.isSafeInteger(memoryMiB) || memoryMiB < 1)
-    sourceError('SOURCE_INVALID', name, '"memoryMiB" must be a whole number above 0');
+    throwSourceError('SOURCE_INVALID', name, '"memoryMiB" must be a whole number above 0');
   return { timeoutMs: Math.ceil(1000 * timeoutSeconds), memoryMiB };
 }
 
@@ -39,7 +39,7 @@ export function expectSupportedOptions(
 ): void {
   for (const member of SPECIFIC_OPTIONS)
     if (options[member] !== undefined && !supported.includes(member))
-      sourceError('SOURCE_INVALID', name, `"${member}" does not apply to this kind of source`);
+      throwSourceError('SOURCE_INVALID', name, `"${member}" does not apply to this kind of source`);
   if (options.dialect) expectApplicable(name, options.dialect, supported);
 }
 
@@ -56,6 +56,6 @@ export const selectAll = (parts: readonly string[]): string => `SELECT * FROM ${
  */
 export function queryOf(name: string, { table, query }: SourceOptions): string | undefined {
   if (table === undefined) return query?.trim().replace(/;$/, '');
-  if (query !== undefined) sourceError('SOURCE_INVALID', name, 'give a table or a query, not both');
+  if (query !== undefined) throwSourceError('SOURCE_INVALID', name, 'give a table or a query, not both');
   return selectAll(table.split('.'));
 }

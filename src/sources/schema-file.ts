@@ -2,7 +2,7 @@ import { isConcordatError } from '../crypto/encoding/error.js';
 import { parseSchema } from '../data/definition/schema-json.js';
 import { isPlainObject } from '../data/schema/normalise-json.js';
 import type { Schema, SchemaError } from '../data/schema/schema.js';
-import { inputError, rethrowUnsupportedFormat } from '../system/errors.js';
+import { rethrowUnsupportedFormat, throwInputError } from '../system/errors.js';
 import { readJsonText } from '../system/input.js';
 import { findMember } from '../system/json-position.js';
 
@@ -24,7 +24,8 @@ export interface SchemaFile {
 export function readSchemaFile(file: string): SchemaFile {
   const { json, text } = readJsonText(file);
   const { dialects = {}, ...rest } = isPlainObject(json) ? json : {};
-  if (!isPlainObject(dialects)) inputError(file, '"dialects" is not an object', findMember(text, 'dialects'));
+  if (!isPlainObject(dialects))
+    throwInputError(file, '"dialects" is not an object', findMember(text, 'dialects'));
   try {
     return { file, schema: parseSchema(isPlainObject(json) ? rest : json), dialects };
   } catch (error) {
@@ -33,7 +34,7 @@ export function readSchemaFile(file: string): SchemaFile {
     const position = isConcordatError(error, 'SCHEMA_INVALID')
       ? findMember(text, (error.detail as SchemaError).path)
       : {};
-    return inputError(file, error.message, position, { cause: error });
+    return throwInputError(file, error.message, position, { cause: error });
   }
 }
 

@@ -28,12 +28,12 @@ export type SourceError = {
 };
 
 /** Throws a typed `SourceError`. */
-export function sourceError(code: SourceError['code'], source: string, reason: string): never {
+export function throwSourceError(code: SourceError['code'], source: string, reason: string): never {
   throw new ConcordatError<SourceError>({ code, source, reason }, `${source}: ${reason}`);
 }
 
 /** Throws `SOURCE_UNREADABLE` for a source that was written to or replaced during a read. */
-export function sourceChanged(source: string): never {
+export function throwSourceChanged(source: string): never {
   const reason = 'it changed while it was read';
   const detail = { code: 'SOURCE_UNREADABLE', source, reason, hasChanged: true } as const;
   throw new ConcordatError<SourceError>(detail, `${source}: ${reason}`);
@@ -43,14 +43,14 @@ export function sourceChanged(source: string): never {
  * Rethrows an error from a package or the operating system as `SOURCE_UNREADABLE`. Errors of this library
  * pass unchanged.
  */
-export function sourceFailed(source: string, error: unknown): never {
+export function throwSourceFailed(source: string, error: unknown): never {
   if (isConcordatError(error)) throw error;
   const message = errorMessage(error);
-  return sourceError('SOURCE_UNREADABLE', source, message.split('\n', 1)[0]!.slice(0, 300));
+  return throwSourceError('SOURCE_UNREADABLE', source, message.split('\n', 1)[0]!.slice(0, 300));
 }
 
 /** Throws `SOURCE_COLUMN_TYPE`. */
-export function columnTypeError(source: string, column: string, type: string): never {
+export function throwColumnTypeError(source: string, column: string, type: string): never {
   const consent = /^(float|double|double precision|real)$/i.test(type)
     ? ', or declare "floats": "round" in a dialect'
     : '';

@@ -3,7 +3,7 @@
 import { crc32 } from 'node:zlib';
 import * as v from 'valibot';
 import { expectVersion } from '../crypto/encoding/versions.js';
-import { asInput, inputError } from './errors.js';
+import { asInput, throwInputError } from './errors.js';
 import { readInput } from './input.js';
 
 /** The first member of the shape of a file that is written without a version. A later version will name itself. */
@@ -24,7 +24,7 @@ export function parseJsonAs<S extends v.GenericSchema>(
   // Shapes begin with `version`, so another version is always the first issue.
   if (issue.type === 'literal' && v.getDotPath(issue) === 'version')
     asInput(source, () => expectVersion('format', issue.input, Number(issue.expected)));
-  return inputError(source, describeIssue(issue));
+  return throwInputError(source, describeIssue(issue));
 }
 
 /** Describes a failed validation. Valibot's own message is not used, because it quotes the value. */
@@ -54,7 +54,7 @@ export const withChecksum = (json: string): string => `{"checksum":${crc32(json.
 export function readChecksummed<S extends v.GenericSchema>(shape: S, file: string) {
   const text = textOf(file);
   if (text === withChecksum(text.slice(text.indexOf(',')))) return parseJsonAs(shape, text, file);
-  return inputError(file, 'it is damaged, or not of this version of concordat');
+  return throwInputError(file, 'it is damaged, or not of this version of concordat');
 }
 
 /** Serialises a document as indented JSON with a final newline. */

@@ -237,15 +237,15 @@ function checkModel(model: NetworkModel, banks: number): void {
     checkMs(name, model[name]);
   checkMs('latencyMs.min', latencyMs.min);
   checkMs('latencyMs.max', latencyMs.max);
-  if (latencyMs.min > latencyMs.max) networkError('latencyMs', 'has its min above its max');
+  if (latencyMs.min > latencyMs.max) throwNetworkError('latencyMs', 'has its min above its max');
   // Retransmitting without any delay would stop the simulated clock.
-  if (model.retransmitMs < 1) networkError('retransmitMs', 'is below 1');
+  if (model.retransmitMs < 1) throwNetworkError('retransmitMs', 'is below 1');
   for (const name of ['duplicate', 'reorder'] as const) checkChance(name, model[name], 1);
   checkChance('loss', model.loss, 0.9);
   if (rate !== Infinity && !(Number.isSafeInteger(rate) && rate >= 1 && rate <= MAX_MS))
-    networkError('bandwidthBytesPerMs', 'is neither a whole number of 1 or more nor Infinity');
+    throwNetworkError('bandwidthBytesPerMs', 'is neither a whole number of 1 or more nor Infinity');
   for (const row of model.regionsMs) {
-    if (row.length !== model.regionsMs.length) networkError('regionsMs', 'is not square');
+    if (row.length !== model.regionsMs.length) throwNetworkError('regionsMs', 'is not square');
     for (const distance of row) checkMs('regionsMs', distance);
   }
   for (const partition of model.partitions) checkPartition(partition, banks);
@@ -257,33 +257,34 @@ function checkInstability({ untilMs, drop, late, lateMs }: Instability): void {
   checkMs('unstable.lateMs', lateMs);
   checkChance('unstable.drop', drop, 1);
   checkChance('unstable.late', late, 1);
-  if (late > 0 && lateMs < 1) networkError('unstable.lateMs', 'is 0, so no message could be late');
+  if (late > 0 && lateMs < 1) throwNetworkError('unstable.lateMs', 'is 0, so no message could be late');
 }
 
 function checkPartition({ fromMs, untilMs, groups }: Partition, banks: number): void {
   checkMs('partitions.fromMs', fromMs);
   checkMs('partitions.untilMs', untilMs);
-  if (fromMs > untilMs) networkError('partitions', 'has one that ends before it begins');
+  if (fromMs > untilMs) throwNetworkError('partitions', 'has one that ends before it begins');
   const seen = new Set<number>();
   for (const bank of groups.flat()) {
     if (!Number.isInteger(bank) || bank < 0 || bank >= banks)
-      networkError('partitions.groups', `has bank ${bank}, but there are ${banks}`);
-    if (seen.has(bank)) networkError('partitions.groups', `has bank ${bank} twice`);
+      throwNetworkError('partitions.groups', `has bank ${bank}, but there are ${banks}`);
+    if (seen.has(bank)) throwNetworkError('partitions.groups', `has bank ${bank} twice`);
     seen.add(bank);
   }
 }
 
 function checkMs(parameter: string, value: number): void {
   if (!Number.isInteger(value) || value < 0 || value > MAX_MS)
-    networkError(parameter, `is ${value}, not a whole number of milliseconds from 0 to 2^32`);
+    throwNetworkError(parameter, `is ${value}, not a whole number of milliseconds from 0 to 2^32`);
 }
 
 function checkChance(parameter: string, value: number, most: number): void {
-  if (!(value >= 0 && value <= most)) networkError(parameter, `is ${value}, not a probability up to ${most}`);
+  if (!(value >= 0 && value <= most))
+    throwNetworkError(parameter, `is ${value}, not a probability up to ${most}`);
 }
 
 /** Throws a typed {@link NetworkError}. */
-export function networkError(parameter: string, reason: string): never {
+export function throwNetworkError(parameter: string, reason: string): never {
   throw new ConcordatError<NetworkError>(
     { code: 'NETWORK_INVALID', parameter, reason },
     `network: ${parameter} ${reason}`,

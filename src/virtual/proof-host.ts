@@ -9,7 +9,7 @@ import { equalBytes } from '../crypto/encoding/bytes.js';
 import type { Prover } from '../crypto/proofs/chunk.js';
 import { simulateProofs, trapdoorProof } from '../crypto/proofs/development-key.js';
 import type { Claim, Verifier } from '../crypto/proofs/groth16.js';
-import { optionError } from '../data/option-error.js';
+import { throwOptionError } from '../data/option-error.js';
 import type { Schema } from '../data/schema/schema.js';
 import { findFalseClaim } from '../protocol/statistics/proof-check.js';
 import type { ProofAnswer, ProofRequest } from '../protocol/wire/proofs.js';
@@ -62,7 +62,7 @@ export class ProofHost {
     private readonly options: DryRunProofs | undefined,
     private readonly random: Random,
   ) {
-    if (manifest.proofs && !options) optionError('proofs', 'is missing, and the manifest requires them');
+    if (manifest.proofs && !options) throwOptionError('proofs', 'is missing, and the manifest requires them');
   }
 
   /**

@@ -100,7 +100,7 @@ class SeededRandom implements Random {
   }
 
   int(bound: number): number {
-    if (!Number.isSafeInteger(bound) || bound < 1) boundError('bound', bound);
+    if (!Number.isSafeInteger(bound) || bound < 1) throwBoundError('bound', bound);
     const small = bound <= 2 ** 32;
     const span = small ? 2 ** 32 : 2 ** 53;
     const limit = span - (span % bound);
@@ -111,7 +111,7 @@ class SeededRandom implements Random {
   }
 
   bytes(length: number): Uint8Array {
-    if (!Number.isSafeInteger(length) || length < 0 || length >= 2 ** 32) boundError('length', length);
+    if (!Number.isSafeInteger(length) || length < 0 || length >= 2 ** 32) throwBoundError('length', length);
     const out = new Uint8Array(length);
     for (let i = 0, word = 0; i < length; i++, word >>>= 8) {
       if (i % 4 === 0) word = this.#uint32();
@@ -166,7 +166,7 @@ function seedKey(seed: number | string | Uint8Array): Uint8Array {
   return hash('simulation', utf8('number'), utf8(seed.toString()));
 }
 
-function boundError(argument: string, got: number): never {
+function throwBoundError(argument: string, got: number): never {
   throw new ConcordatError<RandomError>(
     { code: 'RANDOM_BOUND_INVALID', argument, got },
     `"${argument}" is ${got}, which is not a valid size`,

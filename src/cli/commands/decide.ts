@@ -18,7 +18,7 @@ import type { Paint } from '../../report/text/paint.js';
 import { NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
 import { DECISION_ADVERSARIES, type DecisionAdversary } from '../../sim/replication/decisions/adversaries.js';
 import type { SimulatedDecision, SimulatedVoter } from '../../sim/replication/decisions/simulate-decision.js';
-import { usageError } from '../../system/errors.js';
+import { throwUsageError } from '../../system/errors.js';
 import { jsonText } from '../../system/json-file.js';
 import { expectDirectory, writeDirectory } from '../../system/output.js';
 import { type Assignment, assignments, choice, names, oneOf, repeated, wholeNumber } from '../options.js';
@@ -132,15 +132,17 @@ function votersOf(flags: DecideFlags): SimulatedVoter[] {
   const attempts = flags.votes ?? [ids.map(() => 'approve' as const)];
   for (const { length } of attempts)
     if (length !== size)
-      usageError(
+      throwUsageError(
         `--votes lists ${counted(length, 'bank')}, but there are ${size}; write "absent" for a bank that does not vote`,
       );
   const byBank = (flag: string, pairs: readonly string[][]): Map<string, string> => {
     const found = new Map<string, string>();
     for (const [bank = '', ...value] of pairs) {
       if (!ids.includes(bank) || value.length === 0)
-        usageError(`${flag} must begin with one of ${ids[0]} to ${ids.at(-1)} and "=", not with "${bank}"`);
-      if (found.has(bank)) usageError(`${flag} names ${bank} twice`);
+        throwUsageError(
+          `${flag} must begin with one of ${ids[0]} to ${ids.at(-1)} and "=", not with "${bank}"`,
+        );
+      if (found.has(bank)) throwUsageError(`${flag} names ${bank} twice`);
       found.set(bank, value.join('='));
     }
     return found;
@@ -160,7 +162,8 @@ function votersOf(flags: DecideFlags): SimulatedVoter[] {
 
 async function run(subject: string, flags: DecideFlags): Promise<void> {
   const { id, faults, rounds, network, seed, out } = flags;
-  if (flags.percent !== undefined && flags.rule !== 'quorum') usageError('--percent requires --rule quorum');
+  if (flags.percent !== undefined && flags.rule !== 'quorum')
+    throwUsageError('--percent requires --rule quorum');
   const rule = { byzantine: byzantineRule, quorum: quorumRule(flags.percent), raft: raftRule }[flags.rule];
   const banks = votersOf(flags);
   if (out !== undefined) expectDirectory(out);

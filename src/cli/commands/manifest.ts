@@ -23,7 +23,7 @@ import { asOption } from '../../node/setup/wording.js';
 import { expectNoOtherManifest } from '../../report/files/manifest-file.js';
 import { consortiumLines, proposalLines } from '../../report/text/consortium-lines.js';
 import { type Fact, headlinePage, labelledLines } from '../../report/text/facts.js';
-import { usageError } from '../../system/errors.js';
+import { throwUsageError } from '../../system/errors.js';
 import { jsonText } from '../../system/json-file.js';
 import { expectFile, writeFile } from '../../system/output.js';
 import { type JsonFlag, printPage, withJsonFailure } from '../output.js';
@@ -85,7 +85,7 @@ async function make(files: readonly string[], flags: ManifestFlags, progress: Pr
   const signatures = documents.flatMap((each) => (each.kind === 'signature' ? [each.signature] : []));
   if (reveals.length === 0 && signatures.length === 0) {
     if (!documents.some(({ kind }) => kind === 'keys'))
-      usageError('there is nothing to add to the proposal: reveals and signatures are missing');
+      throwUsageError('there is nothing to add to the proposal: reveals and signatures are missing');
     writeProposal(proposal, flags);
   } else writeManifest(assembleManifest(buildManifestBody(proposal, reveals), signatures, suite), flags);
 }
@@ -100,11 +100,11 @@ async function proposalOf(
   const keys = documents.flatMap((each) => (each.kind === 'keys' ? [each.keys] : []));
   const [given, other] = proposals;
   if (given === undefined) return newProposal(keys, flags, bls, progress);
-  if (other !== undefined) usageError('more than one proposal is given');
+  if (other !== undefined) throwUsageError('more than one proposal is given');
   if (keys.length > 0)
-    usageError('a proposal holds the public keys: give it or the public-key files, not both');
+    throwUsageError('a proposal holds the public keys: give it or the public-key files, not both');
   for (const option of proposalOptions())
-    if (option.attributeName() in flags) usageError(`${option.long} is fixed in the proposal already`);
+    if (option.attributeName() in flags) throwUsageError(`${option.long} is fixed in the proposal already`);
   return proposeManifest(given, bls);
 }
 
@@ -114,12 +114,12 @@ async function newProposal(
   bls: Bls,
   progress: Progress,
 ): Promise<ManifestProposal> {
-  if (banks.length === 0) usageError('neither public-key files nor a proposal are given');
+  if (banks.length === 0) throwUsageError('neither public-key files nor a proposal are given');
   const schema = readTableSchema(flags.schema);
   const { oprf, ...terms } = proposedTerms(flags, { schema, banks, spell: asOption });
   const otherProfile = banksOfOtherProfile(terms.profile, banks);
   if (otherProfile) {
-    usageError(
+    throwUsageError(
       [
         `${otherProfile}: change --profile,`,
         `or let each of them move its public-key file away and run \`concordat keygen --keystore FILE --profile ${terms.profile}\``,

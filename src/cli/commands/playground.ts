@@ -4,7 +4,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import type { Command } from 'commander';
-import { inputError, systemReason, usageError } from '../../system/errors.js';
+import { systemReason, throwInputError, throwUsageError } from '../../system/errors.js';
 import { wholeNumber } from '../options.js';
 
 const HELP = `
@@ -35,7 +35,7 @@ export function define(command: Command): void {
  */
 export async function servePage(file: string, port: number): Promise<{ url: string; server: Server }> {
   const page = await readFile(file).catch((cause) =>
-    inputError(file, `${systemReason(cause)}; \`npm run build\` makes it`, {}, { cause }),
+    throwInputError(file, `${systemReason(cause)}; \`npm run build\` makes it`, {}, { cause }),
   );
   const server = createServer(({ method, url = '' }, response) => {
     if (method !== 'GET' && method !== 'HEAD') response.writeHead(405, { allow: 'GET, HEAD' }).end();
@@ -46,7 +46,7 @@ export async function servePage(file: string, port: number): Promise<{ url: stri
         .end(page);
   });
   await once(server.listen(port, '127.0.0.1'), 'listening').catch((cause) =>
-    usageError(`cannot listen on 127.0.0.1:${port}: ${systemReason(cause)}`, { cause }),
+    throwUsageError(`cannot listen on 127.0.0.1:${port}: ${systemReason(cause)}`, { cause }),
   );
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`, server };
 }

@@ -7,7 +7,7 @@ import { MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../../crypto/keys/keystore
 import { expectKeystore, findPin, PIN_VARIABLE, type UnlockOptions } from '../../host/keys/keystore.js';
 import { enrolInToken, openTokenKeystore, readTokenKeystore } from '../../host/pkcs11/token-keystore.js';
 import type { Fact } from '../../report/text/facts.js';
-import { asOutput, inputError, usageError } from '../../system/errors.js';
+import { asOutput, throwInputError, throwUsageError } from '../../system/errors.js';
 import { expectPermissions, readJson } from '../../system/input.js';
 import { jsonText } from '../../system/json-file.js';
 import {
@@ -69,9 +69,11 @@ export function define(command: Command): void {
 async function enrol(keystore: string, flags: EnrolFlags): Promise<void> {
   const { label, backup } = flags;
   const module = resolve(flags.module);
-  if (flags.kdfCost !== undefined && !flags.new) usageError('--kdf-cost requires --new');
-  if (resolve(backup) === resolve(keystore)) usageError('--backup must be another file than the keystore');
-  if (!existsSync(module)) inputError(flags.module, 'there is no such file. Give the library’s whole path');
+  if (flags.kdfCost !== undefined && !flags.new) throwUsageError('--kdf-cost requires --new');
+  if (resolve(backup) === resolve(keystore))
+    throwUsageError('--backup must be another file than the keystore');
+  if (!existsSync(module))
+    throwInputError(flags.module, 'there is no such file. Give the library’s whole path');
   expectPermissions(module, 'trusted');
   expectNew(backup);
   if (flags.new) asOutput(keystore, () => makeDirectory(dirname(keystore), SECRET_FOLDER));
@@ -107,13 +109,16 @@ async function enrol(keystore: string, flags: EnrolFlags): Promise<void> {
 function expectEncryptedKeystore(file: string): void {
   expectKeystore(file);
   if (readTokenKeystore(file))
-    inputError(file, 'its keys are in a token already. For another token, first copy the backup over it');
+    throwInputError(
+      file,
+      'its keys are in a token already. For another token, first copy the backup over it',
+    );
 }
 
 async function logIn(file: string, flags: JsonFlag & UnlockOptions): Promise<void> {
   const keystore =
     readTokenKeystore(file) ??
-    inputError(file, 'it is not a token keystore. Give the enrolled keystore, not its backup');
+    throwInputError(file, 'it is not a token keystore. Give the enrolled keystore, not its backup');
   const pin = await findPin(flags.pinFile, keystoreTerminal);
   const secrets = await openTokenKeystore(keystore, { pin, force: true });
   const identity = toHex(secrets.publicIdentity());

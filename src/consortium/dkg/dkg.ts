@@ -28,10 +28,10 @@ import {
   type DkgDealingFault,
   type DkgPlan,
   dkgDealingCodec,
-  dkgError,
   dkgEvidenceCodec,
   MAX_DEALING_LENGTH,
   planCodec,
+  throwDkgError,
 } from './messages.js';
 import {
   commitToPart,
@@ -120,7 +120,7 @@ export class Dkg {
     this.#offers = banks.map(
       (bank, i) =>
         readOffer(offers[i] ?? new Uint8Array(), bank, predecessor, identity) ??
-        dkgError(
+        throwDkgError(
           { code: 'OPRF_KEY_OFFER_INVALID', bank: bank.id },
           `${bank.id} has signed no one-time key for ${predecessor ? 'a successor of this manifest' : 'a first OPRF key'}`,
         ),
@@ -129,7 +129,7 @@ export class Dkg {
       (predecessor && oprfTermsFault(predecessor)) ??
       shareholdersFault(plan) ??
       keyVersionFault(predecessor ?? undefined, plan, version);
-    if (fault) dkgError({ code: 'OPRF_KEY_PLAN_INVALID' }, fault);
+    if (fault) throwDkgError({ code: 'OPRF_KEY_PLAN_INVALID' }, fault);
     const kept = predecessor?.oprf.version === version ? predecessor : null;
     this.#resharedFrom = kept;
     this.keepsKey = kept !== null;
@@ -137,7 +137,7 @@ export class Dkg {
       !kept || (this.#offers[i]!.hasShare && formerIndex(kept, bank) >= 0) ? [i] : [],
     );
     if (kept && !areEnoughDealers(kept, this.dealers.length))
-      dkgError(
+      throwDkgError(
         { code: 'OPRF_KEY_PLAN_INVALID' },
         `the OPRF key must be a new one: resharing takes ${oprfThreshold(kept.faults)} shares, and the banks have ${this.dealers.length}`,
       );
@@ -157,7 +157,7 @@ export class Dkg {
     const secret = this.#resharedFrom ? share && scalarOrNull(share) : keyPart(oneTime);
     // Without this check, a bank that loaded the wrong share file would sign evidence against itself.
     if (secret === null || !this.#isBoundTo(dealer, group.multiplyBase(secret)))
-      this.#notOwn(dealer, 'share');
+      this.#throwNotOwn(dealer, 'share');
     const polynomial = Array.from({ length: oprfThreshold(this.plan.faults) }, (_, power) =>
       power === 0 ? secret : deriveScalar(oneTime, 'coefficient', context, uint64(power)),
     );
@@ -192,7 +192,7 @@ export class Dkg {
     const all = this.dealers.map((dealer) => {
       const dealing = dealings[dealer] ?? new Uint8Array();
       const dealt = this.#readDealing(dealer, dealing);
-      if (typeof dealt === 'string') this.#accuse(dealer, dealing, dealt, null);
+      if (typeof dealt === 'string') this.#throwBadDealing(dealer, dealing, dealt, null);
       return { dealer, dealing, dealt };
     });
     const weights = kept
@@ -211,7 +211,7 @@ export class Dkg {
           const value = this.#decryptShare(dealer, dealt, bank, group.multiply(secret, dealt.ephemeral));
           if (value !== null) return value;
           const { images, proof } = proveDleq(group, this.#context(dealer), secret, [dealt.ephemeral]);
-          return this.#accuse(dealer, dealing, 'wrong-share', { bank, shared: images[1]!, proof });
+          return this.#throwBadDealing(dealer, dealing, 'wrong-share', { bank, shared: images[1]!, proof });
         });
         return encodeScalar(values.reduce((sum, value, i) => Scalars.create(sum + value * weights[i]!), 0n));
       },
@@ -274,7 +274,7 @@ export class Dkg {
       dealing.length > MAX_DEALING_LENGTH ||
       !this.identity.verify(identity, this.dealingDigest(dealer, body), dealing.subarray(-64))
     )
-      dkgError(
+      throwDkgError(
         { code: 'OPRF_KEY_DEALING_MISSING', bank: id },
         `there is no dealing that ${id} signed for these banks and one-time keys`,
       );
@@ -305,19 +305,19 @@ export class Dkg {
     const offer = this.#offers[bank];
     const secret = receiverSecret(oneTime, this.plan.predecessor);
     if (!offer || !equalBytes(offer.receiver, this.#group.multiplyBase(secret)))
-      this.#notOwn(bank, 'one-time key');
+      this.#throwNotOwn(bank, 'one-time key');
     return secret;
   }
 
-  #notOwn(index: number, what: string): never {
+  #throwNotOwn(index: number, what: string): never {
     const bank = this.plan.banks[index]?.id ?? `bank ${index}`;
-    dkgError(
+    throwDkgError(
       { code: 'OPRF_KEY_NOT_OWN', bank },
       `the ${what} that ${bank} has is not the one that the others expect`,
     );
   }
 
-  #accuse(
+  #throwBadDealing(
     dealer: number,
     dealing: Uint8Array,
     fault: DkgDealingFault,
@@ -325,10 +325,13 @@ export class Dkg {
   ): never {
     const bank = this.plan.banks[dealer]!.id;
     const evidence = encode(dkgEvidenceCodec, { plan: this.plan, dealer, dealing, complaint });
-    dkgError({ code: 'OPRF_KEY_DEALING_BAD', bank, fault, evidence }, `${bank} ${DEALING_FAULTS[fault]}`);
+    throwDkgError(
+      { code: 'OPRF_KEY_DEALING_BAD', bank, fault, evidence },
+      `${bank} ${DEALING_FAULTS[fault]}`,
+    );
   }
 }
 
 function refuseEvidence(reason: string): never {
-  dkgError({ code: 'OPRF_KEY_EVIDENCE_INVALID' }, `the evidence proves no fault: ${reason}`);
+  throwDkgError({ code: 'OPRF_KEY_EVIDENCE_INVALID' }, `the evidence proves no fault: ${reason}`);
 }

@@ -118,6 +118,6 @@ export type DkgError =
   | { readonly code: 'OPRF_KEY_EVIDENCE_INVALID' };
 
 /** Throws a {@link DkgError}. */
-export function dkgError(detail: DkgError, message: string): never {
+export function throwDkgError(detail: DkgError, message: string): never {
   throw new ConcordatError<DkgError>(detail, message);
 }

@@ -1,6 +1,6 @@
 /** Checks the option `reconcileFunction`, for dry runs and for real banks. */
 
-import { optionError } from '../../data/option-error.js';
+import { throwOptionError } from '../../data/option-error.js';
 import type { ReconcileFunction } from '../../data/resolve/reconcile-function.js';
 import {
   DEFAULT_TIME_LIMIT_MS,
@@ -14,10 +14,11 @@ import {
  * @throws `OPTION_INVALID` if the value is no reconcile function
  */
 export function termsOfFunction(given: ReconcileFunction): FunctionTerms {
-  if (typeof given?.run !== 'function') optionError('reconcileFunction', 'must be { name, version, run }');
+  if (typeof given?.run !== 'function')
+    throwOptionError('reconcileFunction', 'must be { name, version, run }');
   const { name, version, timeLimitMs = DEFAULT_TIME_LIMIT_MS } = given;
   const fault = functionTermsFault({ name, version, timeLimitMs });
-  return fault ? optionError('reconcileFunction', fault) : { name, version, timeLimitMs };
+  return fault ? throwOptionError('reconcileFunction', fault) : { name, version, timeLimitMs };
 }
 
 /**
@@ -33,6 +34,9 @@ export function findFunction(
   const wanted = functionLabel(terms);
   return (
     all[names.indexOf(wanted)] ??
-    optionError('reconcileFunction', `has ${names.join(', ') || 'none'}, but the manifest names ${wanted}`)
+    throwOptionError(
+      'reconcileFunction',
+      `has ${names.join(', ') || 'none'}, but the manifest names ${wanted}`,
+    )
   );
 }

@@ -51,7 +51,7 @@ export function readRoles(json: unknown, banks: Named): readonly Role[] {
   const result = v.safeParse(rolesShape, json);
   if (!result.success) {
     const [issue] = result.issues;
-    return malformed(`${v.getDotPath(issue) ?? 'roles'}: ${issue.message}`);
+    return throwMalformed(`${v.getDotPath(issue) ?? 'roles'}: ${issue.message}`);
   }
   const roles = result.output.map(({ kinds, compliance, ...role }) => ({
     ...role,
@@ -61,16 +61,16 @@ export function readRoles(json: unknown, banks: Named): readonly Role[] {
   }));
   const lists = roles.flatMap((role) => [role.banks, role.kinds ?? [], role.compliance]);
   for (const list of [roles.map((role) => role.name), ...lists])
-    if (new Set<unknown>(list).size < list.length) malformed('a name appears twice');
+    if (new Set<unknown>(list).size < list.length) throwMalformed('a name appears twice');
   return roles.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 function indexOf(banks: Named, id: string): number {
   const index = banks.findIndex((bank) => bank.id === id);
-  return index >= 0 ? index : malformed(`there is no bank ${id}`);
+  return index >= 0 ? index : throwMalformed(`there is no bank ${id}`);
 }
 
-function malformed(reason: string): never {
+function throwMalformed(reason: string): never {
   throw new ConcordatError<RolesError>(
     { code: 'ROLES_MALFORMED', reason },
     `the roles are invalid: ${reason}`,

@@ -2,7 +2,7 @@
 import { expectObject } from '../encoding/argument.js';
 import { areAscending, bitmapCodec } from '../encoding/bitmap.js';
 import { toHex } from '../encoding/bytes.js';
-import { type Codec, encodingError, fixed, u16 } from '../encoding/encoding.js';
+import { type Codec, fixed, throwEncodingError, u16 } from '../encoding/encoding.js';
 import { ConcordatError } from '../encoding/error.js';
 
 import { type Bls, type BlsError, ProvenKey } from './bls.js';
@@ -27,7 +27,7 @@ export const MAX_MEMBERS = 2 ** 16 - 1;
  */
 export function certificateCodec(members: number): Codec<Certificate> {
   if (!(Number.isInteger(members) && members >= 1 && members <= MAX_MEMBERS))
-    encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'members' });
+    throwEncodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'members' });
   const bitmap = bitmapCodec(members);
   const signature = fixed(96, 'signature');
   return {
@@ -40,7 +40,7 @@ export function certificateCodec(members: number): Codec<Certificate> {
     read: (reader) => {
       const { offset } = reader;
       if (u16.read(reader) !== members)
-        encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'members', offset });
+        throwEncodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'members', offset });
       return { signers: bitmap.read(reader), signature: signature.read(reader) };
     },
   };

@@ -14,7 +14,7 @@ export interface ArgumentError {
 }
 
 /** Throws the {@link ArgumentError} for a parameter. */
-export function wrongType(argument: string, expected: string): never {
+export function throwWrongType(argument: string, expected: string): never {
   throw new ConcordatError<ArgumentError>(
     { code: 'ARGUMENT_WRONG_TYPE', argument, expected },
     `"${argument}" is not ${expected}`,
@@ -34,9 +34,9 @@ export const isIterable = (value: unknown): value is Iterable<unknown> =>
  * @throws {@link ArgumentError}
  */
 export function expectObject<T>(value: T, argument: string, ...methods: (keyof T & string)[]): T {
-  if (!isObject(value)) return wrongType(argument, 'an object');
+  if (!isObject(value)) return throwWrongType(argument, 'an object');
   const missing = methods.find((method) => typeof value[method] !== 'function');
-  return missing === undefined ? value : wrongType(argument, `an object with the method ${missing}`);
+  return missing === undefined ? value : throwWrongType(argument, `an object with the method ${missing}`);
 }
 
 /**
@@ -45,8 +45,8 @@ export function expectObject<T>(value: T, argument: string, ...methods: (keyof T
  * @throws {@link ArgumentError}
  */
 export function expectList<T extends readonly unknown[]>(value: T, argument: string, max?: number): T {
-  if (!Array.isArray(value)) return wrongType(argument, 'a list');
-  if (max !== undefined && value.length > max) return wrongType(argument, `a list of at most ${max}`);
+  if (!Array.isArray(value)) return throwWrongType(argument, 'a list');
+  if (max !== undefined && value.length > max) return throwWrongType(argument, `a list of at most ${max}`);
   return value;
 }
 
@@ -55,4 +55,4 @@ export function expectList<T extends readonly unknown[]>(value: T, argument: str
  * @throws {@link ArgumentError}
  */
 export const expectFunction = <T>(value: T, argument: string): T =>
-  typeof value === 'function' ? value : wrongType(argument, 'a function');
+  typeof value === 'function' ? value : throwWrongType(argument, 'a function');

@@ -1,4 +1,4 @@
-import { type Codec, encodingError, fixed } from './encoding.js';
+import { type Codec, fixed, throwEncodingError } from './encoding.js';
 
 /** Returns the length in bytes of a bitmap for `size` members. */
 export const bitmapLength = (size: number): number => Math.ceil(size / 8);
@@ -49,16 +49,16 @@ export function bitmapCodec(size: number, max = size): Codec<number[]> {
   const raw = fixed(bitmapLength(size), 'bitmap');
   return {
     write: (writer, members) => {
-      if (!areAscending(members, size)) encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'bitmap' });
+      if (!areAscending(members, size)) throwEncodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'bitmap' });
       raw.write(writer, toBitmap(members, size));
     },
     read: (reader) => {
       const offset = reader.offset;
       const bitmap = raw.read(reader);
       if (size % 8 !== 0 && bitmap[bitmap.length - 1]! >> (size % 8) !== 0)
-        encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'bitmap', offset });
+        throwEncodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'bitmap', offset });
       const got = bitmap.reduce((count, byte) => count + countBits(byte), 0);
-      if (got > max) encodingError({ code: 'ENCODING_TOO_LARGE', what: 'bitmap', limit: max, got });
+      if (got > max) throwEncodingError({ code: 'ENCODING_TOO_LARGE', what: 'bitmap', limit: max, got });
       return fromBitmap(bitmap, size);
     },
   };

@@ -4,7 +4,7 @@
 import type { EdwardsPoint } from '@noble/curves/abstract/edwards.js';
 import { babyjubjub } from '@noble/curves/misc.js';
 import { bytesToNumberBE } from '@noble/curves/utils.js';
-import { wrongType } from '../encoding/argument.js';
+import { throwWrongType } from '../encoding/argument.js';
 import { concatBytes, isBytes, uint64, utf8 } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
@@ -36,7 +36,7 @@ export const POINT_LENGTH = 32;
  * §5.1.2. This differs from circomlib's `packPoint`, which sets that bit if x > p/2.
  */
 export const encodePoint = (point: GroupPoint): Uint8Array =>
-  isPoint(point) ? point.toBytes() : wrongType('point', 'a point of Baby Jubjub');
+  isPoint(point) ? point.toBytes() : throwWrongType('point', 'a point of Baby Jubjub');
 
 /** Whether `value` is a point object of this curve. Accepts any value. */
 export const isPoint = (value: unknown): value is GroupPoint => value instanceof Point;
@@ -75,7 +75,7 @@ export function decodePoint(bytes: Uint8Array): GroupPoint {
  */
 export function hashToGroup(label: string): GroupPoint {
   // UTF-8 encoding would replace a lone surrogate, so different labels would give the same point.
-  if (typeof label !== 'string' || !label.isWellFormed()) return wrongType('label', 'well-formed text');
+  if (typeof label !== 'string' || !label.isWellFormed()) return throwWrongType('label', 'well-formed text');
   const tag = utf8(label);
   for (let counter = 0; ; counter++) {
     const half = (index: number) => hash('generator', tag, uint64(counter), Uint8Array.of(index));

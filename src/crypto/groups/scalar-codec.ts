@@ -1,7 +1,7 @@
 // The range and the encoding of scalars of Baby Jubjub. Decoding them needs no curve arithmetic.
 
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
-import { type Codec, encodingError } from '../encoding/encoding.js';
+import { type Codec, throwEncodingError } from '../encoding/encoding.js';
 
 /** The order of the prime-order subgroup, EIP-2494's `l`, a prime of 251 bits. Scalars are the integers from 0 below it. */
 export const ORDER: bigint = 2736030358979909402780800718157159386076813972158567259200215660948447373041n;
@@ -22,13 +22,13 @@ export const SCALAR_LENGTH = 32;
  */
 export const scalar: Codec<bigint> = {
   write: (writer, value) => {
-    if (!isScalar(value)) encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'scalar' });
+    if (!isScalar(value)) throwEncodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'scalar' });
     writer.bytes(numberToBytesBE(value, SCALAR_LENGTH));
   },
   read: (reader) => {
     const { offset } = reader;
     const value = bytesToNumberBE(reader.bytes(SCALAR_LENGTH, 'scalar'));
-    if (!isScalar(value)) encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'scalar', offset });
+    if (!isScalar(value)) throwEncodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'scalar', offset });
     return value;
   },
 };

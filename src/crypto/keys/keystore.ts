@@ -382,12 +382,12 @@ export function passwordLength(password: string): number {
  * is then the same on every keyboard layout and system.
  */
 function passwordBytes(password: string): Uint8Array {
-  const invalid = (reason: string): never =>
+  const throwInvalid = (reason: string): never =>
     refuse({ code: 'KEYSTORE_PASSWORD_INVALID', reason }, `the password ${reason}`);
   // UTF-8 encoding would replace a lone surrogate, so different passwords would open the same keystore.
-  if (typeof password !== 'string' || !password.isWellFormed()) return invalid('is not well-formed');
+  if (typeof password !== 'string' || !password.isWellFormed()) return throwInvalid('is not well-formed');
   const bytes = utf8(withoutControls(password.normalize('NFKD')));
-  return bytes.length === 0 ? invalid('is empty') : bytes;
+  return bytes.length === 0 ? throwInvalid('is empty') : bytes;
 }
 
 const requestOf = (password: Uint8Array, kdf: Kdf): KeyDerivationRequest => {

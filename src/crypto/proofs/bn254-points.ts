@@ -3,7 +3,7 @@ import type { WeierstrassPoint } from '@noble/curves/abstract/weierstrass.js';
 import { bn254 } from '@noble/curves/bn254.js';
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
 import { joinBytes } from '../encoding/bytes.js';
-import { type ProofError, proofError } from './error.js';
+import { type ProofError, throwProofError } from './error.js';
 
 // bn254 has no standard point encoding. Ours is x big-endian, in G2 with the imaginary part first as in
 // EIP-197, and `sgn0` of y (RFC 9380 §4.1) in the highest bit. Infinity cannot be encoded.
@@ -17,7 +17,7 @@ const { Fp, Fp2 } = bn254.fields;
 const SIGN = 1n << 255n;
 
 const refuse = (what: string, reason: Extract<ProofError, { what: string }>['reason']): never =>
-  proofError({ code: 'PROOF_POINT_INVALID', what, reason });
+  throwProofError({ code: 'PROOF_POINT_INVALID', what, reason });
 const signOf = ({ c0, c1 }: Pair): bigint => (c0 === 0n ? c1 : c0) & 1n;
 const coordinate = (x: bigint, what: string): bigint =>
   x >= 0n && x < Fp.ORDER ? x : refuse(what, 'not canonical');

@@ -4,7 +4,7 @@ import { expectList, expectObject } from '../encoding/argument.js';
 import { equalBytes, isBytes } from '../encoding/bytes.js';
 import { decodePoint, encodePoint, type GroupPoint, linearCombination, ORDER } from '../groups/babyjubjub.js';
 import { pedersen } from '../sharing/basis.js';
-import { proofError } from './error.js';
+import { throwProofError } from './error.js';
 import type { VerificationKey } from './groth16.js';
 import { CHUNK_ROWS, isListOf, isValue, MIN_VALUE } from './limits.js';
 import { FIELD, isElement, poseidon } from './poseidon.js';
@@ -89,7 +89,7 @@ const isColumn = (column: ColumnRules): boolean =>
  */
 export function expectColumns(columns: readonly ColumnRules[], max: number): void {
   const column = expectList(columns, 'columns', max).findIndex((each) => !isColumn(each));
-  if (column >= 0) proofError({ code: 'PROOF_BOUNDS_INVALID', column });
+  if (column >= 0) throwProofError({ code: 'PROOF_BOUNDS_INVALID', column });
 }
 
 /** Whether a column's rules allow this value. Null stands for a missing value. */
@@ -165,5 +165,5 @@ export function satisfies(witness: ChunkWitness): boolean {
  */
 export function expectWitnesses(witnesses: readonly ChunkWitness[]): void {
   const chunk = expectList(witnesses, 'witnesses').findIndex((witness) => !satisfies(witness));
-  if (chunk >= 0) proofError({ code: 'PROOF_WITNESS_FALSE', chunk });
+  if (chunk >= 0) throwProofError({ code: 'PROOF_WITNESS_FALSE', chunk });
 }

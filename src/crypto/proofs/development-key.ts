@@ -1,6 +1,6 @@
 import { bn254 } from '@noble/curves/bn254.js';
 import { bytesToNumberBE } from '@noble/curves/utils.js';
-import { wrongType } from '../encoding/argument.js';
+import { throwWrongType } from '../encoding/argument.js';
 import { equalBytes, expectAnyBytes, joinBytes, utf8 } from '../encoding/bytes.js';
 import { hash } from '../hashes/hash.js';
 import { encodeG1, encodeG2 } from './bn254-points.js';
@@ -60,7 +60,8 @@ export function isDevelopmentKey(encoded: Uint8Array): boolean {
  * compute (α, β, −Σ signal·IC / δ) with one multiplication, and is deterministic.
  */
 export function trapdoorProof(signals: readonly bigint[]): Uint8Array {
-  if (!isListOf(signals, CHUNK_SIGNALS, isElement)) wrongType('signals', 'the public signals of a chunk');
+  if (!isListOf(signals, CHUNK_SIGNALS, isElement))
+    throwWrongType('signals', 'the public signals of a chunk');
   const { Fr } = bn254.fields;
   const sum = signals.reduce((total, x, i) => total + x * DEVELOPMENT_INPUTS[i + 1]!, DEVELOPMENT_INPUTS[0]!);
   return joinBytes([

@@ -20,6 +20,6 @@ export type ProofError =
   | { readonly code: 'PROOF_WITNESS_FALSE'; readonly chunk: number };
 
 /** Throws a {@link ProofError}. */
-export function proofError(detail: ProofError): never {
+export function throwProofError(detail: ProofError): never {
   throw new ConcordatError<ProofError>(detail, messageOf(detail));
 }

@@ -6,7 +6,7 @@ import { copyBytes, expectAnyBytes, expectBytes, isBytes, joinBytes, uint64 } fr
 import { unlessRefused } from '../encoding/error.js';
 import { hash, keyedHash } from '../hashes/hash.js';
 import { decodeG1, decodeG2, type G1, type G2 } from './bn254-points.js';
-import { proofError } from './error.js';
+import { throwProofError } from './error.js';
 import { isListOf } from './limits.js';
 import { FIELD, isElement } from './poseidon.js';
 
@@ -79,7 +79,7 @@ export class VerificationKey {
     const delta = decodeG2(bytes, 160, 'delta');
     // Reject a setup that skipped its second phase, under which (α, β, ∓Σ signal·IC) would prove anything.
     if (gamma.equals(delta) || gamma.equals(delta.negate()))
-      proofError({ code: 'PROOF_KEY_INVALID', reason: 'gamma equals delta' });
+      throwProofError({ code: 'PROOF_KEY_INVALID', reason: 'gamma equals delta' });
     this.#lines = [beta, gamma, delta].map(linesOf);
     for (let at = KEY_HEAD; at < bytes.length; at += 32) this.#inputs.push(decodeG1(bytes, at, 'IC'));
   }
@@ -92,7 +92,7 @@ export class VerificationKey {
   static decode(bytes: Uint8Array): VerificationKey {
     const { length } = expectAnyBytes(bytes, 'key');
     if (length <= KEY_HEAD || length > MAX_KEY_LENGTH || length % 32 !== 0)
-      proofError({ code: 'PROOF_KEY_INVALID', reason: 'wrong length' });
+      throwProofError({ code: 'PROOF_KEY_INVALID', reason: 'wrong length' });
     return new VerificationKey(copyBytes(bytes));
   }
 

@@ -1,6 +1,6 @@
 // The sizes and ranges of the statistics circuit. Checking a manifest needs them, and none of the circuit's arithmetic.
 
-import { wrongType } from '../encoding/argument.js';
+import { throwWrongType } from '../encoding/argument.js';
 
 /** The maximum number of rows in one Groth16 proof. */
 export const CHUNK_ROWS = 32;
@@ -35,4 +35,4 @@ export const pairsOf = (columns: number): number => Math.ceil(columns / 2);
 export const chunkCount = (rows: number, columns: number): number =>
   [rows, columns].every((count) => Number.isSafeInteger(count) && count >= 0)
     ? Math.ceil(rows / CHUNK_ROWS) * pairsOf(columns)
-    : wrongType('rows and columns', 'counts');
+    : throwWrongType('rows and columns', 'counts');

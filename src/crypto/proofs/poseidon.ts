@@ -1,6 +1,6 @@
 import { grainGenConstants, poseidon as permutationOf } from '@noble/curves/abstract/poseidon.js';
 import { bn254_Fr } from '@noble/curves/bn254.js';
-import { proofError } from './error.js';
+import { throwProofError } from './error.js';
 
 /** The order r of the groups of bn254, a 254-bit prime. Circuits compute modulo r. */
 export const FIELD: bigint = bn254_Fr.ORDER;
@@ -25,7 +25,7 @@ let permute: ((state: bigint[]) => bigint[]) | undefined;
  */
 export function poseidon(left: bigint, right: bigint): bigint {
   if (!isElement(left) || !isElement(right))
-    proofError({ code: 'PROOF_NOT_IN_FIELD', argument: isElement(left) ? 'right' : 'left' });
+    throwProofError({ code: 'PROOF_NOT_IN_FIELD', argument: isElement(left) ? 'right' : 'left' });
   permute ??= permutationOf({ ...SHAPE, ...poseidonConstants() });
   return permute([0n, left, right])[0]!;
 }

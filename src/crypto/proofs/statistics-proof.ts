@@ -3,7 +3,7 @@
 // (chunk.ts, groth16.ts), and a Schnorr proof links the chunks' commitments to the bank's
 // (equal-openings.ts). circuits/README.md has the exact relation.
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
-import { expectList, expectObject, wrongType } from '../encoding/argument.js';
+import { expectList, expectObject, throwWrongType } from '../encoding/argument.js';
 import { expectBytes, isBytes, joinBytes, uint64 } from '../encoding/bytes.js';
 import { bytes, type Codec, fixed, list, struct } from '../encoding/encoding.js';
 import { unlessRefused } from '../encoding/error.js';
@@ -30,7 +30,7 @@ import {
   publicSignals,
 } from './chunk.js';
 import { proveEqualOpenings, scalarAt, verifyEqualOpenings } from './equal-openings.js';
-import { proofError } from './error.js';
+import { throwProofError } from './error.js';
 import { type Claim, PROOF_LENGTH } from './groth16.js';
 import { CHUNK_ROWS, chunkCount, isListOf, isValue, pairsOf } from './limits.js';
 import { isElement } from './poseidon.js';
@@ -120,7 +120,7 @@ const inPair = ({ salt, values }: ProofRow, pair: number): ChunkRow => ({
 export function rowCommitment(row: ProofRow): Uint8Array {
   expectBytes(expectObject(row, 'row').salt, 32, 'salt');
   const column = expectList(row.values, 'values', MAX_COLUMNS).findIndex((x) => x !== null && !isValue(x));
-  if (column >= 0) proofError({ code: 'PROOF_VALUE_REFUSED', row: 0, column });
+  if (column >= 0) throwProofError({ code: 'PROOF_VALUE_REFUSED', row: 0, column });
   return joinBytes(
     upTo(pairsOf(row.values.length)).map((pair) => numberToBytesBE(hashRow(inPair(row, pair)), 32)),
   );
@@ -187,11 +187,11 @@ export function prepareStatistics(
 ): PreparedProof {
   expectSubject(subject);
   const { columns } = subject;
-  if (!isScalar(blinding)) wrongType('blinding', 'a scalar');
+  if (!isScalar(blinding)) throwWrongType('blinding', 'a scalar');
   const hashes = Array.from(expectList(rows, 'rows'), (each, row) => {
     const values = expectList(expectObject(each, 'row').values, 'values', columns.length);
     const column = columns.findIndex((rules, c) => !admits(rules, values[c]!));
-    return column < 0 ? rowCommitment(each) : proofError({ code: 'PROOF_VALUE_REFUSED', row, column });
+    return column < 0 ? rowCommitment(each) : throwProofError({ code: 'PROOF_VALUE_REFUSED', row, column });
   });
   const context = contextOf(subject, hashes);
   const seed = keyedHash('proof-nonce', expectBytes(secret, 32, 'secret'), context);
@@ -267,7 +267,7 @@ export function linksTo(
 ): boolean {
   expectSubject(subject);
   const { length } = subject.columns;
-  if (!isListOf(common, 3 * length, isScalar)) wrongType('common', 'three scalars for each column');
+  if (!isListOf(common, 3 * length, isScalar)) throwWrongType('common', 'three scalars for each column');
   if (!isWellFormed(subject, committed) || !isListOf(committed.link, linkLength(length), isScalar))
     return false;
   const points = unlessRefused(() => [

@@ -1,5 +1,5 @@
 import { nobleBls } from '../bls/noble.js';
-import { wrongType } from '../encoding/argument.js';
+import { throwWrongType } from '../encoding/argument.js';
 import { eraseBytes, expectBytes } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 import { createBankKeystore, openBankKeystore } from '../keys/bank-keystore.js';
@@ -124,7 +124,7 @@ export function openKeystore(
 }
 
 function parseKeystore(text: string): unknown {
-  if (typeof text !== 'string') return wrongType('keystore', 'the text of a keystore file');
+  if (typeof text !== 'string') return throwWrongType('keystore', 'the text of a keystore file');
   try {
     return JSON.parse(text);
   } catch {

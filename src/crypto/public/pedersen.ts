@@ -1,4 +1,4 @@
-import { expectObject, wrongType } from '../encoding/argument.js';
+import { expectObject, throwWrongType } from '../encoding/argument.js';
 import { eraseBytes } from '../encoding/bytes.js';
 import { decode, encode } from '../encoding/encoding.js';
 import { ConcordatError, unlessRefused } from '../encoding/error.js';
@@ -27,7 +27,7 @@ const reduce = (value: bigint): bigint => ((value % ORDER) + ORDER) % ORDER;
 
 /** Without a range, the amounts a and a + ORDER would open the same commitment. */
 function expectAmount(amount: bigint, argument: string): bigint {
-  if (typeof amount !== 'bigint') return wrongType(argument, 'a bigint');
+  if (typeof amount !== 'bigint') return throwWrongType(argument, 'a bigint');
   if (amount >= -MAX_AMOUNT && amount <= MAX_AMOUNT) return amount;
   throw new ConcordatError(
     { code: 'PEDERSEN_AMOUNT_OUT_OF_RANGE', argument },
@@ -38,7 +38,10 @@ function expectAmount(amount: bigint, argument: string): bigint {
 function readOpening(opening: Opening, argument: string): { amount: bigint; blinding: bigint } {
   const amount = expectAmount(expectObject(opening, argument).amount, `${argument}.amount`);
   const blinding = unlessRefused(() => decode(scalar, opening.blinding));
-  return { amount, blinding: blinding ?? wrongType(`${argument}.blinding`, 'the blinding of a commitment') };
+  return {
+    amount,
+    blinding: blinding ?? throwWrongType(`${argument}.blinding`, 'the blinding of a commitment'),
+  };
 }
 
 const openingOf = (amount: bigint, blinding: bigint): Opening => ({

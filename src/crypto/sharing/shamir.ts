@@ -21,7 +21,7 @@ export type ShamirError =
   /** Two shares have the same x. */
   | { readonly code: 'SHAMIR_X_TWICE'; readonly x: number };
 
-function shamirError(detail: ShamirError): never {
+function throwShamirError(detail: ShamirError): never {
   throw new ConcordatError<ShamirError>(detail, messageOf(detail));
 }
 
@@ -65,7 +65,7 @@ export const isCoordinate = (x: unknown): x is number =>
 export function expectThreshold(threshold: number, shares: number): void {
   const fits = Number.isSafeInteger(threshold) && Number.isSafeInteger(shares);
   if (!fits || threshold < 1 || threshold > shares || shares > MAX_SHARES)
-    shamirError({ code: 'SHAMIR_BAD_THRESHOLD', threshold, shares, limit: MAX_SHARES });
+    throwShamirError({ code: 'SHAMIR_BAD_THRESHOLD', threshold, shares, limit: MAX_SHARES });
 }
 
 /**
@@ -74,7 +74,7 @@ export function expectThreshold(threshold: number, shares: number): void {
  * @throws {@link ShamirError} `SHAMIR_SECRET_OUT_OF_RANGE`, or `BytesError` `BYTES_WRONG_LENGTH`.
  */
 export function polynomialOf(secret: bigint, threshold: number, randomness: Uint8Array): bigint[] {
-  if (!isScalar(secret)) shamirError({ code: 'SHAMIR_SECRET_OUT_OF_RANGE' });
+  if (!isScalar(secret)) throwShamirError({ code: 'SHAMIR_SECRET_OUT_OF_RANGE' });
   const wide = expectBytes(randomness, (threshold - 1) * WIDE_LENGTH, 'coefficients');
   const coefficient = (i: number) => scalarFromBytes(wide.subarray(i * WIDE_LENGTH, (i + 1) * WIDE_LENGTH));
   return [secret, ...Array.from({ length: threshold - 1 }, (_, i) => coefficient(i))];
@@ -107,7 +107,7 @@ export function split(secret: bigint, options: SharingOptions): Share[] {
  */
 function expectCount(got: number, threshold: number): void {
   if (got !== threshold || got < 1 || got > MAX_SHARES)
-    shamirError({ code: 'SHAMIR_WRONG_COUNT', expected: threshold, got });
+    throwShamirError({ code: 'SHAMIR_WRONG_COUNT', expected: threshold, got });
 }
 
 /**
@@ -118,8 +118,8 @@ export function weightsAt(xs: readonly number[], threshold: number): bigint[] {
   expectCount(xs.length, threshold);
   const seen = new Set<number>();
   for (const [which, x] of xs.entries()) {
-    if (!isCoordinate(x)) shamirError({ code: 'SHAMIR_X_OUT_OF_RANGE', which });
-    if (seen.has(x)) shamirError({ code: 'SHAMIR_X_TWICE', x });
+    if (!isCoordinate(x)) throwShamirError({ code: 'SHAMIR_X_OUT_OF_RANGE', which });
+    if (seen.has(x)) throwShamirError({ code: 'SHAMIR_X_TWICE', x });
     seen.add(x);
   }
   return new Interpolation(xs).weightsAt(0);

@@ -1,6 +1,6 @@
 // Verifiable secret sharing (VSS) of vectors on Baby Jubjub, after Pedersen (1991), over a given basis of
 // generators. It builds on shamir.ts and pedersen.ts in this folder.
-import { expectList, expectObject, wrongType } from '../encoding/argument.js';
+import { expectList, expectObject, throwWrongType } from '../encoding/argument.js';
 import { expectBytes } from '../encoding/bytes.js';
 import { ConcordatError, messageOf } from '../encoding/error.js';
 import {
@@ -42,7 +42,7 @@ export type SharingError =
       readonly reason: 'nothing to add' | 'different places' | 'different thresholds' | 'different bases';
     };
 
-function sharingError(detail: SharingError, options?: ErrorOptions): never {
+function throwSharingError(detail: SharingError, options?: ErrorOptions): never {
   throw new ConcordatError<SharingError>(detail, messageOf(detail), options);
 }
 
@@ -83,7 +83,7 @@ export function deal(basis: Basis, secrets: readonly bigint[], options: SharingO
 
   expectThreshold(threshold, shares);
   if (expectList(secrets, 'secrets').length !== basis.length)
-    sharingError({ code: 'SHARING_WRONG_WIDTH', expected: basis.length, got: secrets.length });
+    throwSharingError({ code: 'SHARING_WRONG_WIDTH', expected: basis.length, got: secrets.length });
   const each = (threshold - 1) * WIDE_LENGTH;
   const wide = expectBytes(options.coefficients, each * basis.length, 'coefficients');
   const polynomials = secrets.map((secret, i) =>
@@ -95,7 +95,7 @@ export function deal(basis: Basis, secrets: readonly bigint[], options: SharingO
       polynomials.map((polynomial) => polynomial[j]!),
     ),
   );
-  if (points.at(-1)!.is0()) sharingError({ code: 'SHARING_DEGREE_TOO_LOW' });
+  if (points.at(-1)!.is0()) throwSharingError({ code: 'SHARING_DEGREE_TOO_LOW' });
   return {
     commitments: points.map(encodePoint),
     shares: Array.from({ length: shares }, (_, i) => ({
@@ -163,16 +163,16 @@ export class SharingCommitments {
   static decode(basis: Basis, threshold: number, encoded: readonly Uint8Array[]): SharingCommitments {
     const got = Array.isArray(encoded) ? encoded.length : 0;
     if (got !== threshold || got === 0)
-      sharingError({ code: 'SHARING_WRONG_DEGREE', expected: threshold, got });
+      throwSharingError({ code: 'SHARING_WRONG_DEGREE', expected: threshold, got });
     // `Array.from`, because `map` skips the holes of a sparse array.
     const points = Array.from(encoded, (bytes, which) => {
       try {
         return decodePoint(bytes);
       } catch (cause) {
-        return sharingError({ code: 'SHARING_POINT_INVALID', which }, { cause });
+        return throwSharingError({ code: 'SHARING_POINT_INVALID', which }, { cause });
       }
     });
-    if (points.at(-1)!.is0()) sharingError({ code: 'SHARING_DEGREE_TOO_LOW' });
+    if (points.at(-1)!.is0()) throwSharingError({ code: 'SHARING_DEGREE_TOO_LOW' });
     return new SharingCommitments(basis, points);
   }
 
@@ -184,12 +184,12 @@ export class SharingCommitments {
    */
   static sum(sharings: readonly SharingCommitments[]): SharingCommitments {
     const [first, ...rest] = sharings;
-    if (!first) return sharingError({ code: 'SHARING_NOT_SUMMABLE', reason: 'nothing to add' });
+    if (!first) return throwSharingError({ code: 'SHARING_NOT_SUMMABLE', reason: 'nothing to add' });
     for (const { basis, threshold } of rest) {
       if (threshold !== first.threshold)
-        sharingError({ code: 'SHARING_NOT_SUMMABLE', reason: 'different thresholds' });
+        throwSharingError({ code: 'SHARING_NOT_SUMMABLE', reason: 'different thresholds' });
       if (basis.length !== first.basis.length || basis.some((g, i) => !g.equals(first.basis[i]!)))
-        sharingError({ code: 'SHARING_NOT_SUMMABLE', reason: 'different bases' });
+        throwSharingError({ code: 'SHARING_NOT_SUMMABLE', reason: 'different bases' });
     }
     const points = first.#points.map((point, j) =>
       rest.reduce((sum, other) => sum.add(other.#points[j]!), point),
@@ -299,13 +299,13 @@ const isVector = (scalars: unknown): scalars is readonly bigint[] =>
 export function addShares(shares: readonly VectorShare[]): VectorShare {
   expectList(shares, 'shares', MAX_SHARES);
   if (shares.findIndex((share) => !isCoordinate(share?.x) || !isVector(share.ys)) >= 0)
-    return wrongType('shares', 'a list of shares');
+    return throwWrongType('shares', 'a list of shares');
   const [first, ...rest] = shares;
-  if (!first) return sharingError({ code: 'SHARING_NOT_SUMMABLE', reason: 'nothing to add' });
+  if (!first) return throwSharingError({ code: 'SHARING_NOT_SUMMABLE', reason: 'nothing to add' });
   for (const { x, ys } of rest) {
-    if (x !== first.x) sharingError({ code: 'SHARING_NOT_SUMMABLE', reason: 'different places' });
+    if (x !== first.x) throwSharingError({ code: 'SHARING_NOT_SUMMABLE', reason: 'different places' });
     if (ys.length !== first.ys.length)
-      sharingError({ code: 'SHARING_NOT_SUMMABLE', reason: 'different bases' });
+      throwSharingError({ code: 'SHARING_NOT_SUMMABLE', reason: 'different bases' });
   }
   return { x: first.x, ys: first.ys.map((y, i) => rest.reduce((sum, { ys }) => addScalars(sum, ys[i]!), y)) };
 }

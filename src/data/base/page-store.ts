@@ -20,7 +20,7 @@ export interface PageStore {
   /** Runs `write`, whose changes are durable when it returns, and are all undone if it throws. All writes are in one. */
   transaction<T>(write: () => T): T;
   /** Throws, because the caller has found that something which it stored is missing or unreadable. */
-  reportDamage(): never;
+  throwDamaged(): never;
 }
 
 /** A {@link PageStore} in memory. */
@@ -70,7 +70,7 @@ export class MemoryPageStore implements PageStore {
     }
   }
 
-  reportDamage(): never {
+  throwDamaged(): never {
     throw new Error('The store of bases is damaged.');
   }
 

@@ -1,4 +1,4 @@
-import { buildSchema, expectSchemaTexts, type Schema, schemaError } from './schema.js';
+import { buildSchema, expectSchemaTexts, type Schema, throwSchemaError } from './schema.js';
 
 /**
  * Divides a table's schema into k partitions, whose epochs can run in parallel. Every possible key belongs to
@@ -13,7 +13,7 @@ import { buildSchema, expectSchemaTexts, type Schema, schemaError } from './sche
  */
 export function partition<S extends Schema>(schema: S, k: number, bounds: readonly string[] = []): S[] {
   if (schema.partition)
-    schemaError('partition', 'a partition cannot be divided again: divide the whole table');
+    throwSchemaError('partition', 'a partition cannot be divided again: divide the whole table');
   const first = buildSchema({ ...schema, partition: { index: 0, count: k, bounds } });
   expectSchemaTexts(first);
   return allPartitions(first) as S[];

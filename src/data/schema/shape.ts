@@ -3,7 +3,7 @@
 import * as v from 'valibot';
 import { formatJsonPath } from '../../crypto/encoding/error.js';
 import { isPlainObject } from './normalise-json.js';
-import { schemaError } from './schema.js';
+import { throwSchemaError } from './schema.js';
 
 /**
  * Returns the object at the path `root` of a schema, with its defaults filled in.
@@ -15,12 +15,12 @@ export function parseShape<S extends v.GenericSchema>(
   input: unknown,
   root: readonly string[],
 ): v.InferOutput<S> {
-  if (!isPlainObject(input)) schemaError(formatJsonPath(root), 'is not an object');
+  if (!isPlainObject(input)) throwSchemaError(formatJsonPath(root), 'is not an object');
   const result = v.safeParse(shape, input, { abortEarly: true });
   if (result.success) return result.output;
   const first = result.issues[0];
   const keys = first.path?.map(({ key }) => key) ?? [];
-  return schemaError(formatJsonPath([...root, ...keys]), describeIssue(first));
+  return throwSchemaError(formatJsonPath([...root, ...keys]), describeIssue(first));
 }
 
 /** Rephrases a valibot type error in plain words. Custom messages are returned unchanged. */

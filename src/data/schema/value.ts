@@ -39,7 +39,7 @@ export type ValueError = {
 };
 
 /** Throws a typed {@link ValueError}. */
-export function valueError(field: string, reason: string): never {
+export function throwValueError(field: string, reason: string): never {
   throw new ConcordatError<ValueError>({ code: 'VALUE_INVALID', field, reason }, `"${field}" ${reason}`);
 }
 
@@ -60,7 +60,7 @@ export const quoteText = (text: string): string =>
  */
 export function checkValue(field: Field, value: Value): void {
   if (value === null) {
-    if (!field.optional) valueError(field.name, 'is absent and not optional');
+    if (!field.optional) throwValueError(field.name, 'is absent and not optional');
     return;
   }
   switch (field.type) {
@@ -68,9 +68,9 @@ export function checkValue(field: Field, value: Value): void {
     case 'decimal':
       checkRange(field.name, value, MIN_INTEGER, MAX_INTEGER);
       if (field.min !== undefined && (value as bigint) < field.min)
-        valueError(field.name, `is below its min, ${formatValue(field, field.min)}`);
+        throwValueError(field.name, `is below its min, ${formatValue(field, field.min)}`);
       if (field.max !== undefined && (value as bigint) > field.max)
-        valueError(field.name, `is above its max, ${formatValue(field, field.max)}`);
+        throwValueError(field.name, `is above its max, ${formatValue(field, field.max)}`);
       break;
     case 'date':
       checkRange(field.name, value, MIN_DAY, MAX_DAY);
@@ -79,11 +79,11 @@ export function checkValue(field: Field, value: Value): void {
       checkRange(field.name, value, MIN_TIME, MAX_TIME);
       break;
     case 'boolean':
-      if (typeof value !== 'boolean') valueError(field.name, 'is not a boolean');
+      if (typeof value !== 'boolean') throwValueError(field.name, 'is not a boolean');
       break;
     case 'enum':
       if (typeof value !== 'string' || !field.values.includes(value))
-        valueError(field.name, `is none of ${field.values.map(quoteText).join(', ')}`);
+        throwValueError(field.name, `is none of ${field.values.map(quoteText).join(', ')}`);
       break;
     case 'string':
       checkText(field.name, value, field.maxLength);
@@ -91,17 +91,17 @@ export function checkValue(field: Field, value: Value): void {
 }
 
 function checkRange(name: string, value: Value, low: bigint, high: bigint): void {
-  if (typeof value !== 'bigint') valueError(name, 'is not a bigint');
-  else if (value < low || value > high) valueError(name, 'is out of range');
+  if (typeof value !== 'bigint') throwValueError(name, 'is not a bigint');
+  else if (value < low || value > high) throwValueError(name, 'is out of range');
 }
 
 function checkText(name: string, value: Value, maxLength: number): void {
-  if (typeof value !== 'string') valueError(name, 'is not a string');
-  if (value === '') valueError(name, 'is empty');
-  if (!value.isWellFormed()) valueError(name, 'has a lone surrogate');
+  if (typeof value !== 'string') throwValueError(name, 'is not a string');
+  if (value === '') throwValueError(name, 'is empty');
+  if (!value.isWellFormed()) throwValueError(name, 'has a lone surrogate');
   // A UTF-16 unit takes at most three bytes, so short texts need no exact count.
   if (3 * value.length > maxLength && utf8Length(value) > maxLength)
-    valueError(name, `is longer than ${maxLength} bytes`);
+    throwValueError(name, `is longer than ${maxLength} bytes`);
 }
 
 /**
@@ -146,11 +146,11 @@ export function formatDecimal(value: bigint, scale: number): string {
  */
 export function parseValue(field: Field, text: string, requiresNfc = true): Value {
   const trimmed = field.type === 'string' ? text : text.trim();
-  if (trimmed === '') return field.optional ? null : valueError(field.name, 'is empty');
+  if (trimmed === '') return field.optional ? null : throwValueError(field.name, 'is empty');
   const value = readKind(field, trimmed);
   checkValue(field, value);
   if (requiresNfc && field.type === 'string' && !isNfc(value))
-    valueError(field.name, 'is not in Unicode form C');
+    throwValueError(field.name, 'is not in Unicode form C');
   return value;
 }
 
@@ -175,7 +175,7 @@ const timestampProblem = (text: string): string =>
  */
 export const readTimestamp = (field: Field, text: string, form?: TimestampForm): bigint | null =>
   parseTimestamp(text, form, () =>
-    valueError(field.name, `${quoted(field, text)} is outside the years 1 to 9999 in UTC`),
+    throwValueError(field.name, `${quoted(field, text)} is outside the years 1 to 9999 in UTC`),
   );
 
 function readKind(field: Field, text: string): Value {
@@ -183,12 +183,12 @@ function readKind(field: Field, text: string): Value {
     case 'integer':
       return (
         (text.includes('.') ? null : parseDecimal(text, 0)) ??
-        valueError(field.name, `${quoted(field, text)} is not an integer`)
+        throwValueError(field.name, `${quoted(field, text)} is not an integer`)
       );
     case 'decimal':
       return (
         parseDecimal(text, field.scale) ??
-        valueError(
+        throwValueError(
           field.name,
           `${quoted(field, text)} is not a decimal of at most ${field.scale} digits after the point`,
         )
@@ -196,17 +196,17 @@ function readKind(field: Field, text: string): Value {
     case 'date':
       return (
         readDate(field, text) ??
-        valueError(field.name, `${quoted(field, text)} is not a date in ${expected(field)}`)
+        throwValueError(field.name, `${quoted(field, text)} is not a date in ${expected(field)}`)
       );
     case 'timestamp':
       return (
         readTimestamp(field, text) ??
-        valueError(field.name, `${quoted(field, text)} ${timestampProblem(text)}`)
+        throwValueError(field.name, `${quoted(field, text)} ${timestampProblem(text)}`)
       );
     case 'boolean':
       if (/^(true|t|yes|y|1)$/i.test(text)) return true;
       if (/^(false|f|no|n|0)$/i.test(text)) return false;
-      return valueError(field.name, `${quoted(field, text)} is not a boolean`);
+      return throwValueError(field.name, `${quoted(field, text)} is not a boolean`);
     default:
       return text;
   }
@@ -240,7 +240,7 @@ function readDate({ name, formats, pivot, sensitive }: DateField, text: string):
     return readDay(name, formats, pivot, text);
   } catch (error) {
     if (!sensitive) throw error;
-    return valueError(name, `${REDACTED} is two days in ${formats.join(', ')}`);
+    return throwValueError(name, `${REDACTED} is two days in ${formats.join(', ')}`);
   }
 }
 
@@ -269,7 +269,7 @@ export function readDay(
     const format = formats[i]!;
     if (first === null) first = { day, format };
     else if (first.day !== day)
-      valueError(
+      throwValueError(
         field,
         `${quoteText(text)} is two days: ${formatDay(first.day)} as ${first.format}, ${formatDay(day)} as ${format}`,
       );

@@ -7,7 +7,7 @@ import { isAbsolute } from 'node:path';
 import * as v from 'valibot';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import { inputError } from '../../system/errors.js';
+import { throwInputError } from '../../system/errors.js';
 import { expectPermissions, readJson } from '../../system/input.js';
 import { Token, type TokenOptions } from './token.js';
 
@@ -33,7 +33,7 @@ export function readTokenKeystore(file: string): TokenKeystore | null {
   if (!v.is(v.object({ format: v.literal(FORMAT) }), json)) return null;
   const parsed = v.safeParse(shape, json);
   if (!parsed.success)
-    inputError(file, `"${v.getDotPath(parsed.issues[0])}" is damaged. Restore this file from a backup`);
+    throwInputError(file, `"${v.getDotPath(parsed.issues[0])}" is damaged. Restore this file from a backup`);
   // The file names code that this process will run.
   expectPermissions(file, 'secret');
   expectPermissions(parsed.output.module, 'trusted');

@@ -72,7 +72,7 @@ function pagesIn(file: SqliteFile): PageStore {
     },
     setName: (name, number) => file.set(toHex(name), number === null ? null : encode(u32, number)),
     transaction: (write) => file.transaction(write),
-    reportDamage: () => throwDamaged(file.path),
+    throwDamaged: () => throwDamaged(file.path),
   };
 }
 

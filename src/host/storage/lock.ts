@@ -50,7 +50,7 @@ export class FileLock {
       if (await tryLink(fs, own, path)) return new FileLock(fs, path, text);
       await removeStaleLock(fs, own, path, processes);
       if (await tryLink(fs, own, path)) return new FileLock(fs, path, text);
-      return locked(path, 'another process');
+      return throwLocked(path, 'another process');
     } finally {
       await fileOperation(own, 'remove', () => fs.remove(own));
     }
@@ -62,7 +62,7 @@ export class FileLock {
    */
   static async expectFree(fs: FileSystem, path: string): Promise<void> {
     const owner = ownerOf((await read(fs, path)) ?? '');
-    if (owner && nodeProcesses().isRunning(owner)) locked(path, `process ${owner.pid} on ${owner.host}`);
+    if (owner && nodeProcesses().isRunning(owner)) throwLocked(path, `process ${owner.pid} on ${owner.host}`);
   }
 
   /** Releases the lock, unless it was removed meanwhile and may now belong to another process. */
@@ -83,11 +83,11 @@ function removeStaleLock(fs: FileSystem, own: string, lock: string, processes: P
     if (text === null) return;
     const owner = ownerOf(text);
     if (!owner || processes.isRunning(owner) !== false)
-      locked(path, owner ? `process ${owner.pid} on ${owner.host}` : 'an unknown process');
+      throwLocked(path, owner ? `process ${owner.pid} on ${owner.host}` : 'an unknown process');
     const guard = `${lock}.clearing-${createHash('sha256').update(text).digest('hex').slice(0, 32)}`;
     if (!(await tryLink(fs, own, guard))) {
       if (guards < MAX_GUARDS) await clear(guard, guards + 1);
-      if (!(await tryLink(fs, own, guard))) locked(guard, 'a process that is removing a stale lock');
+      if (!(await tryLink(fs, own, guard))) throwLocked(guard, 'a process that is removing a stale lock');
     }
     try {
       if ((await read(fs, path)) === text) await fileOperation(path, 'remove', () => fs.remove(path));
@@ -146,7 +146,7 @@ async function read(fs: FileSystem, path: string): Promise<string | null> {
   }
 }
 
-function locked(path: string, owner: string): never {
+function throwLocked(path: string, owner: string): never {
   return throwLogError(
     { code: 'LOG_LOCKED', path, owner },
     [

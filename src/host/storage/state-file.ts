@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { type Codec, decode, encode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
-import { inputError } from '../../system/errors.js';
+import { throwInputError } from '../../system/errors.js';
 import { existsSync, statSync } from '../../system/files.js';
 import { SECRET_FILE } from '../../system/output.js';
 import { SqliteFile } from './sqlite-file.js';
@@ -73,7 +73,7 @@ export class StateFile {
     const reason =
       'it is truncated or damaged; remove it. At worst this bank is left out of the current epoch. ' +
       "If the write-ahead log is missing too, start once with --log lost, or with writeAheadLog: 'lost' in a program";
-    return inputError(this.path, reason, {}, { cause });
+    return throwInputError(this.path, reason, {}, { cause });
   }
 
   /** Closes the file until its next use. */

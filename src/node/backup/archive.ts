@@ -11,7 +11,7 @@ import { createTarDecoder, createTarPacker } from 'modern-tar';
 import * as v from 'valibot';
 import { integerIn } from '../../consortium/manifest/document-shapes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { inputError, outputError, systemReason } from '../../system/errors.js';
+import { systemReason, throwInputError, throwOutputError } from '../../system/errors.js';
 import { asyncFiles, createReadStream } from '../../system/files.js';
 import { parseJsonAs } from '../../system/json-file.js';
 import { SECRET_FILE } from '../../system/output.js';
@@ -71,7 +71,7 @@ export function textEntry(name: string, content: string): ArchiveEntry {
  * @throws `OUTPUT_FAILED`, and the errors of `chunks`
  */
 export async function createSecretFile(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-  const fail = (cause: unknown): never => outputError(path, systemReason(cause), { cause });
+  const fail = (cause: unknown): never => throwOutputError(path, systemReason(cause), { cause });
   const file = await asyncFiles().open(path, 'wx', SECRET_FILE).catch(fail);
   try {
     for await (const chunk of chunks) await file.writeFile(chunk).catch(fail);
@@ -114,11 +114,17 @@ export async function readArchive(
     for await (const { header, body } of entries) {
       const { name, type } = header;
       if (type !== 'file' || !staysInside(name))
-        inputError(archive, `its entry ${name} is not a regular file inside the folder. ${OTHER_BACKUP}`);
-      if (names.has(name)) inputError(archive, `it has ${name} twice. ${OTHER_BACKUP}`);
+        throwInputError(
+          archive,
+          `its entry ${name} is not a regular file inside the folder. ${OTHER_BACKUP}`,
+        );
+      if (names.has(name)) throwInputError(archive, `it has ${name} twice. ${OTHER_BACKUP}`);
       names.add(name);
       if (name === SUMMARY_FILE && header.size > MAX_SUMMARY_BYTES)
-        inputError(archive, `its ${SUMMARY_FILE} has more than ${MAX_SUMMARY_BYTES} bytes. ${OTHER_BACKUP}`);
+        throwInputError(
+          archive,
+          `its ${SUMMARY_FILE} has more than ${MAX_SUMMARY_BYTES} bytes. ${OTHER_BACKUP}`,
+        );
       if (name === SUMMARY_FILE) summary = parseJsonAs(summaryShape, await text(body), archive);
       else await (onFile ? onFile(name, body) : body.pipeTo(new WritableStream()));
     }
@@ -128,13 +134,13 @@ export async function readArchive(
     const reason = syscall
       ? systemReason(cause)
       : `it is damaged, or not a gzipped tar archive (${message}). Use another backup`;
-    inputError(archive, reason, {}, { cause });
+    throwInputError(archive, reason, {}, { cause });
   } finally {
     bytes.destroy();
   }
   names.delete(SUMMARY_FILE);
   if (!summary) {
-    inputError(
+    throwInputError(
       archive,
       [
         `it has no ${SUMMARY_FILE}, so Concordat did not write it.`,
@@ -144,6 +150,9 @@ export async function readArchive(
     );
   }
   if (names.size !== summary.files)
-    inputError(archive, `it has ${names.size} files, but was written with ${summary.files}. ${OTHER_BACKUP}`);
+    throwInputError(
+      archive,
+      `it has ${names.size} files, but was written with ${summary.files}. ${OTHER_BACKUP}`,
+    );
   return { summary, names };
 }

@@ -1,5 +1,5 @@
 import { basename, join, posix } from 'node:path';
-import { inputError, usageError } from '../../system/errors.js';
+import { throwInputError, throwUsageError } from '../../system/errors.js';
 import {
   closeSync,
   existsSync,
@@ -35,7 +35,7 @@ function* chunksOf(path: string, descriptor: number, size: number): Generator<Ui
   for (let at = 0; at < size; at += CHUNK_BYTES) {
     const chunk = new Uint8Array(Math.min(CHUNK_BYTES, size - at));
     if (!reading(path, () => readFully(descriptor, chunk, at)))
-      inputError(path, 'it shrank during the backup. Run the command again');
+      throwInputError(path, 'it shrank during the backup. Run the command again');
     yield chunk;
   }
 }
@@ -87,7 +87,9 @@ export class FileCollector {
         const other = this.sources.get(name);
         if (other === path) continue;
         if (other)
-          usageError(`${other} and ${path} would both be restored as ${name}. Rename one, also in node.json`);
+          throwUsageError(
+            `${other} and ${path} would both be restored as ${name}. Rename one, also in node.json`,
+          );
         this.sources.set(name, path);
         const { size } = fstatSync(descriptor);
         yield { name, size, chunks: chunksOf(path, descriptor, size) };

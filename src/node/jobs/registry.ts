@@ -6,7 +6,7 @@
 import { genesisChain } from '../../consortium/manifest/chain.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Schema } from '../../data/schema/schema-types.js';
-import { usageError } from '../../system/errors.js';
+import { throwUsageError } from '../../system/errors.js';
 import { TABLE_RULES } from '../reconciliation/rules.js';
 import { LOG_RULES } from '../replication/rules.js';
 import type { ConsortiumRules, SideJob } from '../service/consortium-rules.js';
@@ -50,7 +50,7 @@ const KINDS: readonly ConsortiumKind[] = [
 
 /** Returns the kind of a consortium with this schema. */
 export const kindOf = (schema: Schema): ConsortiumKind =>
-  KINDS.find((kind) => kind.isFor(schema)) ?? usageError('no job is registered for this kind of schema');
+  KINDS.find((kind) => kind.isFor(schema)) ?? throwUsageError('no job is registered for this kind of schema');
 
 /** Returns the configuration of a genesis manifest. */
 export const genesisConfiguration = (manifest: Manifest): ConsortiumConfiguration => ({

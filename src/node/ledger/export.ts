@@ -3,7 +3,7 @@
 import type { SchemaPartition } from '../../data/schema/key-range.js';
 import { csvLine, joinedNames, neutralise } from '../../report/text/formats.js';
 import { printable } from '../../report/text/printable.js';
-import { usageError } from '../../system/errors.js';
+import { throwUsageError } from '../../system/errors.js';
 import { jsonText } from '../../system/json-file.js';
 import type { BreakRow } from './ledger.js';
 
@@ -76,7 +76,7 @@ function cellXml(cell: string | number, place: string): string {
 
 /** Builds an XLSX workbook (ECMA-376) with one sheet of up to 26 columns and a frozen header row. */
 async function workbook(rows: readonly (readonly (string | number)[])[]): Promise<Uint8Array> {
-  if (rows.length > 2 ** 20) usageError('there are more breaks than a sheet has rows: export CSV');
+  if (rows.length > 2 ** 20) throwUsageError('there are more breaks than a sheet has rows: export CSV');
   const { zipSync } = await import('fflate');
   const main = `xmlns="${OOXML}/spreadsheetml/2006/main"`;
   const link = (type: string, target: string) =>

@@ -3,7 +3,12 @@ import type { Suite } from '../../consortium/signing/suite.js';
 import { fromHex } from '../../crypto/encoding/bytes.js';
 import { reasonsOf } from '../../data/schema/schema.js';
 import { sha256Hex } from './observations.js';
-import { expectSigned, type JournalAction, ledgerError, type SignedStatementText } from './statements.js';
+import {
+  expectSigned,
+  type JournalAction,
+  type SignedStatementText,
+  throwLedgerError,
+} from './statements.js';
 
 type Person = Extract<JournalAction, { type: 'policy' }>['people'][number];
 
@@ -45,15 +50,17 @@ export class LedgerJournal {
    * @throws `LEDGER_REFUSED`, leaving the journal unchanged
    */
   add(manifest: Manifest, action: JournalAction, signed: SignedStatementText, persist = () => {}): void {
-    if (action.bank !== this.bank) ledgerError('the statement is of another bank');
+    if (action.bank !== this.bank) throwLedgerError('the statement is of another bank');
     if (action.previous !== this.head || action.epoch < this.#epoch)
-      ledgerError('the statement does not follow the last one. Try again, or restore missing journal files');
+      throwLedgerError(
+        'the statement does not follow the last one. Try again, or restore missing journal files',
+      );
     if (action.type === 'policy') {
       const identity = manifest.banks.find(({ id }) => id === action.bank)?.identity;
       expectSigned(this.suite, identity, signed, action.bank);
       for (const member of ['name', 'key'] as const)
         if (new Set(action.people.map((each) => each[member])).size < action.people.length)
-          ledgerError(`two people have the same ${member}`);
+          throwLedgerError(`two people have the same ${member}`);
       persist();
       this.people = action.people;
     } else {
@@ -75,7 +82,8 @@ export class LedgerJournal {
 
   #authorOf(name: string, signed: SignedStatementText): Person {
     const person =
-      this.people.find((each) => each.name === name) ?? ledgerError(`${name} is not in the bank’s policy`);
+      this.people.find((each) => each.name === name) ??
+      throwLedgerError(`${name} is not in the bank’s policy`);
     expectSigned(this.suite, fromHex(person.key), signed, name);
     return person;
   }
@@ -89,23 +97,23 @@ export class LedgerJournal {
     if (action.type === 'assign')
       return this.people.some((each) => each.name === action.owner)
         ? { owner: action.owner, assignedAt: this.length }
-        : ledgerError(`${action.owner} is not in the bank’s policy`);
+        : throwLedgerError(`${action.owner} is not in the bank’s policy`);
     if (action.type === 'comment') return {};
     const right = action.type === 'propose' ? 'propose' : 'approve';
-    if (!may.includes(right)) ledgerError(`${name} may not ${action.type}`);
+    if (!may.includes(right)) throwLedgerError(`${name} may not ${action.type}`);
     if (action.type === 'propose') {
       if (!reasonsOf(manifest.schema).includes(action.reason))
-        ledgerError(`the reason must be one of ${reasonsOf(manifest.schema).join(', ')}`);
+        throwLedgerError(`the reason must be one of ${reasonsOf(manifest.schema).join(', ')}`);
       return { proposal: { ...action, digest, key } };
     }
     if (action.type !== 'approve') return { proposal: undefined };
     const { proposal } = this.work.get(action.break) ?? {};
     if (proposal?.digest !== action.proposal || proposal.approver || proposal.facts !== action.facts)
-      ledgerError('no such proposal waits for approval');
+      throwLedgerError('no such proposal waits for approval');
     if (proposal.by === name || proposal.key === key)
-      ledgerError('the proposer of a resolution cannot approve it');
+      throwLedgerError('the proposer of a resolution cannot approve it');
     if (!this.people.some((each) => each.key === proposal.key && each.may.includes('propose')))
-      ledgerError(`${proposal.by} may not propose any more. Have somebody else propose the resolution`);
+      throwLedgerError(`${proposal.by} may not propose any more. Have somebody else propose the resolution`);
     return { proposal: { ...proposal, approver: name } };
   }
 }

@@ -9,7 +9,7 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import { countOccurrences, takeOccurrence } from '../../data/maps.js';
 import { isDamage } from '../../host/storage/sqlite.js';
 import { StateFile } from '../../host/storage/state-file.js';
-import { asOutput, inputError, outputError } from '../../system/errors.js';
+import { asOutput, throwInputError, throwOutputError } from '../../system/errors.js';
 import { renameSync } from '../../system/files.js';
 import { makeDirectory } from '../../system/output.js';
 
@@ -53,7 +53,7 @@ class VersionsFile extends StateFile {
 
   /** The callers recover, or add the remedy. Removing the file, as a state file advises, would lose intact versions. */
   override throwDamaged(cause?: unknown): never {
-    return inputError(this.path, 'it is truncated or damaged', {}, { cause });
+    return throwInputError(this.path, 'it is truncated or damaged', {}, { cause });
   }
 }
 
@@ -177,7 +177,9 @@ export class LineHistory {
         asOutput(file.path, () => renameSync(file.path, `${file.path}.damaged-${epoch}`));
         // A delta has lost its chain with the file. The next attempt writes the version whole.
         if (header.since !== null)
-          outputError(file.path, 'it was damaged, so the node moves it and makes another', { cause: error });
+          throwOutputError(file.path, 'it was damaged, so the node moves it and makes another', {
+            cause: error,
+          });
         file.setPieces(`${epoch}`, piecesOf(header, lines));
       }
     });

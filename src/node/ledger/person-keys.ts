@@ -1,9 +1,9 @@
 import { createPrivateKey, createPublicKey, type KeyObject, sign } from 'node:crypto';
-import { inputError } from '../../system/errors.js';
+import { throwInputError } from '../../system/errors.js';
 import { expectPermissions, readInput } from '../../system/input.js';
 import type { SignFunction } from './contract.js';
 import type { Ledger } from './ledger.js';
-import { ledgerError } from './statements.js';
+import { throwLedgerError } from './statements.js';
 
 /** Returns the public key of a person's private key, in the hexadecimal form that a policy uses. */
 export const publicKeyHex = (key: KeyObject): string =>
@@ -20,12 +20,12 @@ export function loadPersonKey(ledger: Ledger, file: string): { by: string; sign:
   try {
     key = createPrivateKey({ key: pem, passphrase: process.env.CONCORDAT_KEY_PASSWORD ?? '' });
   } catch {
-    inputError(file, 'it is not a private key in PEM, or CONCORDAT_KEY_PASSWORD does not open it');
+    throwInputError(file, 'it is not a private key in PEM, or CONCORDAT_KEY_PASSWORD does not open it');
   }
-  if (key.asymmetricKeyType !== 'ed25519') inputError(file, 'it is not an Ed25519 key');
+  if (key.asymmetricKeyType !== 'ed25519') throwInputError(file, 'it is not an Ed25519 key');
   const own = publicKeyHex(key);
   const { name } =
     ledger.journal.people.find((each) => each.key === own) ??
-    ledgerError('this key is not in the bank’s policy. Have it added with `concordat breaks policy`');
+    throwLedgerError('this key is not in the bank’s policy. Have it added with `concordat breaks policy`');
   return { by: name, sign: (message) => sign(null, message, key) };
 }

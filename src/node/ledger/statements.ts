@@ -10,7 +10,7 @@ import { hex32, naturalNumber } from './observations.js';
 /** A statement is invalid, or violates the policy. */
 export type LedgerError = { readonly code: 'LEDGER_REFUSED'; readonly reason: string };
 
-export function ledgerError(reason: string): never {
+export function throwLedgerError(reason: string): never {
   throw new ConcordatError<LedgerError>({ code: 'LEDGER_REFUSED', reason }, reason);
 }
 
@@ -83,7 +83,7 @@ export function expectSigned(
 ): void {
   // With a duplicate member, people and programs could read the statement differently.
   if (JSON.stringify(JSON.parse(text)) !== text)
-    ledgerError('the statement is not compact JSON with each member once');
+    throwLedgerError('the statement is not compact JSON with each member once');
   if (!key || !suite.identity.verify(key, utf8(STATEMENT_PREFIX + text), fromHex(signature)))
-    ledgerError(`the signature is not that of ${who}`);
+    throwLedgerError(`the signature is not that of ${who}`);
 }

@@ -5,7 +5,7 @@
 
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
-import { asOutput, inputError } from '../../system/errors.js';
+import { asOutput, throwInputError } from '../../system/errors.js';
 import { existsSync, statSync, writeFileSync } from '../../system/files.js';
 import { readInput } from '../../system/input.js';
 import { randomBytes } from '../../system/random.js';
@@ -25,9 +25,9 @@ export function readToken(file: string): string {
     );
   const token = new TextDecoder().decode(readInput(file, 1024)).trim();
   if (process.platform !== 'win32' && statSync(file).mode & 0o007)
-    inputError(file, 'other users have access to the token. Run chmod 600 on it');
+    throwInputError(file, 'other users have access to the token. Run chmod 600 on it');
   if (!/^[\w.~+/=-]{32,}$/.test(token))
-    inputError(
+    throwInputError(
       file,
       'a token has 32 or more characters of hex or base64, and this file does not. Remove it, and the node makes a new token',
     );

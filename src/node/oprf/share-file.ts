@@ -15,7 +15,7 @@ import { toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { keyedHash } from '../../crypto/hashes/hash.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import { asOutput, inputError } from '../../system/errors.js';
+import { asOutput, throwInputError } from '../../system/errors.js';
 import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from '../../system/files.js';
 import { expectPermissions, readInput, readJson } from '../../system/input.js';
 import { jsonText } from '../../system/json-file.js';
@@ -93,12 +93,15 @@ export function readSecret(path: string, secrets: BankSecrets): Uint8Array {
   expectPermissions(path, 'secret');
   const parsed = v.safeParse(shape, readJson(path));
   if (!parsed.success)
-    inputError(path, 'it is damaged, or is not a share file. Move it away, and run `concordat node check`');
+    throwInputError(
+      path,
+      'it is damaged, or is not a share file. Move it away, and run `concordat node check`',
+    );
   const cipher = cipherOf(secrets, parsed.output.salt, parsed.output.after);
   try {
     return cipher.decrypt(parsed.output.encrypted);
   } catch {
-    return inputError(
+    return throwInputError(
       path,
       'it was altered, or belongs to another keystore. Put the right keystore back, or move this file away. Then run `concordat node check`',
     );
@@ -151,10 +154,10 @@ export function readShare(
   bank: string,
   secrets: BankSecrets,
 ): Uint8Array {
-  if (!oprf) inputError(folder, 'the manifest has no OPRF key');
+  if (!oprf) throwInputError(folder, 'the manifest has no OPRF key');
   const path = shareFile(folder, oprf, bank);
   if (isErased(path)) {
-    inputError(
+    throwInputError(
       path,
       [
         'the share of the OPRF key is missing.',
@@ -166,7 +169,7 @@ export function readShare(
   const share = readSecret(path, secrets);
   const index = banks.findIndex(({ id }) => id === bank);
   if (!isShareOf(oprf, index, share))
-    inputError(
+    throwInputError(
       path,
       `it is not the share of ${bank} under this manifest. Move it away, and run \`concordat node check\``,
     );

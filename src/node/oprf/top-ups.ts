@@ -10,7 +10,7 @@ import { integerIn } from '../../consortium/manifest/document-shapes.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { MAX_TOP_UP } from '../../protocol/oprf/server.js';
-import { inputError } from '../../system/errors.js';
+import { throwInputError } from '../../system/errors.js';
 import { existsSync, readdirSync, renameSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
 import { jsonText } from '../../system/json-file.js';
@@ -60,7 +60,7 @@ export function takeTopUp(stateFolder: string, manifest: Manifest): TopUp | null
   renameSync(join(folder, pending), file);
   const { success, output } = v.safeParse(topUpShape, readJson(file));
   if (!success || manifest.indexOf(output.bank) < 0)
-    inputError(file, 'it is damaged, or names no member. Run `concordat node top-up` again');
+    throwInputError(file, 'it is damaged, or names no member. Run `concordat node top-up` again');
   renameSync(file, renamed('.taken.json'));
   return output;
 }

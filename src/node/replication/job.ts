@@ -3,7 +3,7 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { type Channel, shareTransport } from '../../host/transport/channels.js';
 import type { StateMachine } from '../../replication/operations/state-machine.js';
-import { usageError } from '../../system/errors.js';
+import { throwUsageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import type { Panel } from '../operator/panel.js';
 import { isErased } from '../oprf/share-file.js';
@@ -102,7 +102,7 @@ export class ReplicationJob implements Job {
 
   propose(successor: Manifest | null): string | null {
     if (successor && !this.machine) {
-      usageError(
+      throwUsageError(
         [
           'without a table, the manifest changes through the log:',
           `at every bank, set replication.firstEpoch to ${this.#consortium.chain.epoch}, and start once with --log new`,

@@ -5,7 +5,7 @@ import type { Suite } from '../../consortium/signing/suite.js';
 import { isBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { getOrInsert } from '../../data/maps.js';
-import { optionError } from '../../data/option-error.js';
+import { throwOptionError } from '../../data/option-error.js';
 import { channelTransport, type SharedTransport, shareTransport } from '../../host/transport/channels.js';
 import type { Transport } from '../../host/transport/transport.js';
 import type { MessageTransportFactory, TransportFactory } from '../../host/transport/types.js';
@@ -39,10 +39,10 @@ export const MEMBER_OPTIONS = { manifest: true, bank: true, secrets: true, trans
  */
 export function memberIndex({ manifest, bank, secrets, transport }: MemberOptions, suite: Suite): number {
   if (!isBytes(manifest?.consortiumId))
-    optionError('manifest', 'is not a verified manifest; loadManifest creates one from JSON');
-  if (typeof secrets?.use !== 'function') optionError('secrets', "is not a bank's secret keys");
+    throwOptionError('manifest', 'is not a verified manifest; loadManifest creates one from JSON');
+  if (typeof secrets?.use !== 'function') throwOptionError('secrets', "is not a bank's secret keys");
   if (typeof transport?.links !== 'function')
-    optionError('transport', 'is not a transport; tlsTransport creates one');
+    throwOptionError('transport', 'is not a transport; tlsTransport creates one');
   return ownIndex(manifest, bank, secrets, suite);
 }
 
@@ -77,7 +77,7 @@ export function linksOf({ manifest, bank, secrets, transport }: MemberOptions, p
         shared: shareTransport(channelTransport(transport.links({ manifest, bank, identity: secrets }))),
         parts: new Set<Part>(),
       };
-      if (set.parts.has(part)) optionError('transport', `already carries the ${part} of ${bank}`);
+      if (set.parts.has(part)) throwOptionError('transport', `already carries the ${part} of ${bank}`);
       sets.set(key, set);
       set.parts.add(part);
       channel = set.shared[part];

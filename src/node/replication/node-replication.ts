@@ -17,7 +17,7 @@ import type { DecisionOutput } from '../../replication/decisions/types.js';
 import type { ReplicaOutput } from '../../replication/log/replica.js';
 import type { StateMachine } from '../../replication/operations/state-machine.js';
 import { LINEAR_TIMEOUT_MS, paceOf } from '../../replication/setup.js';
-import { inputError } from '../../system/errors.js';
+import { throwInputError } from '../../system/errors.js';
 import { existsSync, moduleImporter, rmSync, statSync } from '../../system/files.js';
 import { expectPermissions, sizeOfInput } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';
@@ -91,11 +91,14 @@ export async function loadMachine(file: string): Promise<StateMachine> {
   sizeOfInput(file);
   for (const path of [dirname(file), file]) expectPermissions(path, 'trusted');
   const { machine } = await moduleImporter()(file).catch((cause) =>
-    inputError(file, `it cannot be imported: ${cause?.message ?? cause}`, {}, { cause }),
+    throwInputError(file, `it cannot be imported: ${cause?.message ?? cause}`, {}, { cause }),
   );
   const versions = Object.values(machine?.kinds ?? {});
   if (typeof machine?.execute !== 'function' || versions.length === 0 || !versions.every(Array.isArray))
-    inputError(file, 'it must export `machine`, an object such as { kinds: { payment: [1] }, execute() {} }');
+    throwInputError(
+      file,
+      'it must export `machine`, an object such as { kinds: { payment: [1] }, execute() {} }',
+    );
   return machine;
 }
 
@@ -137,7 +140,7 @@ export class NodeReplication {
     } catch (error) {
       await replication.close();
       if (isConcordatError(error, 'STORE_CORRUPT'))
-        inputError(store, `it is damaged: ${replaceAdvice(store)}`, {}, { cause: error });
+        throwInputError(store, `it is damaged: ${replaceAdvice(store)}`, {}, { cause: error });
       throw diskError(error, store) ?? error;
     }
   }

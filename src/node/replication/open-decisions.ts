@@ -1,5 +1,5 @@
 import { loadSuite } from '../../consortium/manifest/load-suite.js';
-import { choiceOption, expectKnownOptions, optionError } from '../../data/option-error.js';
+import { choiceOption, expectKnownOptions, throwOptionError } from '../../data/option-error.js';
 import type { DecisionDocument } from '../../replication/decisions/document.js';
 import type { DecisionRule } from '../../replication/decisions/terms.js';
 import { DecisionHost, type HostedDecision, type VoteOptions } from './decision-host.js';
@@ -98,7 +98,7 @@ export async function openDecisions(options: OpenDecisionsOptions): Promise<Deci
   });
   const { directory, log = 'existing' } = options;
   if (typeof directory !== 'string' || directory === '')
-    optionError('directory', 'is not the path of a folder');
+    throwOptionError('directory', 'is not the path of a folder');
   choiceOption('log', log, ['new', 'existing', 'lost']);
   const suite = await loadSuite();
   return DecisionHost.open({

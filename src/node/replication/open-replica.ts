@@ -1,7 +1,12 @@
 import { loadSuite } from '../../consortium/manifest/load-suite.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
+import {
+  choiceOption,
+  expectKnownOptions,
+  integerOption,
+  throwOptionError,
+} from '../../data/option-error.js';
 import type { SubmissionStatus, SubmitOptions } from '../../replication/client/submission.js';
 import type { ReplicaHostStatus } from '../../replication/hosted/hosted-replica.js';
 import type { ReplicaOutput } from '../../replication/log/replica.js';
@@ -232,9 +237,9 @@ function checkOptions(options: OpenReplicaOptions): void {
   });
   const { machine, store, engine = 'linear', log = 'existing' } = options;
   if (typeof machine?.execute !== 'function' || typeof machine.kinds !== 'object')
-    optionError('machine', 'is not a state machine: it needs `kinds` and `execute`');
+    throwOptionError('machine', 'is not a state machine: it needs `kinds` and `execute`');
   if (typeof store?.transact !== 'function')
-    optionError('store', 'is not a store, such as `await SqliteStore.open(file)`');
+    throwOptionError('store', 'is not a store, such as `await SqliteStore.open(file)`');
   choiceOption('engine', engine, ENGINE_NAMES);
   choiceOption('log', log, ['new', 'existing', 'lost']);
   for (const name of ['checkpointInterval', 'keyRetention'] as const)

@@ -244,7 +244,7 @@ async function submit({ access, request, query }: Call): Promise<HttpResponse> {
   const { operations, atomic } = await readBody(request, submissionShape);
   const submission = runningReplica(access).submit(operations.map(operationOf), { idempotencyKey, atomic });
   const pending = `there is no outcome after ${waitMs} ms; ${MAY_STILL_RUN}`;
-  return ok(outcomesJson(await within(waitMs, submission.catch(explainSubmission), pending), query));
+  return ok(outcomesJson(await within(waitMs, submission.catch(rethrowSubmissionError), pending), query));
 }
 
 /** Waits for a result, and fails with this message if it takes longer than `waitMs`. The work goes on. */
@@ -256,7 +256,7 @@ function within<T>(waitMs: number, result: Promise<T>, message: string): Promise
 }
 
 /** Rethrows the error of a submission, with advice for a caller over HTTP where that differs from the library's. */
-function explainSubmission(error: unknown): never {
+function rethrowSubmissionError(error: unknown): never {
   if (isConcordatError(error, 'SUBMISSION_UNKNOWN'))
     refuse(error.code, `the replica has stopped; ${MAY_STILL_RUN}`);
   if (

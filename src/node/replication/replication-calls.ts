@@ -4,7 +4,7 @@
  */
 
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { usageError } from '../../system/errors.js';
+import { throwUsageError } from '../../system/errors.js';
 import { sleep } from '../../system/time.js';
 import { bankError } from '../service/bank-error.js';
 import type { HandleContext } from '../service/handle.js';
@@ -18,7 +18,7 @@ import { type ReplicationAccess, runningReplica } from './replication-api.js';
 function accessOf(bank: HandleContext): ReplicationAccess {
   bank.expectOpen();
   const access = bank.job<ReplicationJob>('replication')?.access;
-  if (!access) usageError('this bank has no "replication" in its configuration');
+  if (!access) throwUsageError('this bank has no "replication" in its configuration');
   if (access === 'unavailable')
     throw bankError({ code: 'BANK_UNAVAILABLE' }, 'the bank is not in service: try again');
   return access;

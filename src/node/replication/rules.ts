@@ -13,7 +13,7 @@ import { expectNoOtherMembers } from '../../protocol/seal/reconfiguration-docume
 import { isCertified } from '../../replication/linear/checkpoints.js';
 import { votersOf } from '../../replication/linear/context.js';
 import { type AuditAnchor, anchorCodec, checkpointOf } from '../../replication/state/layout.js';
-import { asInput, inputError, usageError } from '../../system/errors.js';
+import { asInput, throwInputError, throwUsageError } from '../../system/errors.js';
 import type { ConsortiumRules } from '../service/consortium-rules.js';
 
 /**
@@ -26,7 +26,7 @@ export const LOG_RULES: ConsortiumRules = {
   needsRecords: () => false,
   expectSettings({ name, profile = 'shared', oprfAllowances }, { spell }) {
     if (name === undefined || profile !== 'shared' || oprfAllowances !== undefined) {
-      usageError(
+      throwUsageError(
         [
           `${spell('schema')} is required to reconcile a table;`,
           `a consortium that only replicates operations or takes decisions needs ${spell('name')} instead, and always has the shared profile`,
@@ -64,14 +64,14 @@ function readLogReconfiguration(inForce: Manifest, json: unknown, file: string, 
     typeof manifest !== 'string' ||
     typeof checkpoint !== 'string'
   )
-    inputError(file, 'it is not a reconfiguration file of a consortium without a table');
+    throwInputError(file, 'it is not a reconfiguration file of a consortium without a table');
   asInput(file, () => expectNoOtherMembers(others));
   const final = asInput(file, () => decode(anchorCodec, fromHex(checkpoint, 'checkpoint')));
   if (!isCertified(votersOf(inForce), suite.bls, checkpointOf(final)))
-    inputError(file, 'no quorum of the manifest in force signed its checkpoint');
+    throwInputError(file, 'no quorum of the manifest in force signed its checkpoint');
   const successor = asInput(file, () => Manifest.decode(fromHex(manifest, 'manifest'), suite));
   if (!equalOrAbsent(final.header.successor, successor.consortiumId))
-    inputError(file, 'its checkpoint does not close the log for its manifest');
+    throwInputError(file, 'its checkpoint does not close the log for its manifest');
   asInput(file, () => expectCompatibleSuccessor(inForce, successor));
   return { successor, final };
 }

@@ -16,7 +16,7 @@ import { dialectFileOf, parseDialect } from '../../sources/bank-tables.js';
 import type { Dialect } from '../../sources/dialects/dialect.js';
 import { stemOf } from '../../sources/locate.js';
 import type { SchemaFile } from '../../sources/schema-file.js';
-import { inputError, usageError } from '../../system/errors.js';
+import { throwInputError, throwUsageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { pathsIn, readJson } from '../../system/input.js';
 import { readJsonAs } from '../../system/json-file.js';
@@ -85,7 +85,7 @@ export function latestDialectFile(source: string, epoch = Number.MAX_SAFE_INTEGE
 /** Reads the file of a stored dialect. The previous dialect never stands in for it, because it could read cents as whole units. */
 function storedIn(file: string): DeclaredDialect {
   if (existsSync(file)) return declaredIn(file);
-  return inputError(
+  return throwInputError(
     file,
     [
       'it is missing, and the old dialect predates the schema.',
@@ -114,7 +114,7 @@ function readStoredDialect(stored: string, others: readonly DeclaredDialect[], s
   const known = [json, ...(existsSync(list) ? readJsonAs(v.array(v.unknown()), list) : [])];
   const edited = others.find((other) => !known.some((each) => isDeepStrictEqual(each, other.json)));
   if (edited)
-    inputError(
+    throwInputError(
       stored,
       `it has replaced ${edited.file}, which differs. Write the right dialect into this file, remove the other, and restart the node`,
     );
@@ -136,7 +136,7 @@ export function dialectInForce(data: DataSettings, schema: Schema, epoch: number
   }
   const { file, json } = declaredDialect(data, epoch);
   if (!setting && file && files.length === 0) {
-    inputError(
+    throwInputError(
       file,
       [
         `it is the dialect of another export, and that of epoch ${epoch} has none.`,
@@ -147,7 +147,7 @@ export function dialectInForce(data: DataSettings, schema: Schema, epoch: number
   const dialect = parseDialect(schema, file ?? source, setting ? 'data.dialect: ' : '', json);
   for (const other of files)
     if (!isDeepStrictEqual(parseDialect(schema, other, '', readJson(other)), dialect))
-      inputError(
+      throwInputError(
         other,
         `it differs from the dialect in ${file}. Write the right one into node.json as "data.dialect", remove this file, and restart the node`,
       );
@@ -173,11 +173,11 @@ export function chooseDialect(
   const beside = latestDialectFile(first).file ?? dialectFileOf(data);
   const chosen = declaredIn(dialect ?? beside);
   if (beside && !isDeepStrictEqual(chosen.json, readJson(beside)))
-    usageError(`--dialect differs from ${beside}. Remove the one that is wrong`);
+    throwUsageError(`--dialect differs from ${beside}. Remove the one that is wrong`);
   if (chosen.file || !schemaFile || Object.keys(schemaFile.dialects).length === 0) return chosen;
   const json = entryOfBank(schemaFile, bank, first);
   if (json !== undefined) return { file: schemaFile.file, json };
-  return usageError(
+  return throwUsageError(
     `${schemaFile.file}: "dialects" has no entry for ${bank}. Write yours into a file, {} for plain CSV, and give it as --dialect FILE`,
   );
 }

@@ -5,7 +5,7 @@ import {
   proposalDigest,
 } from '../../consortium/setup/manifest-proposal.js';
 import { equalBytes, fromHex } from '../../crypto/encoding/bytes.js';
-import { usageError } from '../../system/errors.js';
+import { throwUsageError } from '../../system/errors.js';
 
 /** The part of a manifest's proof terms that a ceremony determines. */
 type ProofKeys = Omit<ProofTerms, 'provingTime' | 'maxRows'>;
@@ -31,11 +31,13 @@ export async function ceremonyKeys(
     banks,
   ).finally(() => progress?.clear());
   if (practice)
-    usageError(
+    throwUsageError(
       `--ceremony: ${folder} is one for practice, whose keys prove no statistics. Give the folder of the consortium’s own ceremony`,
     );
   if (!key)
-    usageError(`--ceremony: ${folder} is not finished. Finish it first: see \`concordat ceremony --help\``);
+    throwUsageError(
+      `--ceremony: ${folder} is not finished. Finish it first: see \`concordat ceremony --help\``,
+    );
   const contributors = phases.map((phase) => [...phase.contributors].sort());
   return { circuit: fromHex(circuit), key: key.bytes, transcript: fromHex(head), contributors };
 }
@@ -51,14 +53,15 @@ export async function expectCeremony(
 ): Promise<void> {
   const { proofs, banks } = proposal;
   if (!proofs) {
-    if (folder !== undefined) usageError('--ceremony: the proposal requires no proofs. Leave the option out');
+    if (folder !== undefined)
+      throwUsageError('--ceremony: the proposal requires no proofs. Leave the option out');
     return;
   }
   if (folder === undefined)
-    usageError('the proposal requires proofs. Give --ceremony, so that their keys can be checked');
+    throwUsageError('the proposal requires proofs. Give --ceremony, so that their keys can be checked');
   const shown = { ...proposal, proofs: { ...proofs, ...(await ceremonyKeys(folder, banks, progress)) } };
   if (!equalBytes(proposalDigest(shown), proposalDigest(proposal)))
-    usageError(
+    throwUsageError(
       `--ceremony: the proposal has other keys or contributors than ${folder}. Compare the ceremony with the proposing bank before you sign`,
     );
 }

@@ -20,7 +20,7 @@ import { loadBls } from '../../crypto/bls/load.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { expectKeystore } from '../../host/keys/keystore.js';
-import { outputError, usageError } from '../../system/errors.js';
+import { throwOutputError, throwUsageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { sharesBeside } from '../oprf/share-file.js';
 import { bankFiles, expectWrittenBy, readSetupFile, writeOnce } from './bank-files.js';
@@ -55,7 +55,7 @@ export async function revealForProposal(proposalFile: string, { keystore, unlock
     existsSync(files.reveal) &&
     !equalBytes(readSetupFile(files.reveal, ['reveal']).reveal.proposal, digest)
   )
-    outputError(files.reveal, REVEALED_OTHER);
+    throwOutputError(files.reveal, REVEALED_OTHER);
   const secrets = await unlock(bls);
   const open = (contribution?: DkgContribution) => revealShare(proposal, keys, bls, secrets, contribution);
   const dkg = dkgOf(proposal);
@@ -91,7 +91,7 @@ export async function signProposal(
   const proposals = documents.flatMap((each) => (each.kind === 'proposal' ? [each.proposal] : []));
   const [proposed] = proposals;
   if (proposed === undefined || proposals.length > 1)
-    usageError('give exactly one proposal, and the reveals');
+    throwUsageError('give exactly one proposal, and the reveals');
   const reveals = documents.flatMap((each) => (each.kind === 'reveal' ? [each.reveal] : []));
   const suite = defaultSuite(await loadBls());
   const proposal = proposeManifest(proposed, suite.bls);

@@ -6,7 +6,7 @@
  */
 
 import { compareBytes, concatBytes } from '../../crypto/encoding/bytes.js';
-import { encodingError, Reader, Writer } from '../../crypto/encoding/io.js';
+import { Reader, throwEncodingError, Writer } from '../../crypto/encoding/io.js';
 import { readUint32, writeUint32 } from '../../data/base/leaf.js';
 import { partitionIndex } from '../../data/schema/integer.js';
 import { KEY_ID_LENGTH, VERSION_DIGEST_LENGTH } from '../sketch/sketch-key.js';
@@ -112,7 +112,7 @@ function readIds(bits: BitReader, claimed: readonly boolean[], own: SortedIds): 
     .map((common, earlier) =>
       common + earlier < own.length
         ? own.at(common + earlier)!
-        : encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'rank' }),
+        : throwEncodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'rank' }),
     );
   const others = bits.ascending(claimed.length - claims, 2 ** 32).map((prefix) => {
     const id = new Uint8Array(KEY_ID_LENGTH);
@@ -201,7 +201,7 @@ export function restoreTable(
     const digests = shown.map((isShown, v) => {
       if (!isShown) return null;
       if (column[position] !== v + 1) return reader.bytes(VERSION_DIGEST_LENGTH, 'version digest');
-      return held(id) ?? encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'own version' });
+      return held(id) ?? throwEncodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'own version' });
     });
     const prefix = (isShown: boolean, v: number) =>
       isShown || v + 1 === baseVersion ? null : reader.bytes(Math.ceil(first / 8), 'first bits');

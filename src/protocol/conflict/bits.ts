@@ -1,4 +1,4 @@
-import { encodingError, type Reader, type Writer } from '../../crypto/encoding/io.js';
+import { type Reader, throwEncodingError, type Writer } from '../../crypto/encoding/io.js';
 
 /** Returns the number of bits needed to distinguish `values` values. `values` must be at least 1. */
 export const bitsFor = (values: number): number => 32 - Math.clz32(values - 1);
@@ -109,4 +109,4 @@ export class BitReader {
 }
 
 const atMost = (got: number, limit: number): number =>
-  got > limit ? encodingError({ code: 'ENCODING_TOO_LARGE', what: 'number in bits', limit, got }) : got;
+  got > limit ? throwEncodingError({ code: 'ENCODING_TOO_LARGE', what: 'number in bits', limit, got }) : got;

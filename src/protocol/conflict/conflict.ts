@@ -9,10 +9,10 @@ import { compareBytes, equalBytes, equalOrAbsent } from '../../crypto/encoding/b
 import {
   type Codec,
   encode,
-  encodingError,
   fixed,
   list,
   type Reader,
+  throwEncodingError,
   varint,
   type Writer,
 } from '../../crypto/encoding/encoding.js';
@@ -151,7 +151,7 @@ export function conflictTableCodec(inputs: number, rule: TableRule, maxRows: num
   const readRow = (reader: Reader, patterns: Map<string, RowPattern>): ConflictRow => {
     const offset = reader.offset;
     const refuse = (): never =>
-      encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'conflict row', offset });
+      throwEncodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'conflict row', offset });
     const rowId = reader.view(KEY_ID_LENGTH, 'key id');
     const versions = varint.read(reader);
     if (versions < 1 || versions > inputs) refuse();
@@ -200,7 +200,11 @@ export function conflictTableCodec(inputs: number, rule: TableRule, maxRows: num
       const read: MutableRow[] = rowsCodec().read(reader);
       for (let i = 1; i < read.length; i++)
         if (compareBytes(read[i - 1]!.id, read[i]!.id) >= 0)
-          encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'conflict rows', offset: reader.offset });
+          throwEncodingError({
+            code: 'ENCODING_NOT_CANONICAL',
+            what: 'conflict rows',
+            offset: reader.offset,
+          });
       for (const [i, shown] of shownVersionsByRow(inputs, read, rule).entries())
         readDigests(reader, read[i]!, shown, rule);
       return { inputs, rows: read };
@@ -218,7 +222,7 @@ function writeDigests(writer: Writer, { digests, prefixes }: ConflictRow): void 
 function readDigests(reader: Reader, row: MutableRow, shown: readonly boolean[], rule: ClassRule): void {
   const { offset } = reader;
   const refuse = (): never =>
-    encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'withheld digests', offset });
+    throwEncodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'withheld digests', offset });
   row.digests = shown.map((isShown, v) =>
     isShown && v + 1 !== row.baseVersion ? reader.view(VERSION_DIGEST_LENGTH, 'version digest') : null,
   );

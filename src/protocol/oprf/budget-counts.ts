@@ -8,7 +8,7 @@ import { bucketCapacity, DAY_MS, type OprfTerms } from '../../consortium/manifes
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode, encode, fixed, list, struct, text, u32, varint } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
-import { expectTime, type OprfParty, oprfProtocolError, oprfTermsOf } from './oprf.js';
+import { expectTime, type OprfParty, oprfTermsOf, throwOprfProtocolError } from './oprf.js';
 
 /** The number of each bank's most recent batches that are answered again free of charge. */
 const REMEMBERED_BATCHES = 16;
@@ -66,10 +66,10 @@ export const countsCodec = struct<PersistedCounts>({
 /** Decodes persisted counts. Returns null if they belong to an earlier OPRF key. */
 function restore(bytes: Uint8Array, terms: OprfTerms): PersistedCounts | null {
   const saved = unlessRefused(() => decode(countsCodec, bytes));
-  if (!saved) return oprfProtocolError('OPRF_COUNTS_UNUSABLE', 'the counts are damaged');
+  if (!saved) return throwOprfProtocolError('OPRF_COUNTS_UNUSABLE', 'the counts are damaged');
   if (equalBytes(saved.publicKey, terms.commitments[0]!)) return saved;
   if (saved.version < terms.version) return null;
-  return oprfProtocolError(
+  return throwOprfProtocolError(
     'OPRF_COUNTS_UNUSABLE',
     `the counts belong to another key, of version ${saved.version}`,
   );

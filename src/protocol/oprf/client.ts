@@ -18,7 +18,7 @@ import {
   oprfCost,
   signOprfMessage,
 } from './messages.js';
-import { checkParty, type OprfParty, oprfProtocolError } from './oprf.js';
+import { checkParty, type OprfParty, throwOprfProtocolError } from './oprf.js';
 import { MAX_JOBS } from './server.js';
 import { oprfTranscriptCodec } from './transcript.js';
 
@@ -201,7 +201,7 @@ export class OprfClient {
   constructor(options: OprfClientOptions) {
     const { batchSize = OPRF_BATCH_SIZE, ...party } = options;
     if (!Number.isInteger(batchSize) || batchSize < 1 || batchSize > OPRF_BATCH_SIZE)
-      oprfProtocolError('OPRF_MISUSED', `a batch has 1 to ${OPRF_BATCH_SIZE} inputs, not ${batchSize}`);
+      throwOprfProtocolError('OPRF_MISUSED', `a batch has 1 to ${OPRF_BATCH_SIZE} inputs, not ${batchSize}`);
     this.#party = party;
     this.#terms = checkParty(party);
     this.#allowance = this.#terms.allowances[party.bank]!;
@@ -267,7 +267,7 @@ export class OprfClient {
    */
   request(inputs: Uint8Array, isPrefetch = false): OprfEffect[] {
     if (expectAnyBytes(inputs, 'inputs').length % ELEMENT_LENGTH !== 0)
-      oprfProtocolError('OPRF_MISUSED', 'inputs have 32 bytes each');
+      throwOprfProtocolError('OPRF_MISUSED', 'inputs have 32 bytes each');
     this.#reserve = isPrefetch ? Math.ceil(PREFETCH_RESERVE * this.#allowance) : 0;
     if (inputs.length > 0) this.#queue.push({ inputs: copyBytes(inputs), wantsTranscript: false });
     return this.#advance();
@@ -360,7 +360,7 @@ export class OprfClient {
   finish(id: number, result: OprfJobResult): OprfEffect[] {
     const running = this.#jobs.get(id);
     if (running?.job.type !== result.type)
-      return oprfProtocolError('OPRF_MISUSED', `the client has no running job ${id} of this type`);
+      return throwOprfProtocolError('OPRF_MISUSED', `the client has no running job ${id} of this type`);
     this.#jobs.delete(id);
     const { pending, job } = running;
     pending.isWorking = false;

@@ -17,7 +17,7 @@ import {
   openOprfMessage,
   signOprfMessage,
 } from './messages.js';
-import { checkParty, type OprfParty, oprfProtocolError } from './oprf.js';
+import { checkParty, type OprfParty, throwOprfProtocolError } from './oprf.js';
 
 /** The options of an {@link OprfServer}. */
 export interface OprfServerOptions extends OprfParty {
@@ -84,7 +84,7 @@ export class OprfServer {
     const group = nobleRistretto;
     const expected = publicShare(group, this.#terms.commitments, party.bank);
     if (!equalBytes(group.multiplyBase(decodeScalar(share)), expected))
-      oprfProtocolError('OPRF_MISUSED', "the share is not this bank's share under this manifest");
+      throwOprfProtocolError('OPRF_MISUSED', "the share is not this bank's share under this manifest");
     this.#share = copyBytes(share);
     this.#counts = new BudgetCounts(party, counts);
     this.#requests = party.manifest.banks.map(() => ({ repeated: 0, refused: 0 }));
@@ -120,9 +120,9 @@ export class OprfServer {
    * @throws {@link OprfProtocolError} `OPRF_MISUSED` if there is no such bank, or `tokens` is not from 1 to 4 × 10^9
    */
   topUp(bank: number, tokens: number): OprfEffect[] {
-    if (!this.#party.manifest.banks[bank]) oprfProtocolError('OPRF_MISUSED', `there is no bank ${bank}`);
+    if (!this.#party.manifest.banks[bank]) throwOprfProtocolError('OPRF_MISUSED', `there is no bank ${bank}`);
     if (!Number.isInteger(tokens) || tokens < 1 || tokens > MAX_TOP_UP)
-      oprfProtocolError('OPRF_MISUSED', `a top-up has 1 to ${MAX_TOP_UP} tokens, not ${tokens}`);
+      throwOprfProtocolError('OPRF_MISUSED', `a top-up has 1 to ${MAX_TOP_UP} tokens, not ${tokens}`);
     this.#counts.topUp(bank, tokens);
     return [this.#persist()];
   }
@@ -146,7 +146,7 @@ export class OprfServer {
   finish(id: number, result: OprfJobResult): OprfEffect[] {
     const job = this.#jobs.get(id);
     if (!job || result.type !== 'evaluate')
-      return oprfProtocolError('OPRF_MISUSED', `the server has no running job ${id} of this type`);
+      return throwOprfProtocolError('OPRF_MISUSED', `the server has no running job ${id} of this type`);
     this.#jobs.delete(id);
     this.#evaluations.set(job.charged, result.evaluation);
     return this.#answer(job.client, job.charged);

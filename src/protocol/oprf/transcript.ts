@@ -7,7 +7,7 @@ import { PROOF_LENGTH } from '../../crypto/oprf/dleq.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 import { blind, combine, type OprfBatch, type ShareEvaluation } from '../../crypto/oprf/threshold.js';
 import { oprfOutputOf } from '../../crypto/oprf/voprf.js';
-import { oprfProtocolError, oprfTermsOf } from './oprf.js';
+import { oprfTermsOf, throwOprfProtocolError } from './oprf.js';
 
 /** An input with its proven OPRF result under the key of a manifest. */
 export interface ProvenOprfOutput {
@@ -48,11 +48,11 @@ export const oprfTranscriptCodec = struct<
 export function verifyOprfTranscript(manifest: Manifest, transcript: Uint8Array): ProvenOprfOutput {
   const { commitments, shares, ...batch } = decode(oprfTranscriptCodec, transcript);
   if (!commitments[0] || !equalBytes(commitments[0], oprfTermsOf(manifest).commitments[0]!))
-    oprfProtocolError('OPRF_NOT_PROVEN', 'the transcript is of another key');
+    throwOprfProtocolError('OPRF_NOT_PROVEN', 'the transcript is of another key');
   const group = nobleRistretto;
   const combined = unlessRefused(() => combine(group, commitments, batch, blind(group, batch), shares));
   if (!combined || combined.culprits.length > 0)
-    return oprfProtocolError('OPRF_NOT_PROVEN', 'the transcript lacks the proofs of a quorum');
+    return throwOprfProtocolError('OPRF_NOT_PROVEN', 'the transcript lacks the proofs of a quorum');
   return {
     input: batch.inputs,
     oprfOutput: oprfOutputOf(batch.inputs, combined.elements),

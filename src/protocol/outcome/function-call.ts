@@ -17,7 +17,7 @@ import type {
 import { decodeRecord, keyDigest, partialRecordCodec } from '../../data/schema/record.js';
 import { readKey, readPartialRow, readVerbatim, toFieldValue, toKey, toRow } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { type Value, valueError } from '../../data/schema/value.js';
+import { throwValueError, type Value } from '../../data/schema/value.js';
 import type { KeyAnswer } from './decide.js';
 
 /** The disputed records of an epoch as plain data, which can be sent to another process. */
@@ -113,21 +113,22 @@ export function resultOf(schema: Schema, { keys }: FunctionCall, output: unknown
   );
   const errors: unknown[] = [];
   try {
-    if (!isIterable(output)) valueError('output', 'is not a list of { row } or { key, unresolved }');
+    if (!isIterable(output)) throwValueError('output', 'is not a list of { row } or { key, unresolved }');
     for (const item of output as Iterable<Record<string, unknown>>) {
       const unresolved = typeof item?.unresolved === 'string' ? item.unresolved : null;
       const values = readPartialRow(schema, unresolved === null ? item?.row : item.key);
       const missing = schema.keyIndexes.find((f) => values[f] === undefined);
-      if (missing !== undefined) valueError(schema.fields[missing]!.name, 'is missing');
+      if (missing !== undefined) throwValueError(schema.fields[missing]!.name, 'is missing');
       const name = nameOf(values as Value[]);
-      const index = open.get(name) ?? valueError('output', 'has a key that is not disputed, or has it twice');
+      const index =
+        open.get(name) ?? throwValueError('output', 'has a key that is not disputed, or has it twice');
       open.delete(name);
       answers[index] = { values, unresolved: unresolved?.slice(0, MAX_REASON).toWellFormed() ?? null };
       if (item.error !== undefined) errors.push(item.error);
     }
     const answer = encode(answerCodec(schema), answers);
     if (answer.length > MAX_ANSWER_BYTES)
-      valueError('output', `takes ${answer.length} bytes, more than 16 MiB`);
+      throwValueError('output', `takes ${answer.length} bytes, more than 16 MiB`);
     return { answer, errors };
   } catch (error) {
     return { answer: 'invalid', errors: [error] };

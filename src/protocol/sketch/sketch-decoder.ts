@@ -7,7 +7,7 @@ import {
   lanesToBytes,
   SKETCH_ITEM_LENGTH,
   type SketchError,
-  sketchError,
+  throwSketchError,
 } from './sketch-key.js';
 import { Cursors } from './sketch-mapping.js';
 import { decodeSymbols, MAX_SKETCH_SYMBOLS, SYMBOL_LANES, Symbols } from './sketch-symbols.js';
@@ -138,7 +138,7 @@ export class SketchDecoder {
    * error on every further call, and its results are meaningless
    */
   add(symbols: Uint8Array): void {
-    if (this.#failure) sketchError(this.#failure);
+    if (this.#failure) throwSketchError(this.#failure);
     const from = this.received;
     const items = from === 0 ? null : this.#remoteCount;
     const remote = decodeSymbols(symbols, this.#limit - from, items);
@@ -248,6 +248,6 @@ export class SketchDecoder {
   #fail(reason: (SketchError & { code: 'SKETCH_INCONSISTENT' })['reason']): never {
     this.#complete = false;
     this.#failure = { code: 'SKETCH_INCONSISTENT', reason };
-    return sketchError(this.#failure);
+    return throwSketchError(this.#failure);
   }
 }

@@ -8,7 +8,7 @@ import {
   lanesToBytes,
   SKETCH_ITEM_LENGTH,
   type SketchKey,
-  sketchError,
+  throwSketchError,
 } from './sketch-key.js';
 
 /**
@@ -229,7 +229,7 @@ export class SketchItems {
     for (let i = 0; i < size; i++) {
       load(i, lanes);
       key.hashItem(lanes, 0, itemHash);
-      if (!table.add(lanes, 0, itemHash)) sketchError({ code: 'SKETCH_DUPLICATE_ITEM', position: i });
+      if (!table.add(lanes, 0, itemHash)) throwSketchError({ code: 'SKETCH_DUPLICATE_ITEM', position: i });
     }
     return new SketchItems(key, table);
   }

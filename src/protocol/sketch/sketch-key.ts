@@ -53,7 +53,7 @@ export type SketchError =
     };
 
 /** Throws a typed {@link SketchError}. */
-export function sketchError(detail: SketchError): never {
+export function throwSketchError(detail: SketchError): never {
   throw new ConcordatError<SketchError>(detail, messageOf(detail));
 }
 

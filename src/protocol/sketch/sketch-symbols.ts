@@ -1,6 +1,6 @@
 import { littleEndian32 } from '../../crypto/hashes/siphash.js';
 import { copyInto } from '../../data/records/record-store.js';
-import { ITEM_LANES, SKETCH_ITEM_LENGTH, sketchError } from './sketch-key.js';
+import { ITEM_LANES, SKETCH_ITEM_LENGTH, throwSketchError } from './sketch-key.js';
 
 /** The maximum number of symbols in a sketch, enough for about a million differences. */
 export const MAX_SKETCH_SYMBOLS = 2 ** 21;
@@ -97,24 +97,24 @@ export function encodeSymbols(symbols: Symbols, from: number, count: number): Ui
 export function decodeSymbols(bytes: Uint8Array, limit: number, items: number | null): Symbols {
   const symbols = new Symbols();
   if (bytes.length > limit * MAX_SYMBOL_LENGTH)
-    sketchError({ code: 'SKETCH_MALFORMED', reason: 'limit', symbol: limit });
+    throwSketchError({ code: 'SKETCH_MALFORMED', reason: 'limit', symbol: limit });
   symbols.extend(Math.min(limit, Math.floor(bytes.length / MIN_SYMBOL_LENGTH)));
   let most = items ?? MAX_COUNT;
   let symbol = 0;
   for (let offset = 0; offset < bytes.length; symbol++) {
-    if (symbol === limit) sketchError({ code: 'SKETCH_MALFORMED', reason: 'limit', symbol });
+    if (symbol === limit) throwSketchError({ code: 'SKETCH_MALFORMED', reason: 'limit', symbol });
     let count = 0;
     for (let shift = 0; ; shift += 7) {
       const byte = bytes[offset++];
-      if (byte === undefined) sketchError({ code: 'SKETCH_MALFORMED', reason: 'truncated', symbol });
+      if (byte === undefined) throwSketchError({ code: 'SKETCH_MALFORMED', reason: 'truncated', symbol });
       count += (byte & 127) * 2 ** shift;
       // A final zero byte is a non-minimal encoding, and a varint of more than five bytes exceeds any count.
       if ((byte === 0 && shift > 0) || count > most || (shift === 28 && byte >= 128))
-        sketchError({ code: 'SKETCH_MALFORMED', reason: 'count', symbol });
+        throwSketchError({ code: 'SKETCH_MALFORMED', reason: 'count', symbol });
       if (byte < 128) break;
     }
     if (offset + FIXED_LENGTH > bytes.length)
-      sketchError({ code: 'SKETCH_MALFORMED', reason: 'truncated', symbol });
+      throwSketchError({ code: 'SKETCH_MALFORMED', reason: 'truncated', symbol });
     if (symbol === 0 && items === null) most = count;
     symbols.counts[symbol] = count;
     for (let lane = 0; lane < SYMBOL_LANES; lane++, offset += 4)

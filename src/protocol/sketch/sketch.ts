@@ -10,7 +10,7 @@
  */
 
 import type { SketchItems } from './sketch-items.js';
-import { HASH_LANES, ITEM_LANES, sketchError } from './sketch-key.js';
+import { HASH_LANES, ITEM_LANES, throwSketchError } from './sketch-key.js';
 import { Cursors } from './sketch-mapping.js';
 import { encodeSymbols, MAX_SKETCH_SYMBOLS, Symbols } from './sketch-symbols.js';
 
@@ -52,7 +52,7 @@ export class Sketch {
       count < 0 ||
       from + count > limit
     ) {
-      sketchError({ code: 'SKETCH_RANGE', from, count, limit });
+      throwSketchError({ code: 'SKETCH_RANGE', from, count, limit });
     }
     return encodeSymbols(this.first(from + count), from, count);
   }

@@ -10,7 +10,7 @@ import type { Entry } from '../../data/records/entry.js';
 import { forEachNumber } from '../../data/records/number-columns.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { valueError } from '../../data/schema/value.js';
+import { throwValueError } from '../../data/schema/value.js';
 import type { OwnData } from '../commitment/own-data.js';
 import { claimIn } from '../conflict/base-version.js';
 import type { ConflictRow } from '../conflict/conflict-row.js';
@@ -156,7 +156,7 @@ export function expectProvable(
   const indices = fields.map((field) => schema.fields.indexOf(field));
   forEachNumber(dataset, indices, (which, value) => {
     if (!isValue(value))
-      valueError(
+      throwValueError(
         fields[which]!.name,
         'has a value beyond 64 bits, which cannot be proven; set a min and a max in the schema to find its row',
       );

@@ -77,7 +77,7 @@ export interface ClientEffects {
   /** Reports that a batch was executed which this client signed after the last loss of its log, if any. */
   executed(): void;
   /** Stops the replica, because this evidence shows that its store was rolled back. */
-  rolledBack(evidence: string): never;
+  throwRolledBack(evidence: string): never;
 }
 
 /** A batch that was signed and has no result yet. */
@@ -378,7 +378,7 @@ export class Client {
   /** Handles an executed batch of this bank that is not in the log. Only a known loss can explain it. */
   #onUnloggedBatch(number: number): void {
     if (this.#lostThrough !== null && number > this.#lostThrough)
-      this.effects.rolledBack(
+      this.effects.throwRolledBack(
         `batch ${number} was executed under this bank's signature, but is not in its log`,
       );
     if (number <= this.#highest) return;

@@ -20,12 +20,12 @@ import {
   byzantineRule,
   type DecisionCommittee,
   type DecisionVoter,
-  decisionError,
   expectText,
   expectWithin,
   guaranteeOf,
   MIN_ROUNDS,
   type QuorumRank,
+  throwDecisionError,
 } from './terms.js';
 import type {
   DecisionInput,
@@ -127,7 +127,7 @@ export class Decision {
       const refusal = refusalOf(() =>
         earlier ? this.#restoreEarlier(earlier, entry) : this.#restore(context.decode(entry)),
       );
-      if (refusal) decisionError('DECISION_LOG_INVALID', `entry ${i} of the log: ${refusal.message}`);
+      if (refusal) throwDecisionError('DECISION_LOG_INVALID', `entry ${i} of the log: ${refusal.message}`);
     }
     // Replaying a certificate sends nothing, and sets no timer that would empty this set.
     this.#answered.clear();
@@ -190,7 +190,7 @@ export class Decision {
     else if (input.type === 'message') this.#receive(input.from, input.bytes);
     else if (input.type === 'timer') this.#onTimer(input.id);
     else if (input.type === 'resume') this.#resume();
-    else decisionError('DECISION_INVALID', 'an input must be a vote, a message, a timer or resume');
+    else throwDecisionError('DECISION_INVALID', 'an input must be a vote, a message, a timer or resume');
     if (!this.#certificate) this.#advance();
     const outcome = this.#outcome();
     if (outcome !== this.#reportedOutcome) this.#outbox.output({ type: 'outcome', outcome });
@@ -264,7 +264,7 @@ export class Decision {
         next.round !== round ||
         next.choice !== choice
       )
-        decisionError('DECISION_LOG_INVALID', 'this vote cannot follow the earlier entries');
+        throwDecisionError('DECISION_LOG_INVALID', 'this vote cannot follow the earlier entries');
       this.#recordOwnVote(next, vote);
     }
     this.#takeQuorum(quorum);
@@ -275,14 +275,14 @@ export class Decision {
     expectWithin('the attempt', attempt, 1, 2 ** 32 - 1);
     expectText('the reason', reason, 0, MAX_REASON);
     if (!DECISION_CHOICES.includes(choice))
-      decisionError('DECISION_INVALID', 'a vote must be approve, reject or abstain');
+      throwDecisionError('DECISION_INVALID', 'a vote must be approve, reject or abstain');
     if (!this.#firstCertificate) this.#enter(attempt, choice, reason);
   }
 
   #enter(attempt: number, choice: DecisionChoice, reason: string): void {
     const next = enterAttempt(this.#state, attempt, this.#inheritedChoice ?? choice);
     if (!next)
-      decisionError('DECISION_INVALID', `this bank has already voted in attempt ${this.#state.attempt}`);
+      throwDecisionError('DECISION_INVALID', `this bank has already voted in attempt ${this.#state.attempt}`);
     const origin = next.lock ? `attempt ${next.lock.attempt}` : 'an earlier manifest';
     this.#sign(
       next,
@@ -448,7 +448,7 @@ export class Decision {
 
   #onTimer(id: string): void {
     if (id !== this.#context.terms.id)
-      decisionError('DECISION_INVALID', 'the timer belongs to another decision');
+      throwDecisionError('DECISION_INVALID', 'the timer belongs to another decision');
     this.#answered.clear();
     if (this.#certificate || this.#state.attempt === 0) return;
     // Answering a vote sets the timer, so two holders would otherwise keep each other sending.

@@ -7,9 +7,9 @@ import {
   committeeOf,
   type DecisionGuarantee,
   type DecisionTerms,
-  decisionError,
   guaranteeOf,
   termsCodec,
+  throwDecisionError,
 } from './terms.js';
 import type { DecisionRecord } from './types.js';
 import { changesCodec, DecisionContext, type DecisionVote, decisionVotesCodec } from './votes.js';
@@ -101,21 +101,21 @@ export function verifyDecision(
 ): VerifiedDecision {
   const canonical = canonicalBytes('decision', document);
   if (namesOtherManifest(canonical, manifest))
-    decisionError('DECISION_NOT_PROVEN', 'the decision belongs to another manifest');
+    throwDecisionError('DECISION_NOT_PROVEN', 'the decision belongs to another manifest');
   const record = decode(recordCodec, canonical);
   const { terms, certificate, proofs } = record;
   const context = new DecisionContext(committeeOf(manifest), terms);
   if (certificate) context.checkQuorum(certificate, terms.rounds);
   else if (proofs.length === 0)
-    decisionError('DECISION_NOT_PROVEN', 'it has neither a certificate nor a proof');
+    throwDecisionError('DECISION_NOT_PROVEN', 'it has neither a certificate nor a proof');
   for (const [i, proof] of proofs.entries()) {
     if (i > 0 && proof.first.bank <= proofs[i - 1]!.first.bank)
-      decisionError('DECISION_NOT_PROVEN', 'proofs are repeated or out of order');
+      throwDecisionError('DECISION_NOT_PROVEN', 'proofs are repeated or out of order');
     context.checkChange(proof);
   }
   expectSummary('decision', document, decisionDocument(manifest, record));
   if (certificate && terms.threshold < manifest.quorum && !options.allowWeakRule)
-    decisionError(
+    throwDecisionError(
       'DECISION_RULE_WEAK',
       `its rule is weak: it takes ${terms.threshold} votes, and the consortium's quorum is ${manifest.quorum}`,
     );

@@ -26,7 +26,7 @@ export interface DecisionError {
 }
 
 /** Throws a `DecisionError`. */
-export function decisionError(code: DecisionError['code'], reason: string): never {
+export function throwDecisionError(code: DecisionError['code'], reason: string): never {
   throw new ConcordatError<DecisionError>({ code, reason }, reason);
 }
 
@@ -86,7 +86,7 @@ export function committeeOf(
 export function decisionVoter(manifest: Manifest, secretKey: Uint8Array): DecisionVoter {
   const key = identity.publicKey(secretKey);
   const bank = manifest.banks.findIndex((each) => equalBytes(each.identity, key));
-  if (bank < 0) decisionError('DECISION_INVALID', 'no bank of the manifest has this key');
+  if (bank < 0) throwDecisionError('DECISION_INVALID', 'no bank of the manifest has this key');
   return {
     ...committeeOf(manifest),
     bank,
@@ -127,14 +127,14 @@ export const termsCodec = struct<DecisionTerms>({
 /** Throws `DECISION_INVALID` unless the value is an integer from `low` to `high`. */
 export function expectWithin(what: string, value: number, low: number, high: number): void {
   if (!Number.isInteger(value) || value < low || value > high)
-    decisionError('DECISION_INVALID', `${what} is ${value}, not a whole number from ${low} to ${high}`);
+    throwDecisionError('DECISION_INVALID', `${what} is ${value}, not a whole number from ${low} to ${high}`);
 }
 
 /** Throws `DECISION_INVALID` unless the value is a string of `low` to `high` bytes. */
 export function expectText(what: string, value: string, low: number, high: number): void {
   const length = typeof value === 'string' ? utf8(value).length : -1;
   if (length < low || length > high)
-    decisionError('DECISION_INVALID', `${what} is not text of ${low} to ${high} bytes`);
+    throwDecisionError('DECISION_INVALID', `${what} is not text of ${low} to ${high} bytes`);
 }
 
 /** Validates the terms and returns their 32-byte digest, bound to the consortium. */

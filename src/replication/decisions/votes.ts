@@ -20,9 +20,9 @@ import {
   type DecisionCommittee,
   type DecisionTerms,
   type DecisionVoter,
-  decisionError,
   MAX_ROUNDS,
   termsDigest,
+  throwDecisionError,
 } from './terms.js';
 
 /** The choices that a bank can vote for. */
@@ -99,7 +99,7 @@ export const messageCodec = struct({
   proofs: changesCodec,
 });
 
-const unproven = (reason: string): never => decisionError('DECISION_NOT_PROVEN', reason);
+const throwUnproven = (reason: string): never => throwDecisionError('DECISION_NOT_PROVEN', reason);
 
 /**
  * Encodes, signs and verifies the votes of one decision, for banks and auditors alike. The checks throw
@@ -137,35 +137,35 @@ export class DecisionContext {
   decode(bytes: Uint8Array): DecisionMessage {
     const message = decode(messageCodec, bytes);
     if (!equalBytes(message.decision, this.digest))
-      unproven('the message belongs to another decision or other terms');
+      throwUnproven('the message belongs to another decision or other terms');
     return message;
   }
 
   checkVote(vote: DecisionVote): void {
     if (vote.attempt < 1 || vote.round < 1 || vote.round > this.terms.rounds)
-      unproven('there is no such round');
+      throwUnproven('there is no such round');
     if (!this.committee.verify(vote.bank, this.#statement(vote), vote.signature))
-      unproven(`the signature of bank ${vote.bank} is invalid`);
+      throwUnproven(`the signature of bank ${vote.bank} is invalid`);
   }
 
   /** Checks that enough banks, in ascending order, signed the same outcome in this round of one attempt. */
   checkQuorum(votes: readonly DecisionVote[], round: number): void {
-    if (votes.length < this.terms.threshold) unproven(`${votes.length} votes are too few`);
+    if (votes.length < this.terms.threshold) throwUnproven(`${votes.length} votes are too few`);
     const { attempt, choice } = votes[0]!;
-    if (choice === 'abstain') unproven('abstentions decide nothing');
+    if (choice === 'abstain') throwUnproven('abstentions decide nothing');
     for (const [i, vote] of votes.entries()) {
-      if (i > 0 && vote.bank <= votes[i - 1]!.bank) unproven('voters are repeated or out of order');
-      if (vote.round !== round) unproven(`a vote is not from round ${round}`);
+      if (i > 0 && vote.bank <= votes[i - 1]!.bank) throwUnproven('voters are repeated or out of order');
+      if (vote.round !== round) throwUnproven(`a vote is not from round ${round}`);
       if (vote.attempt !== attempt || vote.choice !== choice)
-        unproven('the votes differ in attempt or choice');
+        throwUnproven('the votes differ in attempt or choice');
     }
     for (const vote of votes) this.checkVote(vote);
   }
 
   checkChange({ first, second }: ChangedVote): void {
-    if (first.bank !== second.bank) unproven('the votes are from different banks');
-    if (first.attempt !== second.attempt) unproven('the votes are from different attempts');
-    if (first.choice === second.choice) unproven('the votes agree');
+    if (first.bank !== second.bank) throwUnproven('the votes are from different banks');
+    if (first.attempt !== second.attempt) throwUnproven('the votes are from different attempts');
+    if (first.choice === second.choice) throwUnproven('the votes agree');
     this.checkVote(first);
     this.checkVote(second);
   }

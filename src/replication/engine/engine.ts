@@ -313,7 +313,7 @@ export interface EngineStatus {
 }
 
 /** Throws `ENGINE_MISUSED` for an input that the host must not give now. */
-export function misused({ type }: Pick<EngineInput, 'type'>, reason: string): never {
+export function throwMisused({ type }: Pick<EngineInput, 'type'>, reason: string): never {
   throw new ConcordatError<EngineError>(
     { code: 'ENGINE_MISUSED', input: type, reason },
     `the engine cannot accept this "${type}" input: ${reason}`,
@@ -321,7 +321,7 @@ export function misused({ type }: Pick<EngineInput, 'type'>, reason: string): ne
 }
 
 /** Throws `STATE_DIVERGED`. The replica must stop, because it would answer clients from a state that no quorum has. */
-export function stateDiverged(index: number, replicas: readonly number[]): never {
+export function throwStateDiverged(index: number, replicas: readonly number[]): never {
   throw new ConcordatError<EngineError>(
     { code: 'STATE_DIVERGED', index, replicas },
     `this replica's state after entry ${index} differs from that of replicas ${replicas.join(', ')}. ` +
@@ -334,7 +334,7 @@ export function stateDiverged(index: number, replicas: readonly number[]): never
 /** Throws `ENGINE_MISUSED` if a proposed payload is empty or too long. */
 export function expectPayload({ length }: Uint8Array): void {
   if (length === 0 || length > MAX_PAYLOAD)
-    misused({ type: 'propose' }, `a payload must have 1 to ${MAX_PAYLOAD} bytes, not ${length}`);
+    throwMisused({ type: 'propose' }, `a payload must have 1 to ${MAX_PAYLOAD} bytes, not ${length}`);
 }
 
 /** Throws `ENGINE_OPTION` unless the option `isValid`. */
@@ -347,7 +347,7 @@ export function expectOption(option: string, isValid: boolean): void {
 }
 
 /** Throws `ENGINE_LOG_CORRUPT` for entry number `entry` of the write-ahead log. */
-export function corruptLog(entry: number, reason: string): never {
+export function throwCorruptLog(entry: number, reason: string): never {
   throw new ConcordatError<EngineError>(
     { code: 'ENGINE_LOG_CORRUPT', entry, reason },
     `entry ${entry} of the write-ahead log is corrupt: ${reason}`,

@@ -261,7 +261,7 @@ export class HostedReplica {
             event: { type: 'refused-submission', code: detail.reason },
           });
       },
-      rolledBack: (evidence) => {
+      throwRolledBack: (evidence) => {
         throw rolledBack(evidence);
       },
       executed: () => {

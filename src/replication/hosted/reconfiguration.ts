@@ -21,7 +21,7 @@ import {
 import type { Operation } from '../operations/operation.js';
 import type { ReplicaSetup } from '../setup.js';
 import { type AuditAnchor, anchorCodec } from '../state/layout.js';
-import { decodeFromStore, storeForeign } from '../state/store.js';
+import { decodeFromStore, throwStoreForeign } from '../state/store.js';
 
 /** The reason why a replica does not move to a successor. */
 export type LogReconfigurationError =
@@ -109,7 +109,7 @@ function readFinals(
   const known = finals.own && finals.earlier.length < successors.length ? allOf(finals) : finals.earlier;
   for (const [i, { header }] of known.entries())
     if (!equalOrAbsent(header.successor, successors[i]?.id ?? null))
-      storeForeign(`its log has moved on to the manifest ${toHex(header.successor!)}`);
+      throwStoreForeign(`its log has moved on to the manifest ${toHex(header.successor!)}`);
   return finals;
 }
 

@@ -1,5 +1,5 @@
 import { concatBytes } from '../../crypto/encoding/bytes.js';
-import { type DurableEntries, type ReplicaStore, storeCorrupt } from '../state/store.js';
+import { type DurableEntries, type ReplicaStore, throwStoreCorrupt } from '../state/store.js';
 
 /** The parts of a replica that share the log. An entry's first byte is the position of its writer here. */
 const WRITERS = ['replica', 'client', 'finals'] as const;
@@ -31,7 +31,7 @@ export class SharedLog {
   read(): Record<Writer, Uint8Array[]> {
     const entries: Record<Writer, Uint8Array[]> = { replica: [], client: [], finals: [] };
     for (const entry of this.#log.entries) {
-      const writer = WRITERS[entry[0]!] ?? storeCorrupt('replica', 'a log entry has an unknown writer');
+      const writer = WRITERS[entry[0]!] ?? throwStoreCorrupt('replica', 'a log entry has an unknown writer');
       entries[writer].push(entry.subarray(1));
     }
     return entries;

@@ -9,7 +9,7 @@ import { equalBytes, equalOrAbsent, uint64, utf8 } from '../../crypto/encoding/b
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { type Checkpoint, stateDiverged } from '../engine/engine.js';
+import { type Checkpoint, throwStateDiverged } from '../engine/engine.js';
 import type { Chain } from './block.js';
 import type { LinearContext } from './context.js';
 import type { LinearMessage, VerifiedCheckpoint } from './messages.js';
@@ -140,7 +140,7 @@ export class LinearCheckpoints {
     const { index, root } = checkpoint;
     if (index <= this.index) return;
     if (this.#own.some((vote) => vote.index === index && !equalBytes(vote.root, root)))
-      stateDiverged(index, decode(signersCodec(this.context.voters.size), checkpoint.proof).signers);
+      throwStateDiverged(index, decode(signersCodec(this.context.voters.size), checkpoint.proof).signers);
     this.stable = checkpoint;
     if (this.#ahead && this.#ahead.index <= index) this.#ahead = null;
     this.#own = this.#own.filter((vote) => vote.index > index);

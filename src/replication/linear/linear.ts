@@ -19,7 +19,6 @@
 import { encode } from '../../crypto/encoding/encoding.js';
 import { getOrInsert } from '../../data/maps.js';
 import {
-  corruptLog,
   decodeOrCode,
   type Engine,
   type EngineEffects,
@@ -30,7 +29,8 @@ import {
   expectOption,
   expectPayload,
   MAX_MESSAGE,
-  misused,
+  throwCorruptLog,
+  throwMisused,
 } from '../engine/engine.js';
 import { PeerProgress } from '../engine/peer-progress.js';
 import {
@@ -155,7 +155,7 @@ class LinearEngine implements Engine {
     for (const [entry, bytes] of log.entries()) {
       const record = decodeOrCode(context.codecs.record, bytes);
       const reason = typeof record === 'string' ? record : this.#restore(record);
-      if (reason) corruptLog(entry, reason);
+      if (reason) throwCorruptLog(entry, reason);
     }
   }
 
@@ -229,7 +229,7 @@ class LinearEngine implements Engine {
     switch (input.type) {
       case 'message': {
         const { from, bytes } = input;
-        if (!context.others.includes(from)) misused(input, 'the sender is not another replica');
+        if (!context.others.includes(from)) throwMisused(input, 'the sender is not another replica');
         const message = bytes.length > MAX_MESSAGE ? 'too-long' : decodeOrCode(context.codecs.message, bytes);
         const refusal = typeof message === 'string' ? message : this.#onMessage(from, message, bytes.length);
         if (refusal) context.refuse(from, refusal);
@@ -253,7 +253,7 @@ class LinearEngine implements Engine {
         this.#checkpoints.onLocalCheckpoint(input.index, input.root, leader, input.final);
         return;
       case 'restored':
-        if (input.checkpoint.index <= this.#committed) misused(input, 'that state was not requested');
+        if (input.checkpoint.index <= this.#committed) throwMisused(input, 'that state was not requested');
         this.#fetching = null;
         this.#committed = input.checkpoint.index;
         // The operations log hands back the checkpoint that `#onStable` verified.

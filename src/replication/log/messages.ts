@@ -6,12 +6,12 @@ import {
   type Decoded,
   decode,
   encode,
-  encodingError,
   fixed,
   list,
   nullable,
   struct,
   text,
+  throwEncodingError,
   u53,
   union,
 } from '../../crypto/encoding/encoding.js';
@@ -84,7 +84,7 @@ export const frameLogMessage = (message: LogMessage): Uint8Array =>
 export function decodePeerFrame(message: Uint8Array): Uint8Array | LogMessage {
   if (message[0] === ENGINE[0]) return message.subarray(1);
   if (message[0] !== LOG[0])
-    return encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'message', offset: 0 });
+    return throwEncodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'message', offset: 0 });
   return decode(logMessageCodec, message.subarray(1));
 }
 

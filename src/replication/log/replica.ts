@@ -16,8 +16,8 @@ import {
   type EngineStatus,
   type LoggedEffects,
   LoggingOutbox,
-  misused,
   peersOf,
+  throwMisused,
   valueOrCode,
 } from '../engine/engine.js';
 import { type AdmissionOptions, isAdmissible } from '../operations/admission.js';
@@ -421,7 +421,7 @@ export class Replica {
   /** Passes an input to the engine and merges its effects into the current step. */
   #stepEngine(input: EngineInput): void {
     if (this.#isEngineStarted === (input.type === 'start'))
-      misused(input, 'start must be the first input, and come only once');
+      throwMisused(input, 'start must be the first input, and come only once');
     this.#isEngineStarted = true;
     const { persist, mustSync, send, timers, output } = this.#engine.step(input);
     for (const entry of persist) this.#outbox.persist(entry, mustSync);

@@ -1,6 +1,6 @@
 import { quorum } from '../../consortium/manifest/quorum.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { type Checkpoint, stateDiverged } from '../engine/engine.js';
+import { type Checkpoint, throwStateDiverged } from '../engine/engine.js';
 import type { LogEffects } from './messages.js';
 
 type Root = Pick<Checkpoint, 'index' | 'root'>;
@@ -97,7 +97,7 @@ export class RootComparison {
     // The replica sends its own root before it stops, because the peers may need it to reach their verdicts.
     const differing = this.#peers(false, this.#confirmed + 1);
     if (this.#hasAsked && differing.length > this.replicas - this.#quorum)
-      stateDiverged(Math.max(...differing.map((peer) => this.#compared.get(peer)!.index)), differing);
+      throwStateDiverged(Math.max(...differing.map((peer) => this.#compared.get(peer)!.index)), differing);
     if (--this.#ticksLeft > 0) return;
     this.#pause = Math.min(2 * this.#pause, MAX_PAUSE_TICKS);
     this.#ticksLeft = this.#pause;

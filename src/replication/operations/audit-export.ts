@@ -173,9 +173,9 @@ export function checkAudit(
   expectDocumentVersion(json);
   const parsed = v.safeParse(documentSchema, json, { abortEarly: true });
   if (!parsed.success)
-    return malformed(`${v.getDotPath(parsed.issues[0]) ?? 'the document'} is not valid in an audit log`);
+    return throwMalformed(`${v.getDotPath(parsed.issues[0]) ?? 'the document'} is not valid in an audit log`);
   const { engine, bank, signature } = parsed.output;
-  const checks = checksOf(engine) ?? malformed(`there is no engine "${engine}"`);
+  const checks = checksOf(engine) ?? throwMalformed(`there is no engine "${engine}"`);
   const { authenticator, isProven, configuration } = checks;
   const encoded = parsed.output.records.map((record) => fromHex(record));
   const signed = fromHex(parsed.output.anchor);
@@ -196,7 +196,7 @@ export function checkAudit(
     // An export that begins after a final checkpoint cannot be compared with it, unless it claims to be whole.
     if (next === 0 && !equalBytes(previous, emptyAudit(consortium))) continue;
     if (records.length > 0 && !equalBytes(records[next]?.previous ?? head, header.audit))
-      malformed(`its records do not pass through the final checkpoint at entry ${header.index}`);
+      throwMalformed(`its records do not pass through the final checkpoint at entry ${header.index}`);
   }
   const whole = equalBytes(previous, emptyAudit(consortium));
   return { engine, bank, checkpoint, certified: isProven !== null, complete: whole, previous, head, records };
@@ -225,7 +225,7 @@ function verifyChain(
   return { previous, records: verifyAudit(encoded, previous, head) };
 }
 
-const malformed = (reason: string): never => refuse({ code: 'AUDIT_MALFORMED', reason }, reason);
+const throwMalformed = (reason: string): never => refuse({ code: 'AUDIT_MALFORMED', reason }, reason);
 
 function refuse(detail: AuditExportError, message: string): never {
   throw new ConcordatError<AuditExportError>(detail, message);

@@ -8,7 +8,6 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import {
   decode,
   encode,
-  encodingError,
   fixed,
   list,
   mapped,
@@ -17,6 +16,7 @@ import {
   Reader,
   struct,
   text,
+  throwEncodingError,
   u8,
   u16,
   u53,
@@ -103,7 +103,7 @@ function toRepetitions(operations: readonly AuditedOperation[]): Repetition[] {
 
 function fromRepetitions(repetitions: readonly Repetition[]): readonly AuditedOperation[] {
   if (repetitions.reduce((sum, { count }) => sum + count, 0) > BATCH_SIZE)
-    encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'operations' });
+    throwEncodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'operations' });
   return repetitions.flatMap(({ count, operation }) => new Array<AuditedOperation>(count).fill(operation));
 }
 
@@ -188,19 +188,19 @@ export function verifyAudit(
   let index = 0;
   const records = encoded.map((bytes, i) => {
     const record = decodeOrCode(recordCodec, bytes);
-    if (typeof record === 'string') broken(i, record);
-    if (!equalBytes(record.previous, head)) broken(i, 'it does not follow the one before');
+    if (typeof record === 'string') throwBroken(i, record);
+    if (!equalBytes(record.previous, head)) throwBroken(i, 'it does not follow the one before');
     // The hash chain does not constrain the indexes, and a decreasing one would show readers a false order.
-    if (record.index <= index) broken(i, 'its index does not ascend');
+    if (record.index <= index) throwBroken(i, 'its index does not ascend');
     head = auditHead(bytes);
     index = record.index;
     return record;
   });
-  if (!equalBytes(head, to)) broken(encoded.length, 'the log does not end at the expected head');
+  if (!equalBytes(head, to)) throwBroken(encoded.length, 'the log does not end at the expected head');
   return records;
 }
 
-function broken(record: number, reason: string): never {
+function throwBroken(record: number, reason: string): never {
   throw new ConcordatError<AuditError>(
     { code: 'AUDIT_BROKEN', record, reason },
     `the audit log is broken at record ${record}: ${reason}`,

@@ -1,5 +1,13 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { decode, encode, encodingError, fixed, list, struct, u8 } from '../../crypto/encoding/encoding.js';
+import {
+  decode,
+  encode,
+  fixed,
+  list,
+  struct,
+  throwEncodingError,
+  u8,
+} from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { BATCH_SIZE, type SignedBatch, signedBatchCodec } from './operation.js';
 
@@ -30,9 +38,9 @@ export function decodeEntry(payload: Uint8Array): readonly SignedBatch[] {
   if (payload.length === 0) return [];
   const { format, checksum, batches } = decode(partsCodec, payload);
   if (format !== FORMAT || batches.length === 0)
-    encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'entry format' });
+    throwEncodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'entry format' });
   if (!equalBytes(checksum, checksumOf(batches)))
-    encodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'entry checksum', offset: 1 });
+    throwEncodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'entry checksum', offset: 1 });
   return batches;
 }
 

@@ -31,7 +31,7 @@ import {
 import { type StateItem, weightOf } from '../state/node.js';
 import { readSnapshotParts, SnapshotInstaller } from '../state/snapshot.js';
 import type { OperationStore } from '../state/store.js';
-import { decodeFromStore, storeForeign } from '../state/store.js';
+import { decodeFromStore, throwStoreForeign } from '../state/store.js';
 import { rootOf, StateTree } from '../state/tree.js';
 import { supportsSchema } from './admission.js';
 import { auditHead, emptyAudit, encodeAudit } from './audit.js';
@@ -144,7 +144,7 @@ export class Executor implements StateReader {
     const { store, consortium } = options;
     this.#store = store;
     const owner = store.get(CONSORTIUM);
-    if (owner && !equalBytes(owner, consortium)) storeForeign('it belongs to another consortium');
+    if (owner && !equalBytes(owner, consortium)) throwStoreForeign('it belongs to another consortium');
     if (!owner) store.transact(new Map([[CONSORTIUM, consortium]]));
     this.#load();
     this.#deleteOrphans();

@@ -1,7 +1,7 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { auditName, END, gapName } from '../state/layout.js';
 import { type NodeLink, SLOTS } from '../state/node.js';
-import { type OperationStore, readFromStore, storeCorrupt } from '../state/store.js';
+import { type OperationStore, readFromStore, throwStoreCorrupt } from '../state/store.js';
 import { StateTree, type TreeRoot } from '../state/tree.js';
 import { auditHead, auditPosition } from './audit.js';
 
@@ -77,13 +77,14 @@ export class AuditInspector {
       const record = this.store.get(name)!;
       const { previous, index } = readFromStore(name, () => auditPosition(record));
       if (!this.#follows(previous, gapName(index)))
-        storeCorrupt(name, 'it does not follow the record before');
+        throwStoreCorrupt(name, 'it does not follow the record before');
       this.#from = index + 1;
       this.#head = auditHead(record);
       this.#records++;
     }
     if (names.length === RECORDS_PER_STEP) return this.#records;
-    if (!this.#follows(head, `gap/${END}`)) storeCorrupt('audit/', 'its last record does not match its head');
+    if (!this.#follows(head, `gap/${END}`))
+      throwStoreCorrupt('audit/', 'its last record does not match its head');
     this.#from = 0;
     this.#head = null;
     return this.#records;

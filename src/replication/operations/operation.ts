@@ -11,7 +11,6 @@ import {
   type Codec,
   decode,
   encode,
-  encodingError,
   fixed,
   list,
   nullable,
@@ -19,6 +18,7 @@ import {
   restricted,
   struct,
   text,
+  throwEncodingError,
   u8,
   u16,
   u53,
@@ -186,7 +186,7 @@ const wireCodec = struct({
 });
 
 function expectNumber({ number }: OperationBatch): void {
-  if (number === 0) encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'batch number' });
+  if (number === 0) throwEncodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'batch number' });
 }
 
 /** Encodes a signed batch. Decoding also decodes the body, so a malformed batch is refused at once. */

@@ -28,7 +28,7 @@ import {
   expectOption,
   expectPayload,
   MAX_MESSAGE,
-  misused,
+  throwMisused,
 } from '../engine/engine.js';
 import { PeerProgress } from '../engine/peer-progress.js';
 import { PbftCheckpoints } from './checkpoints.js';
@@ -159,7 +159,7 @@ class PbftEngine implements Engine {
         this.#oldestOperation = input.operation;
         return;
       case 'checkpoint':
-        if (input.index > this.#ordering.committed) misused(input, 'that index is not committed');
+        if (input.index > this.#ordering.committed) throwMisused(input, 'that index is not committed');
         this.#checkpoints.onLocalCheckpoint(input.index, input.root);
         return;
       case 'restored':
@@ -167,7 +167,7 @@ class PbftEngine implements Engine {
           input.checkpoint.index <= this.#ordering.committed ||
           input.checkpoint.index > this.context.wal.stable
         )
-          misused(input, 'that state was not requested');
+          throwMisused(input, 'that state was not requested');
         this.#checkpoints.onFetched(input.checkpoint);
         this.#retransmission.broadcastStatus(true);
         return;

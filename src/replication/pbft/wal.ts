@@ -11,7 +11,7 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { getOrInsert } from '../../data/maps.js';
-import { corruptLog } from '../engine/engine.js';
+import { throwCorruptLog } from '../engine/engine.js';
 import { payloadCodec, signedNewViewCodec, type VerifiedNewView } from './messages.js';
 import {
   certificateCodec,
@@ -85,7 +85,7 @@ export class PbftWal {
     for (const [entry, stored] of log.entries()) {
       const record = unlessRefused(() => decode(recordCodec, stored));
       const reason = record ? this.#faultOf(record) : 'it does not decode';
-      if (reason) corruptLog(entry, reason);
+      if (reason) throwCorruptLog(entry, reason);
       this.#apply(record!);
     }
   }

@@ -18,7 +18,6 @@
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { refusalOf } from '../../crypto/encoding/error.js';
 import {
-  corruptLog,
   type Engine,
   type EngineEffects,
   type EngineFactory,
@@ -29,8 +28,9 @@ import {
   expectOption,
   expectPayload,
   LoggingOutbox,
-  misused,
   peersOf,
+  throwCorruptLog,
+  throwMisused,
 } from '../engine/engine.js';
 import { EntryDelivery } from './delivery.js';
 import { RaftLeader } from './leader.js';
@@ -120,7 +120,7 @@ export class RaftEngine implements Engine {
     this.#delivery = new EntryDelivery(options.applied, this.#wal, this.#outbox);
     // If the store is ahead of the log, entries that others rely on were lost, and perhaps a vote.
     if (options.applied > this.#wal.log.last.index)
-      corruptLog(options.log.length, 'the log ends before the last executed entry');
+      throwCorruptLog(options.log.length, 'the log ends before the last executed entry');
   }
 
   get timeout(): number {
@@ -186,7 +186,7 @@ export class RaftEngine implements Engine {
         this.#delivery.save(input.index, input.root, this.settings.kept);
         return;
       case 'restored':
-        if (!this.#delivery.restored(input.checkpoint)) misused(input, 'that state was not requested');
+        if (!this.#delivery.restored(input.checkpoint)) throwMisused(input, 'that state was not requested');
         if (this.#leader !== null)
           this.#send(this.#leader, { type: 'appended', term, abstains, index: input.checkpoint.index });
         return;

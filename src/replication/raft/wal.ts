@@ -9,7 +9,7 @@ import {
   u53,
   union,
 } from '../../crypto/encoding/encoding.js';
-import { corruptLog, decodeOrCode } from '../engine/engine.js';
+import { decodeOrCode, throwCorruptLog } from '../engine/engine.js';
 import { type RaftEntry, RaftLog, type RaftPosition } from './log.js';
 import { entriesCodec, MAX_ENTRIES, positionCodec } from './messages.js';
 
@@ -80,7 +80,7 @@ export class RaftWal {
     for (const [entry, bytes] of records.entries()) {
       const record = decodeOrCode(recordCodec, bytes);
       const reason = typeof record === 'string' ? record : this.#apply(record);
-      if (reason) corruptLog(entry, reason);
+      if (reason) throwCorruptLog(entry, reason);
     }
   }
 

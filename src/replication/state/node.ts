@@ -11,13 +11,13 @@ import {
   type Codec,
   decode,
   encode,
-  encodingError,
   fixed,
   list,
   mapped,
   Reader,
   struct,
   text,
+  throwEncodingError,
   union,
   varint,
 } from '../../crypto/encoding/encoding.js';
@@ -199,7 +199,7 @@ function linked(decoded: ReturnType<typeof nodeCodec.read>): TreeNode {
   const children = Array.from({ length: SLOTS }, (_, slot): NodeLink | null =>
     (present >> slot) & 1 ? { digest: digests[next++]!, address: null, node: null } : null,
   );
-  if (next !== digests.length) encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'children' });
+  if (next !== digests.length) throwEncodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'children' });
   return { type: 'inner', weight, depth, prefix, children };
 }
 
@@ -222,7 +222,7 @@ export function decodeStored(stored: Uint8Array): { readonly encoded: Uint8Array
   reader.finish();
   const children = childrenOf(node);
   if (children.length !== addresses.length)
-    encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'addresses' });
+    throwEncodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'addresses' });
   for (const [i, child] of children.entries()) child.address = addresses[i]!;
   return { encoded, node };
 }

@@ -124,7 +124,7 @@ export type StoreError =
   | { readonly code: 'STORE_FOREIGN'; readonly reason: string };
 
 /** Throws `STORE_CORRUPT`. */
-export function storeCorrupt(name: string, reason: string): never {
+export function throwStoreCorrupt(name: string, reason: string): never {
   throw new ConcordatError<StoreError>(
     { code: 'STORE_CORRUPT', name, reason },
     `the store is corrupt at "${name}": ${reason}`,
@@ -142,11 +142,11 @@ export const decodeFromStore = <T extends object>(codec: Codec<T>, name: string,
  */
 export function readFromStore<T extends object>(name: string, read: () => T): T {
   const value = valueOrCode(read);
-  return typeof value === 'string' ? storeCorrupt(name, value) : value;
+  return typeof value === 'string' ? throwStoreCorrupt(name, value) : value;
 }
 
 /** Throws `STORE_FOREIGN`. */
-export function storeForeign(reason: string): never {
+export function throwStoreForeign(reason: string): never {
   throw new ConcordatError<StoreError>(
     { code: 'STORE_FOREIGN', reason },
     `the store cannot be used by this replica: ${reason}`,

@@ -28,7 +28,7 @@ import {
   type TreeNode,
   weightOf,
 } from './node.js';
-import { type OperationStore, readFromStore, storeCorrupt } from './store.js';
+import { type OperationStore, readFromStore, throwStoreCorrupt } from './store.js';
 
 /** The root of a stored tree. */
 export interface TreeRoot {
@@ -146,9 +146,9 @@ export class StateTree {
     }
     if (link.node) return link.node;
     const name = nodeName(link.address!);
-    const stored = this.store.get(name) ?? storeCorrupt(name, 'missing');
+    const stored = this.store.get(name) ?? throwStoreCorrupt(name, 'missing');
     const { encoded, node } = readFromStore(name, () => decodeStored(stored));
-    if (!equalBytes(nodeDigest(encoded), link.digest!)) storeCorrupt(name, 'altered');
+    if (!equalBytes(nodeDigest(encoded), link.digest!)) throwStoreCorrupt(name, 'altered');
     this.#cachedWeight += cacheWeightOf(node);
     link.node = node;
     return node;

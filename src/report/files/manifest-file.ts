@@ -1,7 +1,7 @@
 // Keeps the output of a command from overwriting a real consortium's manifest.
 
 import { join } from 'node:path';
-import { outputError } from '../../system/errors.js';
+import { throwOutputError } from '../../system/errors.js';
 import { existsSync, readFileSync } from '../../system/files.js';
 
 /**
@@ -13,7 +13,7 @@ import { existsSync, readFileSync } from '../../system/files.js';
 export function expectNoRealManifest(directory: string): void {
   const path = join(directory, 'manifest.json');
   if (existsSync(path) && !isDryRunManifest(path))
-    outputError(
+    throwOutputError(
       path,
       'it is not the manifest of a dry run of this version, and is not overwritten; choose another --out',
     );
@@ -25,7 +25,7 @@ export function expectNoRealManifest(directory: string): void {
  */
 export function expectNoOtherManifest(path: string, text: string): void {
   if (existsSync(path) && readFileSync(path, 'utf8') !== text && !isDryRunManifest(path))
-    outputError(path, 'it differs from this manifest, and is not overwritten; choose another --out');
+    throwOutputError(path, 'it differs from this manifest, and is not overwritten; choose another --out');
 }
 
 /**

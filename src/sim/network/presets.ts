@@ -1,10 +1,10 @@
 import { choiceOption, expectKnownOptions } from '../../data/option-error.js';
 import {
   type NetworkModel,
-  networkError,
   type Partition,
   propagationBoundMs,
   synchronousNetwork,
+  throwNetworkError,
 } from '../../virtual/network.js';
 
 /** The names of the built-in networks. */
@@ -88,7 +88,7 @@ export function networkPreset(
   expectKnownOptions(options, { latencyMs: true, banks: true });
   const latencyMs = options.latencyMs ?? DEFAULT_LATENCY_MS[name];
   if (!Number.isInteger(latencyMs) || latencyMs < 0 || latencyMs > MAX_LATENCY_MS)
-    networkError('latencyMs', `is ${latencyMs}, not a whole number from 0 to ${MAX_LATENCY_MS}`);
+    throwNetworkError('latencyMs', `is ${latencyMs}, not a whole number from 0 to ${MAX_LATENCY_MS}`);
   const models = { synchronous: synchronousNetwork, wan, lossy, partition };
   return models[name](latencyMs, options.banks);
 }

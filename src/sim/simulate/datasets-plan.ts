@@ -1,5 +1,5 @@
 // Turns the options of a simulation on given datasets into a plan.
-import { bankIndexOf, expectKnownOptions, expectSchema, optionError } from '../../data/option-error.js';
+import { bankIndexOf, expectKnownOptions, expectSchema, throwOptionError } from '../../data/option-error.js';
 import { dryRunOutcome, type ReconcileOutcome } from '../../report/model/dry-run-report.js';
 import { DATASETS_OPTIONS, type DatasetsOptions, setUpReconcile } from '../../virtual/options.js';
 import { withRaisedLimits } from '../../virtual/raise-limits.js';
@@ -39,17 +39,20 @@ export async function planOnDatasets(
     baseline: 'internal',
   });
   expectSchema(options.schema);
-  if (options.datasets === undefined) optionError('datasets', 'is needed together with a schema');
+  if (options.datasets === undefined) throwOptionError('datasets', 'is needed together with a schema');
   if (Array.isArray(options.adversaries) || typeof (options.adversaries ?? {}) !== 'object')
-    optionError('adversaries', "must be given by bank together with datasets, as in { west: 'falsify' }");
+    throwOptionError(
+      'adversaries',
+      "must be given by bank together with datasets, as in { west: 'falsify' }",
+    );
   const given = await setUpReconcile(options);
   const { banks, ...setup } = raisesLimits ? withRaisedLimits(given) : given;
   const adversaries = new Map<number, Adversary>();
   for (const [id, adversary] of Object.entries(options.adversaries ?? {})) {
     adversaries.set(bankIndexOf(banks, id, 'adversaries'), resolveAdversary(adversary));
-    if (id === setup.reportOf) optionError('reportOf', `names "${id}", which an adversary controls`);
+    if (id === setup.reportOf) throwOptionError('reportOf', `names "${id}", which an adversary controls`);
   }
-  if (adversaries.size === banks.length) optionError('adversaries', 'leaves no honest bank');
+  if (adversaries.size === banks.length) throwOptionError('adversaries', 'leaves no honest bank');
   const assignments = [...adversaries].map(([bank, { name }]) => `${banks[bank]!.id}=${name}`);
   const datasets = shareRecords(
     setup.schema,

@@ -1,4 +1,4 @@
-import { expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
+import { expectKnownOptions, integerOption, throwOptionError } from '../../data/option-error.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { Random } from '../../virtual/random.js';
 import { generate, type PaymentsSchema } from '../datasets/generate.js';
@@ -88,8 +88,8 @@ export function checkDataOptions(options: DataOptions, banks: number): Required<
   const divergence = shareOption('divergence', options.divergence ?? 0.01);
   const disputed = shareOption('disputed', options.disputed ?? 0);
   const noise = shareOption('noise', options.noise ?? 0);
-  if (divergence + disputed > 1) optionError('disputed', 'and the divergence add up to more than 1');
-  if (disputed > 0 && banks === 1) optionError('disputed', 'needs two banks that can differ');
+  if (divergence + disputed > 1) throwOptionError('disputed', 'and the divergence add up to more than 1');
+  if (disputed > 0 && banks === 1) throwOptionError('disputed', 'needs two banks that can differ');
   return { records, divergence, disputed, noise };
 }
 
@@ -99,6 +99,6 @@ export function checkDataOptions(options: DataOptions, banks: number): Required<
  */
 export function shareOption(option: string, value: number): number {
   if (typeof value !== 'number' || !(value >= 0 && value <= 1))
-    optionError(option, `is ${value}, not a share from 0 to 1`);
+    throwOptionError(option, `is ${value}, not a share from 0 to 1`);
   return value;
 }

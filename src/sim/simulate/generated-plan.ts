@@ -2,7 +2,12 @@
 
 import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
 import { expectTolerance, maxFaults } from '../../consortium/manifest/quorum.js';
-import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
+import {
+  choiceOption,
+  expectKnownOptions,
+  integerOption,
+  throwOptionError,
+} from '../../data/option-error.js';
 import type { SimulationReport } from '../../report/model/report.js';
 import { counted } from '../../report/text/numbers.js';
 import { DRY_RUN_OPTIONS, type DryRunOptions, setUpDryRun } from '../../virtual/options.js';
@@ -80,7 +85,7 @@ export async function planOnGeneratedData(
   const faults = integerOption('faults', options.faults ?? maxFaults(banks), 0, banks);
   expectTolerance(banks, faults);
   if (!Array.isArray(options.adversaries ?? []))
-    optionError('adversaries', 'is not a list; they are given by bank only together with datasets');
+    throwOptionError('adversaries', 'is not a list; they are given by bank only together with datasets');
   const named = (options.adversaries ?? []).map(resolveAdversary);
   const byzantine = integerOption(
     'actualFaults',
@@ -89,7 +94,7 @@ export async function planOnGeneratedData(
     banks - 1,
   );
   if (byzantine > 0 && named.length === 0)
-    optionError('actualFaults', 'is above 0, but no adversary is named');
+    throwOptionError('actualFaults', 'is above 0, but no adversary is named');
   expectBankForEach(named, byzantine, banks);
   const epochs = integerOption('epochs', options.epochs ?? 1, 1, 10_000);
   const seed = integerOption('seed', options.seed ?? 1, 0, Number.MAX_SAFE_INTEGER);
@@ -140,7 +145,7 @@ export function expectBankForEach({ length }: readonly unknown[], byzantine: num
     length <= maxFaults(banks)
       ? 'so allow more Byzantine banks'
       : `and f = ${length} needs ${3 * length + 1} banks`;
-  optionError('adversaries', `${given}; each needs its own, ${remedy}`);
+  throwOptionError('adversaries', `${given}; each needs its own, ${remedy}`);
 }
 
 /** Returns only the report of a simulation on generated data: of the protocol, or of naive broadcast alone. */

@@ -1,6 +1,6 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { bankIndexOf, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
+import { bankIndexOf, expectKnownOptions, integerOption, throwOptionError } from '../../data/option-error.js';
 import { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { BankDataset } from '../../virtual/options.js';
@@ -54,7 +54,7 @@ export class Simulation<S extends Schema = Schema> {
   private constructor(plan: SimulationPlan, measured: MeasuredConsortium, resultOf: ResultOf<S>) {
     // JavaScript has no private constructors.
     if (!Array.isArray(plan?.epochs))
-      optionError('new Simulation', 'is not supported; await Simulation.create(options)');
+      throwOptionError('new Simulation', 'is not supported; await Simulation.create(options)');
     this.#measured = measured;
     this.#resultOf = resultOf;
     this.#schema = plan.schema;
@@ -68,7 +68,7 @@ export class Simulation<S extends Schema = Schema> {
   static async create<S extends Schema>(options: SimulationOptions<S>): Promise<Simulation<S>> {
     refuseInternalOptions(options);
     if ('reconcileFunction' in options)
-      optionError('reconcileFunction', 'needs simulate, because runEpoch cannot wait for it');
+      throwOptionError('reconcileFunction', 'needs simulate, because runEpoch cannot wait for it');
     const { outages = [], ...rest } = options;
     // Loaded on demand, to keep the import of `concordat/sim` fast.
     const { planOnDatasets } = await import('./datasets-plan.js');
@@ -104,10 +104,10 @@ export class Simulation<S extends Schema = Schema> {
     const banks = [...this.#banks];
     for (const [id, dataset] of Object.entries(datasets)) {
       if (!last)
-        optionError('datasets', 'cannot be given for the first epoch, which has those of the options');
+        throwOptionError('datasets', 'cannot be given for the first epoch, which has those of the options');
       const index = bankIndexOf(banks, id, 'datasets');
       if (!(dataset instanceof Dataset) || !equalBytes(dataset.schema.digest, this.#schema.digest))
-        optionError('datasets', `has "${id}", which is not a Dataset of the simulation's schema`);
+        throwOptionError('datasets', `has "${id}", which is not a Dataset of the simulation's schema`);
       banks[index] = { id, dataset };
     }
     this.#banks = banks;
@@ -117,12 +117,12 @@ export class Simulation<S extends Schema = Schema> {
 }
 
 function checkOutages(outages: NonNullable<SimulationOptions['outages']>, plan: SimulationPlan): Outage[] {
-  if (!Array.isArray(outages as unknown)) optionError('outages', 'is not a list');
+  if (!Array.isArray(outages as unknown)) throwOptionError('outages', 'is not a list');
   return outages.map((outage) => {
     expectKnownOptions(outage, { bank: true, from: true, until: true });
     const bank = bankIndexOf(plan.epochs[0]!, outage.bank, 'outages');
     if (plan.adversaries.has(bank))
-      optionError('outages', `names "${outage.bank}", which an adversary controls`);
+      throwOptionError('outages', `names "${outage.bank}", which an adversary controls`);
     const from = integerOption('from', outage.from, 0, Number.MAX_SAFE_INTEGER);
     const until = integerOption('until', outage.until, from + 1, Number.MAX_SAFE_INTEGER);
     if (
@@ -131,7 +131,7 @@ function checkOutages(outages: NonNullable<SimulationOptions['outages']>, plan: 
           other !== outage && other.bank === outage.bank && other.from <= from && from <= other.until,
       )
     )
-      optionError('outages', `has two periods of "${outage.bank}" that overlap or touch; join them`);
+      throwOptionError('outages', `has two periods of "${outage.bank}" that overlap or touch; join them`);
     return { bank, from, afterMs: 0, until };
   });
 }

@@ -3,7 +3,7 @@ import type { ProtocolParameters } from '../../consortium/manifest/parameters.js
 import { maxFaults } from '../../consortium/manifest/quorum.js';
 import { freshBytes } from '../../crypto/keys/entropy.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import { expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
+import { expectKnownOptions, integerOption, throwOptionError } from '../../data/option-error.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { Random } from '../../virtual/random.js';
 
@@ -83,5 +83,5 @@ export async function createTestManifest(options: TestManifestOptions): Promise<
 export function expectBankNames(banks: readonly string[]): void {
   const areNames = Array.isArray(banks) && banks.every((bank) => typeof bank === 'string');
   if (!areNames || banks.length < 1 || banks.length > MAX_BANKS || new Set(banks).size < banks.length)
-    optionError('banks', `is not a list of 1 to ${MAX_BANKS} distinct names`);
+    throwOptionError('banks', `is not a list of 1 to ${MAX_BANKS} distinct names`);
 }

@@ -128,10 +128,10 @@ export function* parseCsv(
     for (let from = ++at; ; ) {
       if (at >= text.length) {
         cell += text.slice(from);
-        text = nextChunk() ?? malformed(opened, 'a quoted cell opens here and does not end');
+        text = nextChunk() ?? throwMalformed(opened, 'a quoted cell opens here and does not end');
         from = at = 0;
       }
-      if (at - from + cell.length > MAX_CELL_LENGTH) tooLarge(opened, 'cell', MAX_CELL_LENGTH);
+      if (at - from + cell.length > MAX_CELL_LENGTH) throwTooLarge(opened, 'cell', MAX_CELL_LENGTH);
       const unit = text.charCodeAt(at);
       if (unit === LF || unit === CR) {
         endLine();
@@ -155,14 +155,17 @@ export function* parseCsv(
     }
     const after = text.charCodeAt(++at);
     if (at < text.length && after !== delimiter && after !== LF && after !== CR)
-      malformed(line, 'a quoted cell goes on after its closing quote; a quote within one is written twice');
+      throwMalformed(
+        line,
+        'a quoted cell goes on after its closing quote; a quote within one is written twice',
+      );
     return cell;
   };
 
   const plainCell = (): string => {
     const from = at;
     at = endOfCell(text, from, delimiter);
-    if (at - from > MAX_CELL_LENGTH) tooLarge(line, 'cell', MAX_CELL_LENGTH);
+    if (at - from > MAX_CELL_LENGTH) throwTooLarge(line, 'cell', MAX_CELL_LENGTH);
     return text.slice(from, at);
   };
 
@@ -175,7 +178,7 @@ export function* parseCsv(
       for (; at < text.length && text.charCodeAt(at) !== delimiter && !isLfOrCrlf(text, at); at++)
         if (text.charCodeAt(at) === escapes && text.charCodeAt(++at) === LF) line++;
       cell += text.slice(from, at);
-      if (cell.length > MAX_CELL_LENGTH) tooLarge(opened, 'cell', MAX_CELL_LENGTH);
+      if (cell.length > MAX_CELL_LENGTH) throwTooLarge(opened, 'cell', MAX_CELL_LENGTH);
       if (at < text.length) break;
     }
     return cell;
@@ -184,7 +187,7 @@ export function* parseCsv(
   const escapedRow = (): CsvRow => {
     const row = { line, cells: [] as string[], quoted: [] as boolean[] };
     for (; ; at++) {
-      if (row.cells.length === MAX_CELLS) tooLarge(row.line, 'row', MAX_CELLS);
+      if (row.cells.length === MAX_CELLS) throwTooLarge(row.line, 'row', MAX_CELLS);
       const cell = escapedCell();
       // The mark of a null stays as it is, for the dialect's `nulls`.
       const hasEscapes = cell.includes('\\') && cell !== '\\N';
@@ -196,7 +199,7 @@ export function* parseCsv(
     }
     firstLineEnd ??= text[at];
     if (at < text.length && text[at] !== firstLineEnd)
-      malformed(
+      throwMalformed(
         line,
         'some rows end in CRLF and others in LF, so a CR may be part of a value: export with quotes',
       );
@@ -218,7 +221,7 @@ export function* parseCsv(
     const quoted: boolean[] | null = syntax.listsQuoted ? [] : null;
     const row: CsvRow = quoted ? { line, cells, quoted } : { line, cells };
     for (;;) {
-      if (row.cells.length === MAX_CELLS) tooLarge(row.line, 'row', MAX_CELLS);
+      if (row.cells.length === MAX_CELLS) throwTooLarge(row.line, 'row', MAX_CELLS);
       const isQuoted = text.charCodeAt(at) === quote;
       quoted?.push(isQuoted);
       const cell = isQuoted ? quotedCell() : plainCell();
@@ -261,27 +264,27 @@ const isLfOrCrlf = (text: string, at: number): boolean =>
  * because the backslash is then probably part of the value.
  */
 function unescaped(next: string, { delimiter, quote }: CsvSyntax, line: number): string {
-  if (next === '') malformed(line, 'the file ends within an escape');
+  if (next === '') throwMalformed(line, 'the file ends within an escape');
   if (next === delimiter || ESCAPED_LITERALS.includes(next)) return next;
   if (next === '0') return '\0';
   const control = quote === null ? ESCAPED_CONTROLS[next] : undefined;
   return (
     control ??
-    malformed(
+    throwMalformed(
       line,
       'a backslash begins no known escape; "escape" is only for files that double their backslashes',
     )
   );
 }
 
-function malformed(line: number, reason: string): never {
+function throwMalformed(line: number, reason: string): never {
   throw new ConcordatError<CsvSyntaxError>(
     { code: 'CSV_MALFORMED', line, reason },
     `line ${line}: ${reason}`,
   );
 }
 
-function tooLarge(line: number, what: 'row' | 'cell', limit: number): never {
+function throwTooLarge(line: number, what: 'row' | 'cell', limit: number): never {
   const detail = { code: 'CSV_TOO_LARGE', line, what, limit } as const;
   throw new ConcordatError<CsvSyntaxError>(detail, `line ${line}: the ${what} is larger than ${limit}`);
 }

@@ -10,7 +10,7 @@ import { EBCDIC } from '../encodings/ebcdic.js';
 import { decodeStrictly, type Encoding, isSingleByte, isUtf16 } from '../encodings/encodings.js';
 import { type Notice, remark } from '../notice.js';
 import { inBatches, type Source } from '../source.js';
-import { sourceError } from '../source-error.js';
+import { throwSourceError } from '../source-error.js';
 import { type SourceBytes, textStart } from '../source-file.js';
 import type { SourceRow } from '../source-row.js';
 import { withoutFooter } from './csv/read-csv.js';
@@ -140,7 +140,11 @@ class RecordReader {
   ) {
     const { positions, header, trailer, packed = [], binary = [] } = layout;
     if (isUtf16(dialect.encoding))
-      sourceError('SOURCE_INVALID', file.name, '"fixedWidth" does not apply to UTF-16: convert the file');
+      throwSourceError(
+        'SOURCE_INVALID',
+        file.name,
+        '"fixedWidth" does not apply to UTF-16: convert the file',
+      );
     this.#encoding = dialect.encoding ?? 'utf-8';
     const ofTrailer = [trailer?.count, trailer?.total];
     this.names = Object.keys(positions).filter((name) => name === trailer?.of || !ofTrailer.includes(name));
@@ -179,7 +183,11 @@ class RecordReader {
   end(): Notice[] {
     const { types, trailer } = this.layout;
     if (trailer && this.#isOpen)
-      sourceError('SOURCE_UNREADABLE', this.file.name, 'it ends without its trailer: fetch the file again');
+      throwSourceError(
+        'SOURCE_UNREADABLE',
+        this.file.name,
+        'it ends without its trailer: fetch the file again',
+      );
     const notices: Notice[] = this.#skipped > 0 ? [{ kind: 'other-record-types', count: this.#skipped }] : [];
     if (types && !trailer)
       notices.push(remark('no count or total is checked: if there is a "trailer", declare it'));
@@ -328,5 +336,5 @@ function* recordsOf(
 }
 
 function refuse(file: SourceBytes, line: number, reason: string): never {
-  return sourceError('SOURCE_UNREADABLE', file.name, `record ${line}: ${reason}`);
+  return throwSourceError('SOURCE_UNREADABLE', file.name, `record ${line}: ${reason}`);
 }

@@ -1,12 +1,12 @@
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Field } from '../../data/schema/field.js';
 import { abs } from '../../data/schema/integer.js';
-import { checkValue, quoteText, type Value, valueError } from '../../data/schema/value.js';
+import { checkValue, quoteText, throwValueError, type Value } from '../../data/schema/value.js';
 import type { Debits, Dialect } from '../dialects/dialect.js';
 import { directionSuffix } from '../dialects/plain-number.js';
 import type { Notice } from '../notice.js';
 import type { SourceRow } from '../source-row.js';
-import { tableError } from '../table-error.js';
+import { throwTableError } from '../table-error.js';
 import { readCellAt } from './cell.js';
 
 type Side = 'debit' | 'credit';
@@ -76,7 +76,7 @@ export class SignedAmount {
   expectClearSigns(file: string): void {
     const { plainDebit, minusDebit, minusCredit } = this.#firstLines;
     const refuse = (line: number, reason: string): never =>
-      tableError({ code: 'CSV_SIGNS_MIXED', file, line, field: this.field.name, reason });
+      throwTableError({ code: 'CSV_SIGNS_MIXED', file, line, field: this.field.name, reason });
     if (plainDebit !== undefined && minusDebit !== undefined)
       refuse(
         minusDebit,
@@ -98,7 +98,7 @@ export class SignedAmount {
     if (debits === null) return amount;
     if (typeof debits === 'string') {
       const debit = this.#cell(row, this.other, at);
-      if (amount && debit) valueError(this.field.name, 'has a number here and in the column of credits');
+      if (amount && debit) throwValueError(this.field.name, 'has a number here and in the column of credits');
       if (debit || amount === null) return this.#signed(debit, 'debit', row, at);
       at.place = own;
       return this.#signed(amount, 'credit', row, at);
@@ -108,7 +108,7 @@ export class SignedAmount {
     if (amount === null || debits.credit.includes(mark)) return this.#signed(amount, 'credit', row, at);
     if (debits.debit.includes(mark)) return this.#signed(amount, 'debit', row, at);
     at.place = this.other;
-    return valueError(
+    return throwValueError(
       this.field.name,
       `${quoteText(mark)} is declared neither a mark of debits nor of credits`,
     );
@@ -134,7 +134,7 @@ export class SignedAmount {
     if (suffix !== null) {
       const isOpposite = (suffix === 'DR') !== (side === 'debit');
       if (isOpposite && minus === null)
-        valueError(
+        throwValueError(
           this.field.name,
           `${quoteText(text)} is among the ${side}s; in a dialect, "minus": "reversal" reads it as the reversal of one`,
         );

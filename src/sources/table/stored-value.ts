@@ -1,7 +1,7 @@
 /** Conversions of cells that a source stores as numbers or times, rather than as text. */
 
 import type { Field } from '../../data/schema/field.js';
-import { quoteText, valueError } from '../../data/schema/value.js';
+import { quoteText, throwValueError } from '../../data/schema/value.js';
 import { withoutExponent } from '../dialects/plain-number.js';
 import type { FloatKind } from '../source-row.js';
 
@@ -57,12 +57,12 @@ export function roundFloat(field: Field, text: string, kind: FloatKind, scale: n
   const nearestFloat = (decimal: string) =>
     kind === 'single' ? Math.fround(Number(decimal)) : Number(decimal);
   const value = nearestFloat(text);
-  if (!Number.isFinite(value)) valueError(field.name, `${quoteText(text)} is not a finite number`);
+  if (!Number.isFinite(value)) throwValueError(field.name, `${quoteText(text)} is not a finite number`);
   expectNormal(field, text, kind);
   const units = Math.abs(value) * 10 ** scale;
   const precision = scale === 0 ? 'whole numbers' : `${scale} digits after the point`;
   if (!holdsScale(value, kind, scale))
-    valueError(
+    throwValueError(
       field.name,
       `${quoteText(text)} is too large for its float to hold ${precision}: store it as a decimal or a text, from its original digits`,
     );
@@ -70,7 +70,7 @@ export function roundFloat(field: Field, text: string, kind: FloatKind, scale: n
   const distance = Math.abs(value - Number(rounded)) * 10 ** scale;
   const tolerance = Math.min(Math.max(MIN_TOLERANCE, RELATIVE_TOLERANCE * units), MAX_TOLERANCE);
   if (nearestFloat(rounded) !== value && distance > tolerance)
-    valueError(
+    throwValueError(
       field.name,
       `${quoteText(text)} is too far from ${rounded} to be the error of a float: round it where it is exported`,
     );
@@ -87,7 +87,7 @@ export function exactFloat(field: Field, text: string, kind: FloatKind): string 
   if (kind === 'spreadsheet' && isShortDecimal(text, kind)) return withoutScale(text);
   const value = Number(text.replace(/inf$/, 'Infinity'));
   if (Number.isFinite(value) && !holdsScale(value, kind, 0))
-    valueError(
+    throwValueError(
       field.name,
       `${quoteText(text)} is a float that may have lost digits: store it as a text, from its original digits`,
     );
@@ -108,7 +108,7 @@ export function singleText(value: number): string {
 function expectNormal(field: Field, text: string, kind: FloatKind): void {
   const magnitude = Math.abs(Number(text));
   if (magnitude !== 0 && magnitude < PRECISION[kind].leastNormal)
-    valueError(
+    throwValueError(
       field.name,
       `${quoteText(text)} is a subnormal float, probably the bits of an integer such as R's integer64: export the column as integers or text`,
     );

@@ -9,7 +9,7 @@ import type { VerificationKey } from '../../crypto/proofs/groth16.js';
 import { makeDirectory } from '../../system/output.js';
 import { digestOf, keyOf, readBounded } from '../tools/formats.js';
 import type { Job } from '../tools/jobs.js';
-import { withFile, zkError } from '../tools/zk-error.js';
+import { throwZkError, withFile } from '../tools/zk-error.js';
 import { circuitFor, fileName, readCeremonyState, replaceFile, transcriptIn, verifyThen } from './folder.js';
 import type { CeremonyOptions } from './options.js';
 import { BEACON_DELAY, recordsOf } from './records.js';
@@ -19,10 +19,10 @@ import {
   type CeremonyState,
   contributorsOf,
   headAfter,
-  invalid,
   parseTranscript,
-  refused,
   type Step,
+  throwInvalid,
+  throwRefused,
   validateTranscript,
 } from './transcript.js';
 
@@ -140,7 +140,7 @@ export async function startCeremony(
 ): Promise<CeremonyStatus> {
   const file = transcriptIn(options.folder);
   const circuit = (await circuitFor(practice, options)).digest;
-  if (existsSync(file)) refused(`${file} exists already, and is not overwritten`);
+  if (existsSync(file)) throwRefused(`${file} exists already, and is not overwritten`);
   const text = jsonOf({
     format: 'concordat-ceremony',
     version: 1,
@@ -176,12 +176,12 @@ async function takeStep(
     seed,
   ])?.at(-1);
   if (record === undefined)
-    zkError({ code: 'ZK_TOOL_FAILED', reason: 'malformed file' }, 'snarkjs made a malformed file');
+    throwZkError({ code: 'ZK_TOOL_FAILED', reason: 'malformed file' }, 'snarkjs made a malformed file');
   const step = stepOf({ file: digestOf(bytes), record });
   const next = validateTranscript({ ...state.transcript, steps: [...state.transcript.steps, step] });
   replaceFile(join(folder, fileName(phase, next.phases[phase].at(-1)!)), bytes);
   if (!equalBytes(readCeremonyState(folder).head, state.head))
-    refused('somebody else took a step meanwhile; run this again');
+    throwRefused('somebody else took a step meanwhile; run this again');
   replaceFile(transcriptIn(folder), jsonOf(next.transcript));
   return { next, bytes };
 }
@@ -197,10 +197,10 @@ export async function contribute(
   contributor: Contributor,
 ): Promise<CeremonyStatus> {
   const state = readCeremonyState(options.folder);
-  const phase = state.open ?? refused('the ceremony is finished');
+  const phase = state.open ?? throwRefused('the ceremony is finished');
   const bank =
     state.transcript.banks.find((each) => each.identity === toHex(contributor.identity))?.id ??
-    refused('this key belongs to none of the ceremony’s banks');
+    throwRefused('this key belongs to none of the ceremony’s banks');
   if (contributorsOf(state.phases[phase]).includes(bank)) return verifyCeremony(options);
   const { next } = await takeStep(
     options,
@@ -223,7 +223,7 @@ export async function contribute(
  * @throws {@link CeremonyError}, {@link ZkError}
  */
 export async function finishPhase(options: CeremonyOptions, beacon: string): Promise<CeremonyStatus> {
-  if (!BEACON.test(beacon)) refused('a beacon is 16 to 128 bytes in hex');
+  if (!BEACON.test(beacon)) throwRefused('a beacon is 16 to 128 bytes in hex');
   const state = readCeremonyState(options.folder);
   const last = state.transcript.steps.at(-1);
   const isRepeated = last !== undefined && 'beacon' in last && last.beacon === beacon;
@@ -237,12 +237,12 @@ export async function finishPhase(options: CeremonyOptions, beacon: string): Pro
 }
 
 function close(options: CeremonyOptions, state: CeremonyState, beacon: string) {
-  const phase = state.open ?? refused('the ceremony is finished');
+  const phase = state.open ?? throwRefused('the ceremony is finished');
   const { length } = state.phases[phase];
   if (length < state.needed)
-    refused(`phase ${phase} needs contributions of ${state.needed} banks, and has ${length}`);
+    throwRefused(`phase ${phase} needs contributions of ${state.needed} banks, and has ${length}`);
   if (statusOf(state).phases[0]!.beacon === beacon)
-    refused('this beacon closed phase 1; phase 2 needs a later one');
+    throwRefused('this beacon closed phase 1; phase 2 needs a later one');
   const seed = beaconSeed(state.head, phase, beacon);
   const job = { kind: 'beacon', phase, beacon: seed, delay: BEACON_DELAY } as const;
   const jobs = (from: string, to: string): Job[] =>
@@ -272,12 +272,12 @@ export async function verifyCeremony(
   const state = readCeremonyState(options.folder);
   const { transcript, open } = state;
   if (banks && jsonOf(rosterOf(banks)) !== jsonOf(transcript.banks))
-    invalid(0, 'they name other banks or keys than were given');
+    throwInvalid(0, 'they name other banks or keys than were given');
   const { bytes } = await verifyThen(options, state);
   if (open !== null) return statusOf(state);
   const { key, files } = resultOf(state, bytes);
   for (const [name, content] of files)
     if (!readBounded(join(options.folder, name)).equals(content))
-      invalid(transcript.steps.length, `${name} is not its result`);
+      throwInvalid(transcript.steps.length, `${name} is not its result`);
   return statusOf(state, key);
 }

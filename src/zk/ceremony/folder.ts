@@ -11,9 +11,9 @@ import type { CeremonyOptions } from './options.js';
 import { recordsOf } from './records.js';
 import {
   type CeremonyState,
-  invalid,
   type NumberedStep,
   parseTranscript,
+  throwInvalid,
   validateTranscript,
 } from './transcript.js';
 
@@ -57,7 +57,7 @@ function latestFile(folder: string, phase: 1 | 2, steps: readonly NumberedStep[]
   const name = fileName(phase, last);
   const bytes = readBounded(join(folder, name));
   if (digestOf(bytes) !== last.step.file)
-    invalid(last.number, `${name} is not the file that the transcript names`);
+    throwInvalid(last.number, `${name} is not the file that the transcript names`);
   const records = recordsOf(
     bytes,
     phase,
@@ -65,7 +65,7 @@ function latestFile(folder: string, phase: 1 | 2, steps: readonly NumberedStep[]
     steps.map(({ seed }) => seed),
   );
   if (!steps.every(({ step }, i) => step.record === records?.[i]))
-    invalid(last.number, `${name}${signerOf(last)} does not hold the contributions of the transcript`);
+    throwInvalid(last.number, `${name}${signerOf(last)} does not hold the contributions of the transcript`);
   return bytes;
 }
 
@@ -97,7 +97,8 @@ export async function verifyThen(
 ): Promise<{ circuit: Circuit; bytes: Buffer }> {
   const { transcript, phases, open } = state;
   const circuit = await circuitFor(transcript.practice, options);
-  if (circuit.digest !== transcript.circuit) invalid(0, 'they name another circuit than this version has');
+  if (circuit.digest !== transcript.circuit)
+    throwInvalid(0, 'they name another circuit than this version has');
   if (!more && transcript.steps.length === 0) return { circuit, bytes: Buffer.alloc(0) };
   const work = withFile(tmpdir(), () => mkdtempSync(join(tmpdir(), 'concordat-ceremony-')));
   try {
@@ -129,7 +130,7 @@ export async function verifyThen(
     if (failed >= 0) {
       const phase = jobs[failed]!.kind === 'check-key' ? 2 : 1;
       const last = phases[phase].at(-1)!;
-      invalid(
+      throwInvalid(
         last.number,
         `${fileName(phase, last)}${signerOf(last)} does not follow from its contributions`,
       );

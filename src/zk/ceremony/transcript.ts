@@ -7,7 +7,7 @@ import { expectDocumentVersion } from '../../crypto/encoding/versions.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { identity } from '../../crypto/keys/identity.js';
 import { asInput } from '../../system/errors.js';
-import { unusable } from '../tools/zk-error.js';
+import { throwUnusable } from '../tools/zk-error.js';
 
 /** The errors of a ceremony. */
 export type CeremonyError =
@@ -19,7 +19,7 @@ export type CeremonyError =
   | { readonly code: 'CEREMONY_REFUSED'; readonly reason: string };
 
 /** Throws `CEREMONY_INVALID`. */
-export function invalid(step: number, reason: string): never {
+export function throwInvalid(step: number, reason: string): never {
   throw new ConcordatError<CeremonyError>(
     { code: 'CEREMONY_INVALID', step, reason },
     `${step === 0 ? 'the terms' : `step ${step}`} of the ceremony: ${reason}`,
@@ -27,7 +27,7 @@ export function invalid(step: number, reason: string): never {
 }
 
 /** Throws `CEREMONY_REFUSED`. */
-export function refused(reason: string): never {
+export function throwRefused(reason: string): never {
   throw new ConcordatError<CeremonyError>({ code: 'CEREMONY_REFUSED', reason }, reason);
 }
 
@@ -78,7 +78,7 @@ export function parseTranscript(json: string, file: string): Transcript {
   if (result.success) return result.output;
   const path = v.getDotPath(result.issues[0]);
   if (path) asInput(file, () => expectDocumentVersion(JSON.parse(json)));
-  return unusable(
+  return throwUnusable(
     file,
     path ? `"${path.slice(0, 80)}" is not valid in a transcript` : 'it is not a transcript',
   );
@@ -133,7 +133,7 @@ export function validateTranscript(transcript: Transcript): CeremonyState {
   const { version, practice, circuit, nonce, beaconSource, banks, steps } = transcript;
   for (const what of ['id', 'identity'] as const)
     if (new Set(banks.map((bank) => bank[what])).size < banks.length)
-      invalid(0, `two banks have the same ${what}`);
+      throwInvalid(0, `two banks have the same ${what}`);
   const roster = banks.map((bank) => [bank.id, bank.identity]);
   const terms = [version, practice, circuit, nonce, beaconSource, roster];
   const id = hash('ceremony', utf8(JSON.stringify(terms)));
@@ -143,22 +143,22 @@ export function validateTranscript(transcript: Transcript): CeremonyState {
   let head = id;
   for (const [i, step] of steps.entries()) {
     const number = i + 1;
-    if (open === null) invalid(number, 'it comes after the end');
+    if (open === null) throwInvalid(number, 'it comes after the end');
     const contributors = contributorsOf(phases[open]);
     phases[open].push({ step, number, seed: 'beacon' in step ? beaconSeed(head, open, step.beacon) : null });
     head = headAfter(head, step);
     if ('bank' in step) {
       const bank =
         banks.find((each) => each.id === step.bank) ??
-        invalid(number, `${step.bank} is not one of its banks`);
-      if (contributors.includes(bank.id)) invalid(number, `${bank.id} contributes twice to a phase`);
+        throwInvalid(number, `${step.bank} is not one of its banks`);
+      if (contributors.includes(bank.id)) throwInvalid(number, `${bank.id} contributes twice to a phase`);
       if (!identity.verify(fromHex(bank.identity), head, fromHex(step.signature)))
-        invalid(number, `${bank.id} has not signed it`);
+        throwInvalid(number, `${bank.id} has not signed it`);
     } else {
       if (contributors.length < needed)
-        invalid(number, `it closes a phase with fewer than ${needed} contributions`);
+        throwInvalid(number, `it closes a phase with fewer than ${needed} contributions`);
       if (steps.slice(0, i).some((earlier) => 'beacon' in earlier && earlier.beacon === step.beacon))
-        invalid(number, 'its beacon was known before');
+        throwInvalid(number, 'its beacon was known before');
       open = open === 1 ? 2 : null;
     }
   }

@@ -20,7 +20,7 @@ import {
 } from '../tools/compile.js';
 import { headerOf, readBounded } from '../tools/formats.js';
 import { inPackage, peerFolder } from '../tools/peers.js';
-import { withFile, zkError } from '../tools/zk-error.js';
+import { throwZkError, withFile } from '../tools/zk-error.js';
 
 const { Fp, Fr } = bn254.fields;
 
@@ -37,7 +37,7 @@ export function developmentZkeyFile(): string {
   peerFolder('snarkjs');
   peerFolder('circom2');
   const command = 'npx concordat ceremony development-key';
-  return zkError(
+  return throwZkError(
     { code: 'ZK_DEVELOPMENT_KEY_MISSING', command },
     `the development proving key is not part of the package; generate it once with: ${command}`,
   );

@@ -4,14 +4,14 @@
 import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { availableParallelism } from 'node:os';
-import { expectObject, wrongType } from '../../crypto/encoding/argument.js';
+import { expectObject, throwWrongType } from '../../crypto/encoding/argument.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { type ChunkWitness, expectWitnesses, type Prover, publicSignals } from '../../crypto/proofs/chunk.js';
 import { SerialQueue } from '../../system/serial-queue.js';
 import { statisticsCircuit } from '../tools/compile.js';
 import { fitsCircuit, keyOf, proofOf, readBounded, type SnarkjsProof } from '../tools/formats.js';
 import { type Job, runJobs, runJobsSync } from '../tools/jobs.js';
-import { zkError } from '../tools/zk-error.js';
+import { throwZkError } from '../tools/zk-error.js';
 import { circuitInput } from './circuit-input.js';
 import { developmentZkey, developmentZkeyFile } from './development-zkey.js';
 
@@ -69,17 +69,17 @@ export interface ProverOptions {
 export async function openProver(options: ProverOptions): Promise<Prover> {
   const { keys, workers = Math.min(4, availableParallelism()), signal } = expectObject(options, 'options');
   if (!Number.isInteger(workers) || workers < 1 || workers > 64)
-    wrongType('workers', 'a number from 1 to 64');
+    throwWrongType('workers', 'a number from 1 to 64');
   const file = keys === 'development' ? developmentZkeyFile() : keys?.file;
-  if (typeof file !== 'string') wrongType('keys', "'development' or { file }");
+  if (typeof file !== 'string') throwWrongType('keys', "'development' or { file }");
   const circuit = await statisticsCircuit();
   const bytes = keys === 'development' ? developmentZkey(file) : readBounded(file);
-  const unfit = (): never =>
-    zkError(
+  const throwUnfit = (): never =>
+    throwZkError(
       { code: 'ZK_KEYS_UNFIT', file },
       `${file}: this is not a valid proving key for the circuit of statistics`,
     );
-  if (!fitsCircuit(bytes, circuit, file)) unfit();
+  if (!fitsCircuit(bytes, circuit, file)) throwUnfit();
   const key = keyOf(bytes, file);
   // A plain Uint8Array, because snarkjs expects `slice` to copy. The jobs share it, so it is sent to each
   // process once.
@@ -99,9 +99,9 @@ export async function openProver(options: ProverOptions): Promise<Prover> {
    * key must cause an error here instead.
    */
   function verified(witnesses: readonly ChunkWitness[], answers: readonly unknown[]): Uint8Array[] {
-    const proofs = unlessRefused(() => (answers as SnarkjsProof[]).map(proofOf)) ?? unfit();
+    const proofs = unlessRefused(() => (answers as SnarkjsProof[]).map(proofOf)) ?? throwUnfit();
     const claims = witnesses.map((witness, i) => ({ signals: publicSignals(witness), proof: proofs[i]! }));
-    return key.verifyBatch(claims, randomBytes(32)) ? proofs : unfit();
+    return key.verifyBatch(claims, randomBytes(32)) ? proofs : throwUnfit();
   }
 
   const queue = new SerialQueue();

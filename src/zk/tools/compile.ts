@@ -21,7 +21,7 @@ import { SUPPORTED_VERSIONS } from '../../system/optional-packages.js';
 import { SECRET_FOLDER } from '../../system/output.js';
 import { digestOf, readBounded, sectionsOf } from './formats.js';
 import { inPackage, peerFolder } from './peers.js';
-import { withFile, zkError } from './zk-error.js';
+import { throwZkError, withFile } from './zk-error.js';
 
 /** A compiled circuit. */
 export interface Circuit {
@@ -106,7 +106,7 @@ async function build(
     const { stdout, stderr } = await promisify(execFile)(process.execPath, command, { cwd: work }).catch(
       (error: Error) => {
         const reason = stripVTControlCharacters(error.message).replaceAll(/\s+/g, ' ');
-        return zkError({ code: 'ZK_TOOL_FAILED', reason }, `circom failed: ${reason}`);
+        return throwZkError({ code: 'ZK_TOOL_FAILED', reason }, `circom failed: ${reason}`);
       },
     );
     withFile(folder, () => {
@@ -129,7 +129,7 @@ export async function statisticsCircuit(): Promise<Circuit> {
   const circuit = await compile();
   const { folder, digest } = circuit;
   if (digest !== CIRCUIT_DIGEST)
-    zkError(
+    throwZkError(
       { code: 'ZK_CIRCUIT_DIFFERS', folder },
       `${folder} is not the circuit of this version: remove it, or reinstall the package`,
     );

@@ -6,7 +6,7 @@ import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
 import { joinBytes } from '../../crypto/encoding/bytes.js';
 import { encodeG1, encodeG2, g1At, g2At } from '../../crypto/proofs/bn254-points.js';
 import { VerificationKey } from '../../crypto/proofs/groth16.js';
-import { unusable, withFile } from './zk-error.js';
+import { throwUnusable, withFile } from './zk-error.js';
 
 /** SHA-256 in hex, as `sha256sum` prints it. */
 export const digestOf = (bytes: Uint8Array | string): string =>
@@ -19,7 +19,7 @@ export const digestOf = (bytes: Uint8Array | string): string =>
  * @throws `ZK_FILE_UNUSABLE`
  */
 export function sectionsOf(bytes: Buffer, kind: string, numbers: readonly number[], file: string): Buffer[] {
-  const refuse = (): never => unusable(file, `it is not a valid ${kind} file`);
+  const refuse = (): never => throwUnusable(file, `it is not a valid ${kind} file`);
   if (
     bytes.length < 12 ||
     bytes.toString('latin1', 0, 4) !== kind ||
@@ -138,7 +138,7 @@ export const readBounded = (file: string, limit = 64 << 20): Buffer =>
     try {
       const stats = fstatSync(descriptor);
       if (!stats.isFile() || stats.size > limit)
-        unusable(file, `it is not a regular file of at most ${limit} bytes`);
+        throwUnusable(file, `it is not a regular file of at most ${limit} bytes`);
       return readFileSync(descriptor);
     } finally {
       closeSync(descriptor);

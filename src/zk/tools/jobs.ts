@@ -10,7 +10,7 @@ import { serialize } from 'node:v8';
 import { Subprocess } from '../../system/subprocess.js';
 import { builtProgram } from '../../system/thread.js';
 import { digestOf } from './formats.js';
-import { zkError } from './zk-error.js';
+import { throwZkError } from './zk-error.js';
 
 type Contribution = { readonly phase: 1 | 2; readonly from: string; readonly to: string };
 
@@ -37,9 +37,9 @@ export type Job =
 
 const PROGRAM = builtProgram('zk/tools/job-process.js');
 
-function failed(stderr: string, status: unknown): never {
+function throwFailed(stderr: string, status: unknown): never {
   const reason = stderr.trim().split('\n').at(-1) || `it ended with ${status}`;
-  zkError({ code: 'ZK_TOOL_FAILED', reason }, `snarkjs failed: ${reason}`);
+  throwZkError({ code: 'ZK_TOOL_FAILED', reason }, `snarkjs failed: ${reason}`);
 }
 
 /**
@@ -60,8 +60,8 @@ export async function runJobs(
     for (const job of jobs) {
       if (signal?.aborted) break;
       const result = await child.request(job);
-      if (result.type === 'exited') failed(result.stderr, result.status);
-      if (result.type === 'not-started') failed(result.message, null);
+      if (result.type === 'exited') throwFailed(result.stderr, result.status);
+      if (result.type === 'not-started') throwFailed(result.message, null);
       if (result.type !== 'reply') break;
       onProgress(results.push(result.reply));
       if (result.reply === false) break;
@@ -70,7 +70,7 @@ export async function runJobs(
     signal?.removeEventListener('abort', abort);
     await child.close();
   }
-  if (signal?.aborted) zkError({ code: 'ZK_ABORTED' }, 'the work was stopped');
+  if (signal?.aborted) throwZkError({ code: 'ZK_ABORTED' }, 'the work was stopped');
   return results;
 }
 
@@ -81,12 +81,12 @@ export function runJobsSync(jobs: readonly Job[]): unknown[] {
     encoding: 'utf8',
     maxBuffer: 65536 + 1024 * jobs.length,
   });
-  if (status !== 0) failed(stderr ?? '', error ?? status ?? signal);
+  if (status !== 0) throwFailed(stderr ?? '', error ?? status ?? signal);
   const results = stdout
     .split('\n')
     .slice(0, -1)
     .map((line) => JSON.parse(line));
-  return results.length === jobs.length || results.at(-1) === false ? results : failed(stderr, status);
+  return results.length === jobs.length || results.at(-1) === false ? results : throwFailed(stderr, status);
 }
 
 /** A job of snarkjs that writes the file `to`, in most cases from the file `from`. */
@@ -110,7 +110,7 @@ export async function writeChecked(
 ): Promise<true> {
   const fail = (what: string): never => {
     const reason = `the step "${kind}" ${what}`;
-    return zkError({ code: 'ZK_TOOL_FAILED', reason }, reason);
+    return throwZkError({ code: 'ZK_TOOL_FAILED', reason }, reason);
   };
   const before = digestAt(to);
   const returned = await write();

@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { findPackage, loadProblem, versionProblem } from '../../system/optional-packages.js';
-import { zkError } from './zk-error.js';
+import { throwZkError } from './zk-error.js';
 
 const PEERS = ['snarkjs', 'circom2'] as const;
 
@@ -19,5 +19,5 @@ export function peerFolder(name: (typeof PEERS)[number]): string {
   const problem = versionProblem(PEERS);
   if (found && !problem) return found.folder;
   const { install, needs } = problem ?? loadProblem(PEERS);
-  return zkError({ code: 'ZK_PACKAGE_MISSING', install }, `proofs need ${needs}`);
+  return throwZkError({ code: 'ZK_PACKAGE_MISSING', install }, `proofs need ${needs}`);
 }

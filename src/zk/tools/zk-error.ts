@@ -18,13 +18,13 @@ export type ZkError =
   | { readonly code: 'ZK_ABORTED' };
 
 /** Throws a {@link ZkError}. */
-export function zkError(detail: ZkError, message: string): never {
+export function throwZkError(detail: ZkError, message: string): never {
   throw new ConcordatError<ZkError>(detail, message);
 }
 
 /** Throws `ZK_FILE_UNUSABLE`. */
-export function unusable(file: string, reason: string): never {
-  zkError({ code: 'ZK_FILE_UNUSABLE', file, reason }, `${file}: ${reason}`);
+export function throwUnusable(file: string, reason: string): never {
+  throwZkError({ code: 'ZK_FILE_UNUSABLE', file, reason }, `${file}: ${reason}`);
 }
 
 /** Runs an action on a file, and converts system errors to `ZK_FILE_UNUSABLE`. */
@@ -34,6 +34,6 @@ export function withFile<T>(file: string, action: () => T): T {
   } catch (error) {
     const { code, syscall } = error as NodeJS.ErrnoException;
     if (syscall === undefined) throw error;
-    return unusable(file, code === 'ENOENT' ? 'no such file' : `${syscall} failed with ${code}`);
+    return throwUnusable(file, code === 'ENOENT' ? 'no such file' : `${syscall} failed with ${code}`);
   }
 }

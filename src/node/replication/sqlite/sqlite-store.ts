@@ -2,7 +2,11 @@ import { crc32 } from 'node:zlib';
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { isBusy } from '../../../host/storage/sqlite.js';
 import { keyInSpace, SqliteFile, wholeSpace } from '../../../host/storage/sqlite-file.js';
-import { type DurableEntries, type ReplicaStore, storeCorrupt } from '../../../replication/state/store.js';
+import {
+  type DurableEntries,
+  type ReplicaStore,
+  throwStoreCorrupt,
+} from '../../../replication/state/store.js';
 
 /** The errors from opening an SQLite store. */
 export type SqliteError =
@@ -43,7 +47,7 @@ export class SqliteStore implements ReplicaStore {
     let isOpen = false;
     this.#file = new SqliteFile(path, 'replica', {
       onDamage(cause) {
-        if (isOpen) storeCorrupt(path, (cause as Error).message);
+        if (isOpen) throwStoreCorrupt(path, (cause as Error).message);
         const remedy =
           "move it and its -wal file away, and start once with --log lost (in the library, log: 'lost')";
         return fail({ code: 'SQLITE_DAMAGED', path }, `is truncated or damaged: ${remedy}`, cause);

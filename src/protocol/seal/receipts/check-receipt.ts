@@ -3,7 +3,7 @@ import type { SignatureSuite } from '../../../consortium/signing/suite.js';
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
 import { verifyOprfTranscript } from '../../oprf/transcript.js';
 import { checkReceiptWith, type VerifiedReceipt } from './claim.js';
-import { receiptError } from './receipt.js';
+import { throwReceiptError } from './receipt.js';
 
 /**
  * Verifies a receipt offline. With at most f Byzantine banks, this guarantees that the epoch's sealed result
@@ -24,6 +24,7 @@ export function checkReceipt(manifest: Manifest, document: unknown, suite: Signa
  */
 export function provenOprfOutput(manifest: Manifest, digest: Uint8Array, transcript: Uint8Array): Uint8Array {
   const { input, oprfOutput } = verifyOprfTranscript(manifest, transcript);
-  if (!equalBytes(input, digest)) receiptError('RECEIPT_NOT_PROVEN', 'the transcript is for another key');
+  if (!equalBytes(input, digest))
+    throwReceiptError('RECEIPT_NOT_PROVEN', 'the transcript is for another key');
   return oprfOutput;
 }

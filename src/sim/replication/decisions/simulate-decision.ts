@@ -7,7 +7,7 @@ import type { Manifest } from '../../../consortium/manifest/manifest.js';
 import { expectTolerance, maxFaults } from '../../../consortium/manifest/quorum.js';
 import { defaultSuite } from '../../../consortium/signing/suite.js';
 import { loadBls } from '../../../crypto/bls/load.js';
-import { optionError } from '../../../data/option-error.js';
+import { throwOptionError } from '../../../data/option-error.js';
 import { DECISION_TIMEOUT_MS } from '../../../replication/decisions/decision.js';
 import { decisionVoter } from '../../../replication/decisions/terms.js';
 import type {
@@ -76,15 +76,15 @@ export interface SimulatedDecision {
  */
 export async function simulateDecision(options: SimulateDecisionOptions): Promise<SimulatedDecision> {
   const { banks, faults = maxFaults(banks.length), network = 'synchronous', seed = 1, ...question } = options;
-  if (banks.length > 100) optionError('banks', 'must be at most 100');
+  if (banks.length > 100) throwOptionError('banks', 'must be at most 100');
   expectTolerance(banks.length, faults);
   const byzantine = new Map(
     banks.flatMap(({ adversary }, bank) => (adversary ? [[bank, adversary] as const] : [])),
   );
   for (const name of byzantine.values())
     if (!DECISION_ADVERSARIES.includes(name))
-      optionError('adversary', `"${name}" is not one of ${DECISION_ADVERSARIES.join(', ')}`);
-  if (byzantine.size === banks.length) optionError('adversary', 'leaves no honest bank');
+      throwOptionError('adversary', `"${name}" is not one of ${DECISION_ADVERSARIES.join(', ')}`);
+  if (byzantine.size === banks.length) throwOptionError('adversary', 'leaves no honest bank');
   const random = new Random(seed);
   const { manifest, secrets } = createConsortium({
     name: 'simulated',

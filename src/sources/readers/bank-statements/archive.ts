@@ -4,7 +4,7 @@ import { extname } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { importOptional } from '../../import-optional.js';
 import { LimitExceeded } from '../../sandbox/decoder.js';
-import { sourceError } from '../../source-error.js';
+import { throwSourceError } from '../../source-error.js';
 import type { SourceBytes } from '../../source-file.js';
 import type { ZipMember } from '../zip.js';
 import type { Diagnostics } from './bank-statement.js';
@@ -58,12 +58,16 @@ export async function listBankStatementFiles(
     }
     first ??= { format: found, name };
     if (found !== first.format)
-      sourceError('SOURCE_INVALID', path, `${first.name} and ${name} differ in format: pack them separately`);
+      throwSourceError(
+        'SOURCE_INVALID',
+        path,
+        `${first.name} and ${name} differ in format: pack them separately`,
+      );
     files.push({ diagnostics: own, size: member.size, read: () => buffer(unpack(own.file, member)) });
   }
   const endings = Object.keys(BANK_STATEMENT_FORMATS).join(', ');
   if (!first)
-    sourceError(
+    throwSourceError(
       'SOURCE_INVALID',
       path,
       `it has no statement (${endings}): name it .csv.zip if it holds a table, unpack it, or give the "format" in a .source.json file`,
@@ -75,7 +79,7 @@ export async function listBankStatementFiles(
 export async function listMembers(archive: SourceBytes): Promise<ZipMember[]> {
   const path = archive.name;
   const { listZip } = await importOptional(path, ['yauzl'], () => import('../zip.js'));
-  const members = await listZip(archive).catch((error) => failed(path, error));
+  const members = await listZip(archive).catch((error) => throwFailed(path, error));
   return members.filter(({ name }) => !NO_CONTENT.test(name));
 }
 
@@ -84,15 +88,19 @@ export async function* unpack(file: string, member: ZipMember): AsyncGenerator<B
   try {
     yield* member.chunks();
   } catch (error) {
-    failed(file, error);
+    throwFailed(file, error);
   }
 }
 
-function failed(file: string, error: unknown): never {
+function throwFailed(file: string, error: unknown): never {
   const reason = printable((error as Error).message).slice(0, 2 * MAX_NAME_LENGTH);
   return error instanceof LimitExceeded
-    ? sourceError('SOURCE_TOO_LARGE', file, `${reason}; if it is sound, unpack it first`)
-    : sourceError('SOURCE_UNREADABLE', file, `${reason}; ask the bank for a plain and complete ZIP archive`);
+    ? throwSourceError('SOURCE_TOO_LARGE', file, `${reason}; if it is sound, unpack it first`)
+    : throwSourceError(
+        'SOURCE_UNREADABLE',
+        file,
+        `${reason}; ask the bank for a plain and complete ZIP archive`,
+      );
 }
 
 const printable = (text: string): string => text.replace(/\p{C}/gu, '?');
