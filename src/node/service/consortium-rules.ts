@@ -9,14 +9,35 @@ import type { Inspection } from './inspection.js';
 import type { Job, JobContext } from './job.js';
 import type { Succession } from './reconfiguration.js';
 
-/** The settings with which a consortium is created. `concordat manifest --help` describes each. */
+/** The settings with which a consortium is created. */
 export interface Settings extends Omit<ConsortiumTerms, 'profile'> {
   readonly profile?: Profile | undefined;
+  /**
+   * The protocol version. A minor release may have a newer default, so name it if the banks have different releases.
+   * @defaultValue the newest
+   */
   readonly protocol?: number | undefined;
+  /**
+   * Whether column totals need proofs: `required` or `none`.
+   * @defaultValue `none`
+   */
   readonly proofs?: ProofsMode | undefined;
+  /** The folder of the finished ceremony that made the keys for proofs. */
   readonly ceremony?: string | undefined;
+  /**
+   * The time allowed to generate and verify proofs, in milliseconds.
+   * @defaultValue 180000, and more with more rows or columns
+   */
   readonly provingTime?: number | undefined;
+  /**
+   * The most differing keys that proofs cover. An epoch with more has no totals.
+   * @defaultValue 1024
+   */
   readonly provenRows?: number | undefined;
+  /**
+   * The file that says who may submit which operations to the replicated log.
+   * @defaultValue unrestricted
+   */
   readonly roles?: string | undefined;
 }
 
