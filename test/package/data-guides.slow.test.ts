@@ -34,20 +34,16 @@ describe('the commands of the guide', () => {
     expect(JSON.parse(folder.text('schema.json')).questions).not.toEqual([]);
   });
 
-  it('to bank statements find five unanimous entries', async () => {
-    expect((await follow('bank-statements')).stdout).toContain('5 identical');
-  });
-
-  it('to comparing a ledger find exactly the breaks in its table', async () => {
-    const { folder, stdout } = await follow('compare-a-ledger');
-    expect(stdout).toContain('3 identical');
+  it("to bank statements find five identical entries, and then exactly the ledger's breaks in its table", async () => {
+    const { folder, stdout } = await follow('bank-statements');
+    expect(stdout).toMatch(/5 identical.*3 identical/s);
     const breaks = folder.text('out/breaks.csv').trimEnd().split('\n').slice(1);
     const rows = breaks.map((line) => {
       const reference = /EUR \/ ([\w-]+),\w*,unresolved,/.exec(line)?.[1];
       const amountOf = (side: string) => new RegExp(`(none|-?[\\d.]+)["}]*: ${side}`).exec(line)?.[1];
       return `| \`${reference}\` | ${amountOf('ledger')} | ${amountOf('correspondent')} |`;
     });
-    expect(rows).toEqual(textOf('docs/guides/compare-a-ledger.md').match(/^\| `.*/gm));
+    expect(rows).toEqual(textOf('docs/guides/bank-statements.md').match(/^\| `[A-Z].*/gm));
   });
 
   it('to receipts write documents that its program verifies', async () => {
