@@ -75,9 +75,9 @@ export function nameBreak(
   { id, entry, field: name, about, state, reason, cause, agreed, holders, dissenters, sides, support }: Break,
   agreedOf: (keyDigest: Uint8Array) => OutcomeRow | undefined,
 ): NamedBreak {
-  const keyText = entry && formatKey(schema, entry.values);
-  const f = schema.fields.findIndex((each) => each.name === name);
-  const field = schema.fields[f];
+  const keyText = entry === null ? null : formatKey(schema, entry.values);
+  const fieldIndex = schema.fields.findIndex((each) => each.name === name);
+  const field = schema.fields[fieldIndex];
   const row = !field && entry && state === 'divergent' ? agreedOf(entry.keyDigest) : undefined;
   return {
     field: name,
@@ -90,55 +90,62 @@ export function nameBreak(
     key: state === 'unvouched' ? null : keyText,
     keyText,
     agreed: field && agreed !== undefined ? formatValue(field, agreed) : null,
-    difference: field ? differenceOf(field, f, sides, agreed) : null,
-    sides: nameSides(schema, f, sides, holders),
+    difference: field ? differenceOf(field, fieldIndex, sides, agreed) : null,
+    sides: nameSides(schema, fieldIndex, sides, holders),
     ...(about && { about }),
     ...(cause && { cause }),
     ...(row && { agreedRecord: recordOf(schema, row) }),
   };
 }
 
-/** Converts the sides of a break. Versions with the same value in field `f` are merged into one side. */
+/**
+ * Converts the sides of a break. Versions with the same value in the break's field are merged into one side.
+ * @param fieldIndex the field's position in the schema, or -1 for a break about a whole record
+ */
 function nameSides(
   schema: Schema,
-  f: number,
+  fieldIndex: number,
   sides: Break['sides'],
   holders: readonly string[],
 ): NamedSide[] {
-  const merged = new Map<string, NamedSide>();
+  const isAboutRecord = fieldIndex < 0;
+  const sideByValue = new Map<string, NamedSide>();
   for (const { banks, holds, entry } of sides) {
-    const value = f < 0 || entry === null ? null : formatValue(schema.fields[f]!, entry.values[f] ?? null);
+    const value =
+      isAboutRecord || entry === null
+        ? null
+        : formatValue(schema.fields[fieldIndex]!, entry.values[fieldIndex] ?? null);
     // Unopened versions may differ from each other, so they are never merged.
-    const name = value === null ? `#${merged.size}` : `=${value}`;
-    const known = merged.get(name);
-    merged.set(name, {
+    const name = value === null ? `#${sideByValue.size}` : `=${value}`;
+    const known = sideByValue.get(name);
+    sideByValue.set(name, {
       banks: known
         ? [...known.banks, ...banks].sort((a, b) => holders.indexOf(a) - holders.indexOf(b))
         : banks,
       holds,
       hasRecord: banks.some((bank) => holders.includes(bank)),
       value,
-      ...(f < 0 && entry !== null && { record: recordOf(schema, entry) }),
+      ...(isAboutRecord && entry !== null && { record: recordOf(schema, entry) }),
     });
   }
-  return [...merged.values()];
+  return [...sideByValue.values()];
 }
 
 const recordOf = (schema: Schema, { values }: Pick<OutcomeRow, 'values'>): NamedRecord =>
-  schema.fields.flatMap((field, f) =>
-    schema.keyIndexes.includes(f) || values[f] === undefined
+  schema.fields.flatMap((field, fieldIndex) =>
+    schema.keyIndexes.includes(fieldIndex) || values[fieldIndex] === undefined
       ? []
-      : [[field.name, formatValue(field, values[f]!)] as const],
+      : [[field.name, formatValue(field, values[fieldIndex]!)] as const],
   );
 
 function differenceOf(
   field: Field,
-  f: number,
+  fieldIndex: number,
   sides: Break['sides'],
   agreed: Break['agreed'],
 ): Distance | null {
   const known = sides.flatMap(({ entry, holds }) => {
-    const value = holds === 'hidden' ? null : entry?.values[f];
+    const value = holds === 'hidden' ? null : entry?.values[fieldIndex];
     return typeof value === 'bigint' ? [value] : [];
   });
   const isAgreed = typeof agreed === 'bigint';
