@@ -1,6 +1,7 @@
 /**
  * The reconcile function: a consortium's own, possibly expensive function of all banks' disputed records. This file has
- * its public types. `function-call.ts` calls it, and `protocol/finalize/resolver.ts` certifies its output.
+ * its public types. `protocol/outcome/function-call.ts` calls it, and `protocol/finalize/resolver.ts` certifies
+ * its output.
  */
 
 import type { KeyInput, Row, RowInput, RowKey } from '../schema/row.js';
