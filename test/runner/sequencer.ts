@@ -1,7 +1,7 @@
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** Short files that run for a long time. If one started last, the other workers would be idle meanwhile. */
-const LONGEST = ['test/upgrade/rolling-upgrade.slow.test.ts', 'test/package/figures.slow.test.ts'];
+export const LONGEST = ['test/upgrade/rolling-upgrade.slow.test.ts', 'test/package/figures.slow.test.ts'];
 
 const rankOf = ({ moduleId }: TestSpecification): number =>
   LONGEST.some((file) => moduleId.endsWith(file)) ? 0 : 1;

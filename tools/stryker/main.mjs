@@ -3,22 +3,7 @@
 // Run `node tools/ci-packages/install.mjs` first.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { Stryker } from '@stryker-mutator/core';
-
-/** Each fault costs one run of the tests that reach it, so a subject lists only its nearest fast tests. */
-const SUBJECTS = {
-  consensus: {
-    sources: ['src/consortium/consensus/*.ts'],
-    tests: ['test/consortium/consensus/{certificate,consensus,safety,timeouts,voting}.test.ts'],
-  },
-  barrier: {
-    sources: ['src/protocol/barrier/*.ts'],
-    tests: ['test/protocol/barrier/*.test.ts'],
-  },
-  'log-file': {
-    sources: ['src/host/storage/{log-file,frames}.ts'],
-    tests: ['test/host/storage/log-file.test.ts'],
-  },
-};
+import { SUBJECTS } from './subjects.mjs';
 
 /** Stryker cannot tell which tests reach a fault in a module's constants, so it would never try a new test on one. */
 function forgetStaticSurvivors(file) {
