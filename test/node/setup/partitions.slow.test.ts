@@ -51,6 +51,7 @@ describe('node init with partitions', { timeout: 120_000 }, () => {
     folder.write('part-2.csv', `id,note\n201,x\n202,${'x'.repeat(9000)}\n`);
     expect(await concordat(folder.at('north/partitions/2'), 'node', 'check')).toMatchObject({
       code: 0,
+      stdout: expect.stringMatching(/no schedule$/m),
       stderr: expect.stringMatching(/the row with the key "?202/),
     });
 
