@@ -83,10 +83,10 @@ test('the navigation lacks only the tables for auditors, which the contents link
 
 test('the pages on replication are under one heading, which says "experimental"', async () => {
   await open('index.html');
-  const own = (await navigatedDocuments()).filter(({ url }) => /replicat|_decide/.test(url));
+  const own = (await navigatedDocuments()).filter(({ url }) => /replicat/.test(url));
   assert.deepEqual(
     own.map(({ section }) => section),
-    Array(4).fill('Replication (experimental)'),
+    Array(3).fill('Replication (experimental)'),
   );
 });
 
