@@ -3,8 +3,13 @@ import { join } from 'node:path';
 
 const FOLDER = join(import.meta.dirname, 'releases');
 
-/** The folders that `node test/formats/main.mjs` has written, one for each release. */
-export const RELEASES = readdirSync(FOLDER).map((version) => ({ version, folder: join(FOLDER, version) }));
+/** Returns a text that sorts a release after its candidates, because "release" follows "rc". */
+const sortKeyOf = (version: string): string => (version.includes('-') ? version : `${version}-release`);
+
+/** The folders that `node test/formats/main.mjs` has written, one for each release, from the oldest to the newest. */
+export const RELEASES = readdirSync(FOLDER)
+  .sort((a, b) => sortKeyOf(a).localeCompare(sortKeyOf(b), 'en', { numeric: true }))
+  .map((version) => ({ version, folder: join(FOLDER, version) }));
 
 /** Returns a manifest's document with another protocol version, which follows the two bytes of the body's length. */
 export function withProtocol(manifest: Record<string, string>, protocol: number) {
