@@ -3,7 +3,7 @@
 // missed days, and a recovery.
 
 import { execFileSync } from 'node:child_process';
-import { chmodSync, existsSync, readdirSync, rmSync } from 'node:fs';
+import { chmodSync, readdirSync, rmSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LedgerBreak } from '../../src/node/ledger/contract.js';
 import type { SealDocument } from '../../src/protocol/seal/documents.js';
@@ -25,6 +25,7 @@ import {
   OLD,
   outputOf,
   type Release,
+  type Run,
   recover,
   replaceText,
   resultOf,
@@ -74,6 +75,8 @@ let rowsOfTwoBanks: string[];
 let unresolved: number;
 /** The scheduled time of each epoch that has come. */
 const scheduled: number[] = [];
+/** The nodes that have replaced one which had only just started. */
+const restartedTwice = new Set<Run>();
 
 const roundBalanceOf = (epoch: number): number => 100 * (epoch + 1);
 
@@ -236,8 +239,13 @@ async function expectNothingLost(): Promise<void> {
     'result differs from the seal',
   ])
     expect(logged(event)).toEqual([]);
-  const refusals = [...logged('message refused'), ...logged('log message refused')];
-  expect(refusals.filter(({ code }) => /MALFORMED|INVALID/.test(code))).toEqual([]);
+  for (const run of runs) {
+    const refusals = [...logged('message refused', [run]), ...logged('log message refused', [run])];
+    const codes = refusals.map(({ code }) => code).filter((code) => /MALFORMED|INVALID/.test(code));
+    // A node asks a peer for missed seals when it starts. After a quick double restart, the answer can reach the next process,
+    // which has not asked. That one refuses it with HISTORY_INVALID, and catches up by its own request. Nothing else is allowed.
+    expect(codes).toBeOneOf(restartedTwice.has(run) ? [[], ['HISTORY_INVALID']] : [[]]);
+  }
 }
 
 function useScheduledStory(): void {
@@ -279,12 +287,19 @@ describe('a rolling upgrade from the shared profile to the guarded one', { timeo
 
   it.each(['north', 'south'])('continues after the upgrade of %s', upgrade);
 
+  it('continues after a rollback that is followed at once by a second upgrade', async () => {
+    await switchRelease(OLD, 'south');
+    await switchRelease(NEW, 'south');
+    restartedTwice.add(nodes.get('south')!);
+    await expectService(NEW, NEW, OLD, OLD);
+  });
+
   it('changes the terms while two banks have each release', async () => {
     await changeTerms(DELTA_CHANGE);
     for (const bank of BANKS) {
       expect(folder.json(`${bank}/${FIRST_SUCCESSOR}`)).toMatchObject({ parameters: { delta: 600 } });
     }
-    // A bank that restarted at once would refuse the answers to the requests for history that it sent after the switch.
+    // A switch of manifest asks for missed seals as a start does, so a restart right after it would be a quick double one.
     await expectService(NEW, NEW, OLD, OLD);
   });
 
@@ -446,7 +461,7 @@ describe('days without an epoch, while one bank changes its release', {
 }, () => {
   useScheduledStory();
 
-  /** The entries that the new release has listed. The first is resolved, and the second outstanding. */
+  /** The entries for days that west's ledger has listed. */
   let listed: LedgerBreak[];
 
   /** Seals an epoch two days after the last one, so that at least one whole day has none. */
@@ -464,46 +479,40 @@ describe('days without an epoch, while one bank changes its release', {
 
   const statesOf = (days: LedgerBreak[]) => days.map(({ id, key, status }) => ({ id, key, status }));
 
-  it('are not listed before the first seal of the new release', async () => {
+  /** Checks that west's ledger verifies and has the listed days, and that a backup takes them to the other release. */
+  async function expectDaysKept(release: Release, other: Release): Promise<void> {
+    await runLedger(release, 'verify');
+    expect(statesOf(await daysIn(release))).toEqual(statesOf(listed));
+
+    const copy = `copy-of-${release.version}`;
+    await outputOf(start(release, `node backup ${copy}.tgz --config west/node.json`));
+    await outputOf(start(other, `node restore ${copy}.tgz --out ${copy}`));
+    expect(statesOf(await daysIn(other, `${copy}/node.json`))).toEqual(statesOf(listed));
+  }
+
+  it('are listed by the old release, under which a resolution is proposed', async () => {
     await createConsortium('shared');
     await expectService(OLD, OLD, OLD, OLD);
-    await switchRelease(NEW, 'west');
     await loseDay();
-    await expectService(OLD, OLD, OLD, NEW);
-    expect(await daysIn(NEW)).toEqual([]);
+    listed = await daysIn(OLD);
+    await authorisePeople(OLD);
+    await runLedger(OLD, `resolve ${listed[0]!.id} --reason timing --comment holiday --key nora.pem`);
   });
 
-  it('are listed after it, and can be resolved', async () => {
+  it('are listed by the new release too, under which that resolution is approved', async () => {
+    await switchRelease(NEW, 'west');
+    await expectService(OLD, OLD, OLD, NEW);
+    await runLedger(NEW, `resolve ${listed[0]!.id} --approve --key nils.pem`);
     await loseDay();
-    await loseDay();
-    const [first] = await daysIn(NEW);
-    await authorisePeople(NEW);
-    await runLedger(NEW, `resolve ${first!.id} --reason timing --comment holiday --key nora.pem`);
-    await runLedger(NEW, `resolve ${first!.id} --approve --key nils.pem`);
     listed = await daysIn(NEW);
     expect(listed.map(({ status }) => status)).toEqual(['resolved', 'lapsed']);
+    await expectDaysKept(NEW, OLD);
   });
 
-  it('are not shown after a rollback, although the ledger verifies', async () => {
-    folder.alter('west/node.json', { keepResults: 1 });
+  it('stay as they are after a rollback', async () => {
     await switchRelease(OLD, 'west');
     await expectService(OLD, OLD, OLD, OLD);
-    await loseDay();
-    expect(await daysIn(OLD)).toEqual([]);
-    await runLedger(OLD, 'verify');
-  });
-
-  it('are part of the old release’s backup, also after it has pruned their epochs', async () => {
-    await until(() => !existsSync(folder.at(`${resultOf('west', scheduled.length - 3)}/changes.csv`)));
-    await outputOf(start(OLD, 'node backup rolled-back.tgz --config west/node.json'));
-    await outputOf(start(NEW, 'node restore rolled-back.tgz --out restored'));
-    expect(statesOf(await daysIn(NEW, 'restored/node.json'))).toEqual(statesOf(listed));
-  });
-
-  it('return after a second upgrade, without the day that was lost in between', async () => {
-    await switchRelease(NEW, 'west');
-    await expectService(OLD, OLD, OLD, NEW);
-    expect(statesOf(await daysIn(NEW))).toEqual(statesOf(listed));
+    await expectDaysKept(OLD, NEW);
   });
 });
 

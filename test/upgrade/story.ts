@@ -51,7 +51,7 @@ const [, startLine] = guideLines('sh');
 // biome-ignore lint/suspicious/noExplicitAny: the tests check the shape.
 type LogLine = Record<string, any>;
 
-interface Run {
+export interface Run {
   readonly release: Release;
   readonly line: string;
   readonly child: ChildProcess;
