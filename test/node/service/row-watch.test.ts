@@ -164,3 +164,20 @@ it('an export that is compared with the last one shows that exports end with a l
   expect(await read('\n200,xx\n')).not.toHaveProperty('noticeData');
   await expect(read('\n200,x')).rejects.toThrow('cut short');
 });
+
+it('warns once about the unread elements of statements, although each day has others', () => {
+  const log = new NodeLog();
+  const alerts: string[] = [];
+  log.onAlert = (_, sentence) => alerts.push(sentence);
+  const folder = new Folder();
+  const state = new StateFile(folder.path);
+  onTestFinished(() => {
+    state.close();
+    folder.remove();
+  });
+  const watch = new RowWatch(state, log, folder.path, undefined);
+
+  for (const [epoch, names] of [['Purp'], ['Purp', 'RtrInf'], ['Purp']].entries())
+    watch.logNewNotices(epoch, [{ kind: 'unread-elements', names }]);
+  expect(alerts).toEqual([expect.stringContaining('not compared: Purp')]);
+});
