@@ -65,12 +65,15 @@ export class UnreadElements {
   }
 }
 
-/** Returns a checksum that tells an entry from others. Its texts count only if it has no reference. */
+/**
+ * Returns a checksum that tells an entry from others. Its texts count only if it has no reference of the bank. The
+ * owner's reference is not enough, because payers choose it, and many may write the same.
+ */
 function identityOf({ booked, amount, bankReference, ownerReference, texts }: Entry): Checksum {
   const identity = new Checksum();
   identity.addNumber(Number(booked));
   identity.addNumber(Number(BigInt.asIntN(32, amount)));
-  const labels = bankReference || ownerReference ? [bankReference, ownerReference] : Object.values(texts);
-  for (const label of labels) identity.addText(label);
+  identity.addText(ownerReference);
+  for (const label of bankReference ? [bankReference] : Object.values(texts)) identity.addText(label);
   return identity;
 }
