@@ -141,6 +141,16 @@ describe('files that look like reports', () => {
     expect(written()).toEqual(before);
   });
 
+  it('get a notice in equal order if a label has moved, and an empty label abstains', async () => {
+    const schema = schemaWith({ account: { ...ACCOUNT.account, empty: 'abstain' } });
+    const run = (other: string) => compare({ ...filesOf(LABELS, other), 'schema.json': schema }, BY_SCHEMA);
+    const moved = await run('account,id/1001,P1/2002,P9/,P4');
+    expect([moved.code, moved.said]).toEqual([0, expect.stringContaining('seems to name a group')]);
+
+    const equal = await run(LABELS);
+    expect([equal.code, equal.said]).toEqual([0, expect.not.stringContaining('group')]);
+  });
+
   it('get both notices, and are not refused, under "abstain"', async () => {
     const files = { ...filesOf(LABELS, MOVED), 'schema.json': schemaWith(ACCOUNT, { absence: 'abstain' }) };
     const { code, said } = await compare(files, BY_SCHEMA);
@@ -169,6 +179,11 @@ describe('files that look like reports', () => {
     const { code, said } = await compare(files, options);
     expect(code).toBe(2);
     expect(said).toMatch(/a\.csv:5.* a\.csv looks like a report with groups/);
+  });
+
+  it('are named beside their bad totals, although the other file is a plain table', async () => {
+    const { code, said } = await compare(filesOf(`${LABELS}/Total,`, 'account,id/1001,P1/1001,P9/2002,P4'));
+    expect([code, said]).toEqual([2, expect.stringMatching(/a\.csv:5.* a\.csv looks like a report/)]);
   });
 
   it('are not blamed for the bad row of another table', async () => {
