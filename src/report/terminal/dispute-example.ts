@@ -32,8 +32,9 @@ export function disputeFacts({ schema, breaks, explanations }: OutcomeDetails): 
   const examples = candidates.map(([key, own]) => ({ key, lines: own.map(breakInWords) }));
   const [shortest] = examples.sort((a, b) => a.lines.join().length - b.lines.join().length);
   if (!shortest) return [];
+  // Each field can have a large majority, so the heading says why the row is disputed nevertheless.
   return listed('Dispute', [
-    `for example ${schema.key.join(' / ')} ${shortest.key}, with versions → result:`,
+    `for example ${schema.key.join(' / ')} ${shortest.key}; too few agree on the whole row:`,
     ...firstFew(shortest.lines, MAX_FIELDS, 'field'),
   ]);
 }

@@ -35,9 +35,9 @@ const OSLO = ['Oslo', '40.00'] as const;
 const TWO_SLIPS = [OSLO, OSLO, ['Bern', '40.00'], ['Oslo', '41.00']] as const;
 
 describe('the example of a dispute', () => {
-  it('gives the banks’ versions and the result of each field that differs', async () => {
+  it('says why the row is disputed, and gives the versions and the result of each field that differs', async () => {
     const [heading, ...fields] = await linesOn(TWO_SLIPS);
-    expect(heading).toContain('account 7');
+    expect(heading).toBe('for example account 7; too few agree on the whole row:');
     expect(fields).toEqual([
       'balance: 40.00 (3 banks), 41.00 (west) → 40.00',
       'city: Oslo (3 banks), Bern (east) → Oslo',
