@@ -18,6 +18,14 @@ describe('the promise about the command line', () => {
     expect(promised.sort()).toEqual(commands.sort());
   });
 
+  it('agrees with the help of each command on whether it is experimental', async () => {
+    const { commands } = await fullProgram();
+    const marked = commands.filter((command) =>
+      command.helpInformation().includes('command is experimental'),
+    );
+    expect(marked.map((command) => command.name()).sort()).toEqual(listed('Experimental commands').sort());
+  });
+
   it('promises keygen, but none of the steps that follow it', () => {
     expect(listed('Stable commands')).toContain('keygen');
     expect(listed('Experimental commands')).toEqual(expect.arrayContaining(['manifest', 'reveal', 'sign']));

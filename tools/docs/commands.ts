@@ -11,10 +11,9 @@ const importProgram = (): Promise<typeof import('../../src/cli/program.js')> =>
 
 /** Returns the program with every command defined. The real program loads only the command that it runs. */
 export async function fullProgram(): Promise<Command> {
-  const { COMMANDS } = await importProgram();
+  const { addCommand, COMMANDS } = await importProgram();
   const program = new Command('concordat');
-  for (const [name, { summary, load }] of Object.entries(COMMANDS))
-    (await load()).define(program.command(name).description(summary));
+  for (const [name, { load }] of Object.entries(COMMANDS)) (await load()).define(addCommand(program, name));
   return program;
 }
 
@@ -75,7 +74,7 @@ const commandTable = ({ commands }: Command): string =>
     ['Command', 'Purpose'],
     commands.map((each) => [
       `[${code(pathOf(each))}](#${pathOf(each).replaceAll(' ', '-')})`,
-      prose(each.description()),
+      prose(each.summary() || each.description()),
     ]),
   );
 
