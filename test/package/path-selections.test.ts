@@ -48,6 +48,7 @@ it.each<[string, readonly string[]]>([
   ['Stryker’s subjects', Object.values(SUBJECTS).flatMap(({ sources, tests }) => [...sources, ...tests])],
   ['the cache of cryptography', CACHED_MODULES.map((name) => `src/crypto/${name}.ts`)],
   ['the tests that start first', LONGEST],
+  ['the files whose line ends Git keeps', textOf('.gitattributes').match(/^\S+(?= -text$)/gm) ?? []],
 ])('every path of %s selects a file', (_, patterns) => {
   expect(patterns).not.toEqual([]);
   expect(unmatched(patterns)).toEqual([]);
