@@ -116,7 +116,7 @@ const WRONG: readonly (readonly [string[], string])[] = [
   [simulate('--protocol', 'raft'), 'concordat, naive'],
   [simulate('--protocol', 'naive', '--breaks', 'x.csv'), '--breaks: naive broadcast reports no breaks'],
   [simulate('--statistics', 'some'), 'none, on'],
-  [simulate('--adversary', 'gremlin'), 'falsify'],
+  [simulate('--adversary', 'gremlin'), '--list-adversaries'],
   [simulate('--adversary', 'falsify,,silent'), 'A name is empty'],
   [simulate('--adversary', '__proto__'), 'no adversary is called "__proto__"'],
   [simulate('--report', 'absent/report.html'), 'its directory does not exist'],
