@@ -117,13 +117,13 @@ describe('a run on one’s own files', () => {
       };
       // The last step of a run adds its receipts, while both the epoch and the result are still in memory.
       let peak;
-      const { defineProperty } = Object;
-      Object.defineProperty = (object, name, descriptor) => {
-        if (name === 'receipt') {
+      const { defineProperties } = Object;
+      Object.defineProperties = (object, descriptors) => {
+        if ('receipt' in descriptors) {
           gc();
           peak = process.memoryUsage().heapUsed;
         }
-        return defineProperty(object, name, descriptor);
+        return defineProperties(object, descriptors);
       };
       // The difference between two runs leaves out compiled code and other fixed costs.
       await run(640);
