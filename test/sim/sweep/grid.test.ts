@@ -34,7 +34,7 @@ describe('the grid of a sweep', () => {
     [{ banks: [3], adversaries: ['silent'] }, 'f = 1 needs 4 banks'],
     [{ network: 'slow' }, 'network is "slow", not one of'],
     [{ latencyMs: -1 }, 'latencyMs is -1'],
-    [{ adversaries: ['nobody'] }, 'unknown adversary "nobody"'],
+    [{ adversaries: ['nobody'] }, 'no adversary is called "nobody"'],
     [{ adversaries: ['equivocat'] }, 'did you mean "equivocate"?'],
     [{ epochs: 0 }, 'epochs is 0'],
     [{ churn: 2 }, 'churn is 2, not a share'],
