@@ -36,6 +36,10 @@ describe.each<[string, Scenario]>([
   ],
   ['an empty file abstains', { ...PLAIN, absence: 'abstain', days: [dayOf('none', 'empty', 'none')] }],
   ['two files have no common key', { ...PLAIN, absence: 'abstain', days: [dayOf('none', 'disjoint')] }],
+  [
+    'two pairs of files have no common key',
+    { ...PLAIN, faults: 1, absence: 'abstain', days: [dayOf('disjoint', 'none', 'none', 'disjoint')] },
+  ],
   ['a cut file abstains', { ...PLAIN, absence: 'abstain', days: [dayOf('none', 'cut')] }],
   ['a rate limit is given', { ...PLAIN, rule: 'median', rateLimit: 3, days: [dayOf('none', 'yesterday')] }],
   ['a row is booked twice', { ...PLAIN, carelessBank: 1, days: [THREE] }],

@@ -150,9 +150,21 @@ export const hasOtherVersions = (files: Files): boolean =>
     return new Set(held.map(lineOf)).size > 1;
   });
 
-/** Returns whether the files are clean: there are records, each meets another bank's, and no key has a break. */
+/** Returns whether all files overlap, directly or through others. Two overlap if they share a fifth of the smaller one's keys. */
+function areConnected(files: Files): boolean {
+  const overlap = (a: Table, b: Table) =>
+    5 * [...a.keys()].filter((key) => b.has(key)).length >= Math.min(a.size, b.size);
+  const tables = [...files.values()];
+  const reached = new Set(tables.slice(0, 1));
+  for (const table of reached) {
+    for (const other of tables) if (overlap(table, other)) reached.add(other);
+  }
+  return tables.every((table) => reached.has(table));
+}
+
+/** Returns whether the files are clean: they have records and overlap, each record meets another bank's, and no key has a break. */
 export function isClean(terms: Terms, files: Files): boolean {
   const keys = [...keysOf(files)];
-  if (keys.length === 0 || isolatedBanks(terms, files).length > 0) return false;
+  if (keys.length === 0 || isolatedBanks(terms, files).length > 0 || !areConnected(files)) return false;
   return !keys.some((key) => isLone(files, key) || hasBreak(terms, files, key));
 }
