@@ -39,33 +39,35 @@ const COLUMNS = [
  * itself if the reader may know it.
  */
 export function* breaksCsv(breaks: readonly NamedBreak[], style: BreaksStyle = {}): Generator<string> {
-  const { reportOf = null, isNeutral = true } = style;
   yield csvLine(COLUMNS);
-  for (const each of sortedBreaks(breaks)) {
-    const mine = ownSide(each, reportOf);
-    const cells = [
-      shownKey(each),
-      each.field ?? '',
-      each.state,
-      each.reason,
-      joinedNames(each.holders),
-      String(each.support),
-      each.about ?? '',
-      agreedText(each),
-      joinedNames(each.dissenters),
-      each.sides.map((side) => `${heldText(side)}: ${joinedNames(side.banks)}`).join(' | '),
-      each.keyText ?? '',
-      reportOf ?? '',
-      mine?.value ?? (mine?.record ? recordJson(mine.record) : ''),
-      mine?.holds ?? '',
-      candidatesOf(each)
-        .map((side) => `${heldText(side)}: ${side.banks.length}`)
-        .join(' | '),
-      each.difference?.text ?? '',
-      joinedNames(each.sides.flatMap(({ holds, banks }) => (holds === 'near' ? banks : []))),
-    ];
-    yield csvLine(isNeutral ? cells.map(neutralise) : cells);
-  }
+  for (const each of sortedBreaks(breaks)) yield breakLine(each, style);
+}
+
+/** Returns the line of a break in `breaks.csv`. */
+export function breakLine(each: NamedBreak, { reportOf = null, isNeutral = true }: BreaksStyle): string {
+  const mine = ownSide(each, reportOf);
+  const cells = [
+    shownKey(each),
+    each.field ?? '',
+    each.state,
+    each.reason,
+    joinedNames(each.holders),
+    String(each.support),
+    each.about ?? '',
+    agreedText(each),
+    joinedNames(each.dissenters),
+    each.sides.map((side) => `${heldText(side)}: ${joinedNames(side.banks)}`).join(' | '),
+    each.keyText ?? '',
+    reportOf ?? '',
+    mine?.value ?? (mine?.record ? recordJson(mine.record) : ''),
+    mine?.holds ?? '',
+    candidatesOf(each)
+      .map((side) => `${heldText(side)}: ${side.banks.length}`)
+      .join(' | '),
+    each.difference?.text ?? '',
+    joinedNames(each.sides.flatMap(({ holds, banks }) => (holds === 'near' ? banks : []))),
+  ];
+  return csvLine(isNeutral ? cells.map(neutralise) : cells);
 }
 
 /**

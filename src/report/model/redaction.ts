@@ -67,6 +67,8 @@ export class Redactor {
   }
 
   #number(of: string): string {
-    return `#${getOrInsert(this.#numbers, of, () => this.#numbers.size + 1)}`;
+    // The breaks of all partitions share one file, in which different keys must stay different.
+    const range = this.schema.partition ? `${this.schema.partition.index}.` : '';
+    return `#${range}${getOrInsert(this.#numbers, of, () => this.#numbers.size + 1)}`;
   }
 }
