@@ -21,7 +21,7 @@ declare module '@temporalio/*' {
   export const NativeConnection: typeof Connection;
   export class Client {
     constructor(options: object);
-    workflow: { execute<_Workflow>(name: string, options: object): Promise<any> };
+    workflow: { start<_Workflow>(name: string, options: object): Promise<any> };
   }
 
   export class ActivityFailure extends Error {}

@@ -12,6 +12,7 @@
  */
 
 export type { TableSummary } from '../jobs/partitioned-result.js';
+export type { PartitionProgress } from './progress.js';
 export { type PartitionedEpoch, type RunEpochOptions, runEpoch } from './run-epoch.js';
 export { type RunWorkerOptions, runWorker } from './run-worker.js';
 export type { TemporalOptions } from './sdk.js';
