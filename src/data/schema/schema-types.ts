@@ -90,7 +90,10 @@ export interface Schema<Types extends SchemaTypes = SchemaTypes> {
   readonly key: readonly string[];
   /** The fields, in the order of the reconciled table. */
   readonly fields: readonly Field[];
-  /** The key range that the schema is restricted to. It is omitted for an undivided table. */
+  /**
+   * The key range that the schema is restricted to. It is omitted for an undivided table.
+   * @experimental
+   */
   readonly partition?: SchemaPartition;
   /** The settings for breaks. They are omitted if the defaults apply. */
   readonly breaks?: BreakPolicy;
