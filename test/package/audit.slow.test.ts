@@ -59,8 +59,8 @@ it('an auditor accepts the saved table of seven real files, and refuses it after
   expect(rows.length).toBeGreaterThan(20_000);
   expect(await outputOf(AUDITING)).toMatchObject({
     dryRun: true,
-    rows: rows.length + partialRows,
-    partialRows,
+    rowCount: rows.length + partialRows,
+    partialRowCount: partialRows,
   });
 
   const changed = rows[12_345];
