@@ -86,7 +86,8 @@ describe('Dataset.fromObjects', () => {
 
   it('skips only the properties that it is told to ignore', () => {
     expect(read({ id: 1, note: 1 }, { ignore: ['note'] })).toEqual(EMPTY);
-    expect(read({ id: 1, note: 1, other: 2 }, { ignore: true })).toEqual(EMPTY);
+    expect(read({ ...EMPTY, note: 1, other: 2 }, { ignore: true })).toEqual(EMPTY);
+    expect(() => read({ id: 1, other: 2 }, { ignore: true })).toThrow('is missing: give null');
     expect(() => read({ id: 1, note: 1, onwer: 'Ada' }, { ignore: ['note'] })).toThrow(
       'did you mean "owner"?',
     );
