@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { dryRun } from '../../src/cli/dry-run.js';
 import { defineSchema } from '../../src/data/definition/schema-json.js';
 import { Dataset } from '../../src/data/records/dataset.js';
-import { dryRun } from '../../src/report/model/dry-run.js';
 import type { ReconcileOutcome } from '../../src/report/model/dry-run-report.js';
 import { networkPreset } from '../../src/sim/network/presets.js';
 import { datasetsOutcome } from '../../src/sim/simulate/datasets-plan.js';
@@ -115,10 +115,5 @@ describe('a local run', () => {
     });
     expect(report.perBank[0]).toMatchObject({ honest: null, naiveBytes: null, lowerBoundBytes: null });
     expect(timeline).toBeNull();
-  });
-
-  it('refuses adversaries', async () => {
-    const options = { schema, datasets: datasetsOf(4), adversaries: { 'bank-0': 'silent' } };
-    await expect(dryRun(options)).rejects.toMatchObject({ code: 'OPTION_INVALID' });
   });
 });

@@ -1,14 +1,14 @@
 // Compares the order of the rows in text files and sheets, where a heading or a label may apply to the rows below it.
 // A row can have moved to another group only if the files differ in their order, so the guess at groups counts only then.
 
-import { equalBytes } from '../crypto/encoding/bytes.js';
-import type { Dataset } from '../data/records/dataset.js';
-import type { Schema } from '../data/schema/schema.js';
-import { type BankTables, dialectFileOf } from '../sources/bank-tables.js';
-import type { TableReadResult } from '../sources/datasets/tables.js';
-import { type Notice, noticeText } from '../sources/notice.js';
-import type { ReadTable } from '../sources/table/table-loader.js';
-import { throwInputError } from '../system/errors.js';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import type { Schema } from '../../data/schema/schema.js';
+import { throwInputError } from '../../system/errors.js';
+import { type BankTables, dialectFileOf } from '../bank-tables.js';
+import { type Notice, noticeText } from '../notice.js';
+import type { ReadTable } from '../table/table-loader.js';
+import type { TableReadResult } from './tables.js';
 
 export const isAboutGroups = ({ kind }: Notice): boolean =>
   kind === 'group-labels' || kind === 'group-headings';

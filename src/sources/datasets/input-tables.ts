@@ -1,14 +1,12 @@
 // Combines the banks' tables into the input of a run, and reports the files and rows that could not be read.
 
-import { ConcordatError } from '../crypto/encoding/error.js';
-import type { Schema } from '../data/schema/schema.js';
-import type { BankTables } from '../sources/bank-tables.js';
-import type { TableReadResult } from '../sources/datasets/tables.js';
-import { formatPosition, type InputOutputError, throwUsageError } from '../system/errors.js';
+import { ConcordatError, errorMessage } from '../../crypto/encoding/error.js';
+import type { Schema } from '../../data/schema/schema.js';
+import { formatPosition, type InputOutputError, throwUsageError } from '../../system/errors.js';
+import type { BankTables } from '../bank-tables.js';
+import { remark } from '../notice.js';
 import { isAboutGroups, readersNotices } from './row-orders.js';
-import { failureLine } from './terminal/failure.js';
-import { counted } from './text/numbers.js';
-import { withDifferingElements } from './unread-elements.js';
+import type { TableReadResult } from './tables.js';
 
 /** The policy for rows that cannot be read. */
 export interface BadRowPolicy {
@@ -36,7 +34,7 @@ export function collectTables(
   check: string | null,
 ): BankTables {
   const bad = results.flatMap(({ table }) => table?.badRows ?? []);
-  expectReadable(schema, results, policy, check);
+  expectReadable(schema, results, check, policy);
   const rows = results.reduce((sum, { table }) => sum + table!.dataset.size, bad.length);
   if (policy.isTooMany(bad.length, rows))
     throwUsageError(
@@ -55,12 +53,31 @@ export function collectTables(
   };
 }
 
-/** Throws the first error of the files, with a count of the others. */
-function expectReadable(
+/**
+ * Shortens each statement's list of the elements that are not compared to those in which the files differ.
+ * @param notices the notices of all files
+ */
+function withDifferingElements(notices: BankTables['notices'], fileCount: number): BankTables['notices'] {
+  const lists = notices.flatMap(({ notice }) => (notice.digests ? [notice.digests] : []));
+  const isCommon = (name: string): boolean =>
+    lists.length === fileCount && lists.every((digests) => digests.get(name) === lists[0]!.get(name));
+  return notices.flatMap((each) => {
+    if (!each.notice.digests) return [each];
+    const names = each.notice.names!.filter((name) => !isCommon(name));
+    const text = `elements that are not compared differ between the files, or belong to entries that differ: ${names.join(', ')}`;
+    return names.length === 0 ? [] : [{ ...each, notice: remark(text) }];
+  });
+}
+
+const counted = (count: number, noun: string): string =>
+  `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`;
+
+/** Throws the first error of the files, with a count of the others. By default, as in a node, no row may be skipped. */
+export function expectReadable(
   schema: Schema,
   results: readonly TableReadResult[],
-  policy: BadRowPolicy,
   check: string | null,
+  policy: Partial<BadRowPolicy> = {},
 ): void {
   const maySkip = policy.skipBadRows && schema.absence === 'abstain';
   const bad = maySkip ? [] : results.flatMap(({ table }) => table?.badRows ?? []);
@@ -72,7 +89,7 @@ function expectReadable(
   const [first] = failed;
   if (first && errors === 1) throw first.failure;
   if (first)
-    throwUnreadable(first.file, `${failureLine(first.failure)}${more}`, null, { cause: first.failure });
+    throwUnreadable(first.file, `${errorMessage(first.failure)}${more}`, null, { cause: first.failure });
   const { file, line, column, reason } = bad[0]!;
   const advice = adviceFor(schema, policy, column);
   throwUnreadable(
@@ -96,7 +113,7 @@ function reportHint(results: readonly TableReadResult[]): string {
 
 function adviceFor(
   { absence }: Schema,
-  { skipBadRows, isByKey }: BadRowPolicy,
+  { skipBadRows, isByKey }: Partial<BadRowPolicy>,
   column: string | null,
 ): string {
   if (isByKey && !skipBadRows)
