@@ -53,6 +53,9 @@ export function collectTables(
   };
 }
 
+/** The most elements that are named although they are not known to differ. */
+const MAX_NAMED = 3;
+
 /**
  * Shortens each statement's list of the elements that are not compared to those in which the files differ.
  * @param notices the notices of all files
@@ -60,12 +63,17 @@ export function collectTables(
 function withDifferingElements(notices: BankTables['notices'], fileCount: number): BankTables['notices'] {
   const lists = notices.flatMap(({ notice }) => (notice.digests ? [notice.digests] : []));
   const isCommon = (name: string): boolean =>
-    lists.length === fileCount && lists.every((digests) => digests.get(name) === lists[0]!.get(name));
+    lists.every((digests) => digests.get(name) === lists[0]!.get(name));
   return notices.flatMap((each) => {
     if (!each.notice.digests) return [each];
     const names = each.notice.names!.filter((name) => !isCommon(name));
     const text = `elements that are not compared differ between the files, or belong to entries that differ: ${names.join(', ')}`;
-    return names.length === 0 ? [] : [{ ...each, notice: remark(text) }];
+    if (names.length > 0) return [{ ...each, notice: remark(text) }];
+    if (lists.length === fileCount) return [];
+    // A file without a list, such as a ledger, cannot confirm these elements, but need not differ in them.
+    const { length } = each.notice.names!;
+    const brief = remark(`${length} elements are not compared; \`concordat check\` lists them`);
+    return [length > MAX_NAMED ? { ...each, notice: brief } : each];
   });
 }
 
@@ -91,7 +99,8 @@ export function expectReadable(
   if (first)
     throwUnreadable(first.file, `${errorMessage(first.failure)}${more}`, null, { cause: first.failure });
   const { file, line, column, reason } = bad[0]!;
-  const advice = adviceFor(schema, policy, column);
+  const isRepeat = policy.isByKey && column === null && !reason.startsWith('the row has ');
+  const advice = isRepeat ? '; if a key repeats, add a column to --key' : adviceFor(schema, policy, column);
   throwUnreadable(
     file,
     `${formatPosition(file, line, column)}: ${reason}${advice}${more}${reportHint(results)}`,
@@ -117,9 +126,7 @@ function adviceFor(
   column: string | null,
 ): string {
   if (isByKey && !skipBadRows)
-    return column === null
-      ? '; if a key repeats, add a column to --key'
-      : '; --where leaves out rows, and --ignore a column outside the key';
+    return column === null ? '' : '; --where leaves out rows, and --ignore a column outside the key';
   if (skipBadRows === undefined) return '';
   if (skipBadRows)
     return `; --skip-bad-rows is refused under "absence": "vote", where a row left out says that its key does not exist`;
