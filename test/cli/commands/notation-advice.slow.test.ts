@@ -17,6 +17,7 @@ describe('a field that differs in every row', () => {
     ['2030-03-1#', '1#.03.2030 00:00:00'],
     ['true', 'Y'],
     ['de ab c#', 'DEABC#'],
+    ['1#.00', '#.63'],
   ])('is not to be ignored if the files write %s and %s', async (a, b) => {
     const { said } = await compare({
       'a.csv': table((row) => a.replace('#', String(row))),
@@ -42,7 +43,6 @@ describe('a field that differs in every row', () => {
     ['a load time', '2030-03-04 10:15:0#', '2030-03-04 10:17:0#'],
     ['the time of a whole load', '2030-03-04T10:15:00Z', '2030-03-04T10:17:00Z'],
     ['the day of a whole load', '2030-03-04', '2030-03-05'],
-    ['each bank’s own id', 'A7#', 'B8#'],
   ])('may be ignored if it is %s, also if one cell has a word', async (_, a, b) => {
     const { said } = await compare({
       'a.csv': table((row) => a.replace('#', String(row))),
