@@ -3,7 +3,6 @@ import { Dataset } from '../records/dataset.js';
 import { compareDigests } from '../records/key-order.js';
 import type { Schema } from '../schema/schema.js';
 import { BINS, Bin, Bins } from './bins.js';
-import type { DigestCache } from './digest-cache.js';
 import { type Pages, PageWriter } from './paged-records.js';
 
 /** The storage in which a dataset is sorted and kept. */
@@ -12,8 +11,6 @@ export interface SorterStorage {
   readonly pages: Pages;
   /** Empty page storage for temporary data, which is not needed once sorting ends. */
   readonly scratch: Pages;
-  /** The digests of the records of similar datasets with the same schema. */
-  readonly cache?: DigestCache | undefined;
 }
 
 /** A source row's line number and canonical record, as passed to a {@link DuplicateHandler}. */
@@ -47,7 +44,7 @@ export class RecordSorter {
     private readonly schema: Schema,
     storage: SorterStorage,
   ) {
-    this.bins = new Bins(schema, storage.scratch, storage.cache);
+    this.bins = new Bins(schema, storage.scratch);
     this.#writer = new PageWriter(storage.pages);
   }
 

@@ -2,7 +2,6 @@
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import type { DigestCache } from '../../data/paged/digest-cache.js';
 import { RecordSorter } from '../../data/paged/record-sorter.js';
 import { type Dataset, throwDuplicateKey } from '../../data/records/dataset.js';
 import { type LoaderOptions, loadAsync, rowLoader } from '../../data/records/row-loader.js';
@@ -31,7 +30,7 @@ export type DatasetStorageError = {
 export async function readDataset(
   schema: Schema,
   source: Source,
-  options: ScratchOptions & { readonly skipBadRows?: boolean; readonly cache?: DigestCache | undefined } = {},
+  options: ScratchOptions & { readonly skipBadRows?: boolean } = {},
 ): Promise<ReadTable> {
   try {
     return await withSorter(schema, options, async (sorter) => {
@@ -69,13 +68,13 @@ export function loadDataset(
 
 async function withSorter<T>(
   schema: Schema,
-  options: ScratchOptions & { readonly cache?: DigestCache | undefined },
+  options: ScratchOptions,
   fill: (sorter: RecordSorter) => Promise<T>,
 ): Promise<T> {
   const pages = scratchPages(options);
   const scratch = scratchPages(options);
   try {
-    return await fill(new RecordSorter(schema, { pages, scratch, cache: options.cache }));
+    return await fill(new RecordSorter(schema, { pages, scratch }));
   } catch (cause) {
     pages.close();
     if (!(cause instanceof StorageFault)) throw cause;
