@@ -1,8 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { Dispersal, deal } from '../../../src/crypto/slices/slices.js';
+import { AT } from '../../../src/data/base/leaf.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
+import type { Schema } from '../../../src/data/schema/schema.js';
 import { encodePadded } from '../../../src/protocol/slices/slice-payload.js';
+import { STEP_HEIGHT } from '../../../src/protocol/wire/base-messages.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { PrivacyChecker } from '../../../src/sim/invariants/privacy.js';
 
@@ -20,14 +23,14 @@ const ids = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
 const heldBy = (count: number): Dataset[] => ids.map((_, bank) => (bank < count ? HOLDING : EMPTY));
 
 /** A checker of seven banks, of which f and g are Byzantine. */
-function checker(profile: 'guarded' | 'private' = 'guarded') {
+function checker(profile: 'guarded' | 'private' = 'guarded', inForce: Schema = schema) {
   const alarms: string[] = [];
   const subChecker = new PrivacyChecker(
     {
       ids,
       profile,
       faults: 2,
-      schema,
+      schema: inForce,
       rateLimit: 100,
       honest: [0, 1, 2, 3, 4],
       timely: true,
@@ -120,5 +123,62 @@ describe('the checker of what banks can know', () => {
     for (const to of [2, 6]) subChecker.onMessage(1, to, release as unknown as Message);
     subChecker.check();
     expect(alarms).toEqual([expect.stringMatching(/^f and g can read a record of epoch 0/)]);
+  });
+});
+
+describe('a row of a fetched base', () => {
+  const HONEST_ROW = [1n, 500n, 'EUR', 'Ada'];
+
+  /** Returns the alarms after a bank has fetched `sealed`, of whose key `holders` honest banks held `HONEST_ROW`. */
+  function alarmsOf(authority: string[], holders: number, sealed: (bigint | string)[]): string[] {
+    const trusting = defineSchema({
+      name: 'accounts',
+      version: 1,
+      absence: 'vote',
+      key: ['account'],
+      fields: {
+        account: { type: 'integer' },
+        balance: { type: 'integer', resolve: { authority } },
+        currency: { type: 'string', resolve: { with: 'balance' } },
+        owner: { type: 'string' },
+      },
+    });
+    const { watch, alarms } = checker('guarded', trusting);
+    watch.beginEpoch(
+      0,
+      ids.map((_, bank) => Dataset.fromRecords(trusting, bank < holders ? [HONEST_ROW] : [])),
+    );
+
+    const { bytes } = Dataset.fromRecords(trusting, [sealed]).entries[0]!;
+    const leaf = Uint8Array.of(...new Uint8Array(AT.body), ...bytes);
+    watch.onMessage(0, 4, {
+      type: 'base-part',
+      height: STEP_HEIGHT,
+      children: [[leaf]],
+    } as unknown as Message);
+    return alarms;
+  }
+
+  it.each([
+    ['the row that three honest banks held', ['a'], HONEST_ROW],
+    ['the value of a Byzantine authority', ['g'], [1n, 9n, 'EUR', 'Ada']],
+    ['the value of a Byzantine authority to which an honest one defers', ['e', 'g'], [1n, 9n, 'EUR', 'Ada']],
+    ['its value in a field that is tied to the one that it decides', ['g'], [1n, 9n, 'USD', 'Ada']],
+  ])('may be or have %s', (_, authority, sealed) => {
+    expect(alarmsOf(authority, 3, sealed)).toEqual([]);
+  });
+
+  it.each([
+    ['too few honest banks held its key', ['a'], 2, HONEST_ROW],
+    [
+      'too few held its key, although a Byzantine authority decided a field',
+      ['g'],
+      2,
+      [1n, 9n, 'EUR', 'Ada'],
+    ],
+    ['no honest bank held its value, and the authority is honest', ['a'], 5, [1n, 9n, 'EUR', 'Ada']],
+    ['no honest bank held its value in a field without an authority', ['g'], 5, [1n, 500n, 'EUR', 'Eve']],
+  ])('raises an alarm if %s', (_, authority, holders, sealed) => {
+    expect(alarmsOf(authority, holders, sealed)).toEqual([expect.stringMatching(/^e fetches a record/)]);
   });
 });
