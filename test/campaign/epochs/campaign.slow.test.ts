@@ -98,6 +98,26 @@ describe('scenarios generated from seeds', () => {
     expect(share(drawn, ({ byzantineErrors }) => byzantineErrors === true)).toBeGreaterThan(0.3);
   });
 
+  it('often have a Byzantine authority with values of its own while a bank needs a base', () => {
+    const attacked = drawn.filter(({ falseAuthority }) => falseAuthority);
+    expect(attacked.length / drawn.length).toBeGreaterThan(0.05);
+
+    const byzantine = [{ bank: 0, strategies: ['slow-base'], trigger: { kind: 'always' } } as const];
+    const scenario = {
+      ...calm,
+      divergence: 0,
+      byzantine,
+      authority: ['bank-0', 'bank-1'],
+      falseAuthority: true,
+    };
+    const { truth, datasets } = datasetsOf(scenario, 0);
+    const known = new Set(truth.entries.map(({ digest }) => String(digest)));
+    const ownVersions = datasets.map(
+      ({ entries }) => entries.filter(({ digest }) => !known.has(String(digest))).length,
+    );
+    expect(ownVersions).toEqual([2, 0, 0, 0]);
+  });
+
   it('have valid network models', () => {
     for (const scenario of drawn)
       expect(() => new Network(networkOf(scenario), scenario.banks, new Random(1))).not.toThrow();
@@ -261,6 +281,80 @@ describe('whole epochs with real cryptography', () => {
     };
     const campaign = new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto()));
     expect(campaign.run(scenario)).toMatchObject({ violations: [], crashes: 1 });
+  });
+
+  it('let a bank fetch rows that a Byzantine authority has decided against all honest banks', async () => {
+    const scenario: Scenario = {
+      seed: 900015,
+      banks: 10,
+      faults: 3,
+      epochs: 3,
+      records: 24,
+      divergence: 0.3,
+      disputed: 0.1,
+      noise: 0.2,
+      scattered: 0,
+      rateLimit: null,
+      statistics: 'on',
+      latencyMs: 20,
+      loss: 0.3,
+      duplicate: 0,
+      reorder: 0.5,
+      partitions: [
+        {
+          fromMs: 49,
+          untilMs: 63,
+          groups: [
+            [0, 2, 4, 5, 6, 8, 9],
+            [1, 3, 7],
+          ],
+        },
+        {
+          fromMs: 169,
+          untilMs: 492,
+          groups: [
+            [0, 1, 2, 3, 4, 5, 6, 7],
+            [8, 9],
+          ],
+        },
+        {
+          fromMs: 68,
+          untilMs: 73,
+          groups: [
+            [1, 2, 4, 5],
+            [0, 6, 7, 8, 9],
+          ],
+        },
+      ],
+      unstable: { untilMs: 533, drop: 0.3, late: 0.05, lateMs: 328 },
+      byzantine: [
+        { bank: 0, strategies: ['falsify'], trigger: { kind: 'always' } },
+        {
+          bank: 3,
+          strategies: ['key-lister', 'double-vote', 'dispute-storm', 'claimant'],
+          trigger: { kind: 'always' },
+        },
+      ],
+      crashes: [
+        { bank: 9, step: 11, during: 'send', share: 0.4186412172587197, downMs: 149 },
+        { bank: 5, step: 4, during: 'send', share: 0.9364242497985042, downMs: 723 },
+        { bank: 7, step: 9, during: 'send', share: 0.6496072292528663, downMs: 317 },
+      ],
+      healsAtMs: 533,
+      absence: 'vote',
+      votes: 'leader',
+      farLinks: true,
+      differenceMargin: 0,
+      firstLeader: 3,
+      outages: [{ bank: 2, from: 0, afterMs: 19, until: 2 }],
+      guarded: true,
+      authority: ['bank-3', 'bank-9'],
+      byzantineErrors: true,
+    };
+    const campaign = new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto()));
+    const { violations, situations } = campaign.run(scenario);
+    expect(violations).toEqual([]);
+    expect(situations).toContain('a fetched base');
   });
 
   it('terminate at a bank that restarts without the headers of the decided value', async () => {

@@ -81,6 +81,8 @@ const ON_DISPUTES = [...BEFORE_DECISION, ...AFTER_DECISION];
 const ON_DEALING = ['corrupt-slices', 'split-slices', 'bad-shares', 'withhold-slices'];
 /** The share of scenarios in which Byzantine banks hold minority versions. */
 const MINORITY_SHARE = 0.5;
+/** The share of the scenarios with Byzantine banks and a fetched base in which one of those banks is made an authority. */
+const BYZANTINE_AUTHORITY_SHARE = 0.6;
 /** The share of the scenarios without a reconfiguration that get one, if they allow it. */
 const ADDED_CHANGES_SHARE = 0.8;
 /** The share of the scenarios with a stop in which the Byzantine banks also attack it. */
@@ -106,7 +108,21 @@ export function variantOf(scenario: Scenario): string {
  * @param isGuarded whether the first manifest or its successor must be `guarded`
  */
 export function drawEpochScenario(seed: number, banks?: number, isGuarded = false): Scenario {
-  return withStop(withMinorityVersions(drawUnderAnyProfile(seed, banks, isGuarded)));
+  return withStop(withByzantineAuthority(withMinorityVersions(drawUnderAnyProfile(seed, banks, isGuarded))));
+}
+
+/**
+ * In some scenarios in which an honest bank is likely to fetch a base, makes a Byzantine bank the first authority, and gives
+ * it false values. The fetched rows then have values that no honest bank holds.
+ */
+function withByzantineAuthority(scenario: Scenario): Scenario {
+  const { seed, banks, byzantine, outages, outlier, absence, authority = [] } = scenario;
+  const random = new Random(seed).fork('Byzantine authority');
+  // Under `abstain` every epoch starts from the empty base.
+  const needsBase = absence !== 'abstain' && (Boolean(outages?.length) || outlier !== undefined);
+  if (!needsBase || byzantine.length === 0 || !random.chance(BYZANTINE_AUTHORITY_SHARE)) return scenario;
+  const trusted = idsOf(banks)[random.pick(byzantine).bank]!;
+  return { ...scenario, authority: [...new Set([trusted, ...authority])], falseAuthority: true };
 }
 
 /** Adds a reconfiguration to most scenarios that allow one, and lets consensus choose the epoch of every uncontested one. */

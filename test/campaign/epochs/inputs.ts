@@ -74,12 +74,27 @@ export function datasetsOf(scenario: Scenario, epoch: number): GeneratedDatasets
   if (history) generated = applyHistory(history, untilNow(history.changed), seed);
   else generated = oprf ? untilNow(0.3)[epoch]! : generate(options);
   if (scenario.scattered) generated = scatter(generated, scenario.scattered, random.fork('scattered'));
+  if (scenario.falseAuthority) generated = falsifyAuthorities(generated, scenario);
   if (scenario.outlier === undefined) return generated;
   const { truth } = generate({ ...options, records: OUTLIER_RECORDS, divergence: 0, disputed: 0, noise: 0 });
   const own = generated.datasets[scenario.outlier]!.update({
     records: truth.entries.map(({ values }) => values),
   });
   return { ...generated, datasets: generated.datasets.with(scenario.outlier, own) };
+}
+
+/** Gives each Byzantine authority a false beneficiary, which is the field that it decides, in every fourth record. */
+function falsifyAuthorities(generated: GeneratedDatasets, scenario: Scenario): GeneratedDatasets {
+  const ids = idsOf(scenario.banks);
+  const field = generated.schema.fields.findIndex(({ name }) => name === 'beneficiary');
+  const datasets = [...generated.datasets];
+  for (const { bank } of scenario.byzantine) {
+    if (!scenario.authority?.includes(ids[bank]!)) continue;
+    const chosen = datasets[bank]!.entries.filter((_, i) => i % 4 === 0);
+    const records = chosen.map(({ values }) => values.with(field, `Nominee of ${ids[bank]}`));
+    datasets[bank] = datasets[bank]!.update({ records });
+  }
+  return { ...generated, datasets };
 }
 
 /**

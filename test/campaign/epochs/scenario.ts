@@ -69,6 +69,8 @@ export interface Scenario {
   readonly absence?: Schema['absence'];
   /** The names of the banks, honest or not, that the schema trusts for one field. */
   readonly authority?: readonly string[];
+  /** Whether the Byzantine banks among `authority` hold a false beneficiary in a quarter of their records. */
+  readonly falseAuthority?: boolean;
   /** Honest banks that stay down for whole epochs. */
   readonly outages?: readonly Outage[];
   /** The number of sealed epochs that hosts keep for history sync, at least 2; all by default. */
