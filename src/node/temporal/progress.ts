@@ -1,4 +1,7 @@
-/** What each partition of a running epoch is doing. It travels in Temporal's heartbeats, so it has only fixed words and codes. */
+/**
+ * The state of each partition of a running epoch. A worker derives it from its node's log, and sends it in Temporal's
+ * heartbeats. It therefore has only fixed words and codes, and never a record, a key or the name of a file.
+ */
 
 import type { LogLine } from './job-process.js';
 
@@ -9,46 +12,93 @@ import type { LogLine } from './job-process.js';
  * @experimental
  */
 export interface PartitionProgress {
-  /** A `queued` partition awaits its turn or a worker, and a `waiting` one the other banks. */
+  /**
+   * A `queued` partition awaits its turn or a worker, and a `waiting` one awaits the other banks. A `failing` one is tried
+   * again until its time limit.
+   */
   readonly state: 'queued' | 'starting' | 'reading' | 'waiting' | 'running' | 'sealed' | 'failing';
-  /** Why it is `failing`. The worker's log says more. */
+  /** The reason why the partition is `failing`, in fixed words and a code. The worker's log has the details. */
   readonly reason?: string;
 }
 
-const STATES = new Map<string, PartitionProgress['state']>([
+/** The state that each event of a node's log begins. */
+const STATE_BY_EVENT = new Map<string, PartitionProgress['state']>([
   ['in service', 'reading'],
   ['waiting', 'waiting'],
   ['epoch begun', 'running'],
 ]);
 
-/** Returns the state that a line of a node's log shows, if it shows one. */
-export function stageAfter({ level, event, fields }: LogLine): PartitionProgress | undefined {
-  const state = STATES.get(event);
-  if (level !== 'error') return state && { state };
-  // This reason begins with the fixed words of `describeReadFailure`, unless it counts the bank's rows.
-  const isFixed = event === 'records unreadable' && fields.code !== 'RECORDS_TOO_FEW';
-  const words = isFixed ? String(fields.reason).split('. ')[0] : event;
-  return { state: 'failing', reason: fields.code ? `${words} (${fields.code})` : `${words}` };
+/** The errors that do not keep a node from sealing its epoch. */
+const HARMLESS_ERRORS = new Set(['evidence', 'OPRF answer wrong', 'old share not erased']);
+
+/** Returns whether a line of a node's log reports something that keeps the node from sealing its epoch. */
+const isFailure = ({ level, event }: LogLine): boolean =>
+  level === 'error' ? !HARMLESS_ERRORS.has(event) : event === 'rejected by peers';
+
+/** Returns the state of a partition after a line of its node's log. */
+export function progressAfter(before: PartitionProgress, line: LogLine): PartitionProgress {
+  const { event, fields } = line;
+  if (!isFailure(line)) {
+    const state = STATE_BY_EVENT.get(event);
+    return state ? { state } : before;
+  }
+
+  // These three fields have fixed values, whereas `reason` may name a file.
+  const { fact = event, code, cause } = fields;
+  const kind = code ?? cause;
+  return { state: 'failing', reason: kind ? `${fact} (${kind})` : `${fact}` };
 }
 
 /** The parts of Temporal's description of an activity that has not ended. */
 export interface PendingActivity {
   readonly activityId?: string | null;
   readonly state?: number | null;
-  readonly lastFailure?: { readonly message?: string | null } | null;
+  readonly lastFailure?: {
+    readonly message?: string | null;
+    readonly timeoutFailureInfo?: object | null;
+  } | null;
   readonly heartbeatDetails?: { readonly payloads?: readonly { data?: Uint8Array | null }[] | null } | null;
 }
 
-/** Temporal's `PENDING_ACTIVITY_STATE_SCHEDULED`. */
+/** Temporal's `PENDING_ACTIVITY_STATE_SCHEDULED`: the activity waits for a worker, or for its next attempt. */
 const SCHEDULED = 1;
 
-/** Returns the state of a partition that is not sealed. */
-export function progressOf(partition: number, pending: readonly PendingActivity[]): PartitionProgress {
-  const own = pending.find(({ activityId }) => activityId === `partition-${partition}`);
-  const data = own?.heartbeatDetails?.payloads?.[0]?.data;
-  const isRunning = own !== undefined && own.state !== SCHEDULED;
-  const stage: PartitionProgress = data ? JSON.parse(Buffer.from(data).toString()) : { state: 'starting' };
-  if (isRunning && stage.state !== 'starting') return stage;
-  const reason = own?.lastFailure?.message;
-  return reason ? { state: 'failing', reason } : { state: isRunning ? 'starting' : 'queued' };
+/**
+ * Returns the state of every partition, by index.
+ * @param pending the activities of the epoch's workflow that have not ended
+ * @param hasResult whether the bank has the epoch's result, for each partition
+ */
+export function progressOf(
+  pending: readonly PendingActivity[],
+  hasResult: readonly boolean[],
+): PartitionProgress[] {
+  const activityById = new Map(pending.map((activity) => [activity.activityId, activity]));
+  const activities = hasResult.map((_, partition) => activityById.get(`partition-${partition}`));
+  const lastPending = activities.findLastIndex(Boolean);
+
+  return activities.map((activity, partition) => {
+    if (activity) return progressOfActivity(activity, hasResult[partition]!);
+    if (hasResult[partition]) return { state: 'sealed' };
+    // The workflow starts the partitions in ascending order, so this one has ended without a result.
+    if (partition < lastPending) return { state: 'failing', reason: 'the workflow has given it up' };
+    return { state: 'queued' };
+  });
+}
+
+function progressOfActivity(
+  { state, lastFailure, heartbeatDetails }: PendingActivity,
+  hasResult: boolean,
+): PartitionProgress {
+  const isRunning = state !== SCHEDULED;
+  const data = heartbeatDetails?.payloads?.[0]?.data;
+  if (isRunning && data) {
+    const reported: PartitionProgress = JSON.parse(Buffer.from(data).toString());
+    // A node that has its result goes on serving slower banks for a while.
+    if (reported.state !== 'starting') return hasResult ? { state: 'sealed' } : reported;
+  }
+
+  if (lastFailure?.timeoutFailureInfo)
+    return { state: 'failing', reason: 'its worker has stopped answering' };
+  if (lastFailure?.message) return { state: 'failing', reason: lastFailure.message };
+  return { state: isRunning ? 'starting' : 'queued' };
 }
