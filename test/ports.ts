@@ -28,3 +28,14 @@ export async function reservePort(): Promise<number> {
   }
   throw new Error(`no free port from ${FIRST} to ${END}`);
 }
+
+/** Reserves consecutive ports, as the partitions of a bank need, and returns the first. */
+export async function reservePorts(count: number): Promise<number> {
+  let first = await reservePort();
+  for (let last = first; last < first + count - 1; ) {
+    const port = await reservePort();
+    if (port !== last + 1) first = port;
+    last = port;
+  }
+  return first;
+}

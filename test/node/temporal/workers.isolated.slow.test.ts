@@ -17,7 +17,7 @@ import { missingInstall } from '../../ci-packages.js';
 import { build, ROOT } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
 import { textOf } from '../../package/documents.js';
-import { reservePort } from '../../ports.js';
+import { reservePort, reservePorts } from '../../ports.js';
 import { BUNDLED_CLI, concurrently, startBundledPrograms } from '../../runner/bundled-cli.js';
 
 const { TEMPORAL_BIN } = process.env;
@@ -27,17 +27,6 @@ const DELTA_MS = 1500;
 const TIMEOUT_MS = 600_000;
 const run = promisify(execFile);
 const until = <T>(find: () => T) => vi.waitUntil(find, { timeout: TIMEOUT_MS, interval: 20 });
-
-/** Returns the first of the consecutive reserved ports of a bank's partitions. */
-async function reserveRange(): Promise<number> {
-  let first = await reservePort();
-  for (let last = first; last < first + PARTITIONS - 1; ) {
-    const port = await reservePort();
-    if (port !== last + 1) first = port;
-    last = port;
-  }
-  return first;
-}
 
 /** Returns 200 payments. Every twentieth amount is multiplied by `factor`. */
 const payments = (factor: number): string =>
@@ -122,7 +111,7 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
     ).stdout!.resume();
     const banks: Record<string, string> = {};
     for (const bank of BANKS) {
-      banks[bank] = `127.0.0.1:${await reserveRange()}`;
+      banks[bank] = `127.0.0.1:${await reservePorts(PARTITIONS)}`;
       folder.write(`${bank}.csv`, payments(bank === 'west' ? 100 : 1));
     }
     folder.write('schema.json', textOf('examples/partitions/schema.json'));
