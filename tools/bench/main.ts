@@ -3,6 +3,7 @@
 //   npm run bench [-- SUBJECT…]         the cryptography, compared with other packages
 //   npm run bench -- operations [PART…] the replication engines: etcd (set ETCD to its program), heap
 //   npm run bench -- nodes [PART…]      whole epochs of real nodes, and `reconcile`; see nodes --help
+//   npm run bench -- partitions         a large table on Temporal, beside one node; see partitions --help
 //
 // `npm run bench -- --against COMMIT` compares simulated epochs with those of another build; see --help.
 // `npm run bench -- truth` prints the figures of docs/explanation/overview.md.
@@ -14,4 +15,5 @@ else if (process.argv[2] === 'truth') await import('./truth/main.js');
 else if (process.argv[2] === 'sweep') await import('./sweep/main.js');
 else if (process.argv[2] === 'camt') await import('./camt/main.js');
 else if (process.argv[2] === 'nodes') await import('./nodes/main.js');
+else if (process.argv[2] === 'partitions') await import('./partitions/main.js');
 else await (hasOptions ? import('./epochs/main.js') : import('./cryptography.js'));

@@ -8,11 +8,25 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { Built } from '../epochs/build.js';
 import type { Cost } from '../epochs/cost.js';
-import { CHANGES, Payments, SCHEMA, WRONG_ROWS } from './payments.js';
+import { CHANGES, Payments, WRONG_ROWS } from './payments.js';
 import { median, processorMs, residentBytes } from './usage.js';
 
-const NAMES = ['north', 'south', 'east', 'west'];
-const ENVIRONMENT = { ...process.env, CONCORDAT_PASSWORD: 'a password for a benchmark' };
+export const NAMES = ['north', 'south', 'east', 'west'];
+export const ENVIRONMENT = { ...process.env, CONCORDAT_PASSWORD: 'a password for a benchmark' };
+
+/** Epochs begin only on request, and no timer expires while four nodes share few cores. */
+export const PATIENT = { delta: 600_000, epochs: { cron: '0 0 29 2 *', gatherMs: 3_600_000 } };
+
+/** A table that the banks export, and of which each has {@link WRONG_ROWS} rows wrong. */
+export interface ExportedTable {
+  readonly schema: object;
+  /** The number of rows. */
+  readonly size: number;
+  /** Changes so many rows at all banks. */
+  change(count: number, bank: number): unknown;
+  /** Writes each bank's copy as a CSV file. */
+  write(files: readonly string[]): void;
+}
 
 /** What a consortium runs. */
 export interface Setup {
@@ -24,6 +38,8 @@ export interface Setup {
   readonly spoiled?: number;
   /** Whether the banks are `concordat node` on CSV exports, or programs that call `bank.apply`. */
   readonly input: 'export' | 'feed';
+  /** The table to export in place of the payments. `node init` does not read it, and so derives no limits from it. */
+  readonly table?: ExportedTable;
   /** Further members of `consortium.json`. */
   readonly terms: object;
 }
@@ -62,23 +78,27 @@ export class Consortium {
     this.payments = new Payments(setup.records, WRONG_ROWS, setup.spoiled);
   }
 
+  get #table(): ExportedTable {
+    return this.setup.table ?? this.payments;
+  }
+
   get #command(): string {
     return join(this.setup.build.folder, 'dist/cli/main.js');
   }
 
   /** Creates the consortium with `concordat node init`. */
   async create(): Promise<void> {
-    const { input, terms } = this.setup;
+    const { input, terms, table } = this.setup;
     const ports = await freePorts(2 * this.#banks.length);
     const banks = Object.fromEntries(this.#banks.map((bank, index) => [bank, `127.0.0.1:${ports[index]}`]));
     this.#httpPorts = ports.slice(this.#banks.length);
     mkdirSync(this.folder);
-    writeFileSync(join(this.folder, 'schema.json'), JSON.stringify(SCHEMA));
+    writeFileSync(join(this.folder, 'schema.json'), JSON.stringify(this.#table.schema));
     writeFileSync(
       join(this.folder, 'consortium.json'),
       JSON.stringify({ schema: 'schema.json', banks, delta: 1000, ...terms }),
     );
-    if (input === 'export') this.#writeExports();
+    if (input === 'export' && !table) this.#writeExports();
     const initialise = (bank: string, index: number) => {
       const data = input === 'export' ? ['--data', `${bank}.csv`] : [];
       const options = ['--bank', bank, '--kdf-cost', '10', '--http', `127.0.0.1:${this.#httpPorts[index]}`];
@@ -86,6 +106,7 @@ export class Consortium {
       return promisify(execFile)(process.execPath, args, { cwd: this.folder, env: ENVIRONMENT });
     };
     await Promise.all(this.#banks.map(initialise));
+    if (table) this.#writeExports();
   }
 
   /** Starts all banks, and waits until they are linked. */
@@ -126,7 +147,7 @@ export class Consortium {
 
   /** Changes rows at every bank, in its export or through its feed. */
   async change(): Promise<void> {
-    this.payments.change(CHANGES, 0);
+    this.#table.change(CHANGES, 0);
     if (this.setup.input === 'export') this.#writeExports();
     else await Promise.all(this.processes.map((child) => child.send('change') && once(child, 'message')));
   }
@@ -193,7 +214,7 @@ export class Consortium {
       const { state, seal } = this.result(index, epoch)!;
       const { unanimous, settled } = seal.totals;
       const isWhole =
-        unanimous! + settled! === this.payments.size &&
+        unanimous! + settled! === this.#table.size &&
         settled! >= Math.max((this.#banks.length - 1) * WRONG_ROWS, (this.setup.spoiled ?? 0) - CHANGES);
       if (state !== 'complete' || !isWhole)
         throw new Error(
@@ -203,7 +224,7 @@ export class Consortium {
   }
 
   #writeExports(): void {
-    this.payments.write(this.#banks.map((bank) => join(this.folder, `${bank}.csv`)));
+    this.#table.write(this.#banks.map((bank) => join(this.folder, `${bank}.csv`)));
   }
 
   async #requestEpoch(index: number): Promise<void> {

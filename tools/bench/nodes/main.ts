@@ -11,7 +11,7 @@ import type { Cost } from '../epochs/cost.js';
 import { describeHost } from '../machine.js';
 import { RESULTS, writeSection } from '../sections.js';
 import { duration, times } from '../table.js';
-import { Consortium, type Setup } from './consortium.js';
+import { Consortium, PATIENT, type Setup } from './consortium.js';
 import { CHANGES, WRONG_ROWS } from './payments.js';
 import { fourFiles, snapshots, wrongColumn } from './reconcile.js';
 import { soak } from './soak.js';
@@ -64,9 +64,6 @@ process.on('exit', () => flags.keep || rmSync(scratch, { recursive: true, force:
 for (const signal of ['SIGINT', 'SIGTERM'] as const)
   process.on(signal, () => process.exit(128 + constants.signals[signal]));
 const build = flags.build === undefined ? buildHere() : buildOf(flags.build, join(scratch, 'build'));
-
-/** Epochs begin only on request, and no timer expires while four nodes share few cores. */
-const PATIENT = { delta: 600_000, epochs: { cron: '0 0 29 2 *', gatherMs: 3_600_000 } };
 
 async function withConsortium<T>(name: string, setup: Setup, use: (consortium: Consortium) => Promise<T>) {
   const consortium = new Consortium(join(scratch, name), setup);

@@ -58,6 +58,7 @@ export interface PaymentChanges {
  * few rows throughout.
  */
 export class Payments {
+  readonly schema = SCHEMA;
   /** The number of times that each changed row was revised, or null if it is removed. */
   readonly #revisions = new Map<number, number | null>();
   readonly #wrongEvery: number;

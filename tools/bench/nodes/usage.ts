@@ -18,12 +18,15 @@ export function processorMs(pid: number): number {
   return own + children;
 }
 
+/** Returns the processes that a running process has started from its main thread. */
+export const childrenOf = (pid: number): number[] =>
+  proc(`${pid}/task/${pid}/children`).split(' ').filter(Boolean).map(Number);
+
 /** Returns the peak (`VmHWM`) or current (`VmRSS`) resident bytes of a process and its children; 0 if it has ended. */
 export function residentBytes(pid: number, which: 'VmHWM' | 'VmRSS'): number {
   try {
     const own = 1024 * Number(new RegExp(`${which}:\\s*(\\d+)`).exec(proc(`${pid}/status`))?.[1] ?? 0);
-    const children = proc(`${pid}/task/${pid}/children`).split(' ').filter(Boolean);
-    return children.reduce((sum, child) => sum + residentBytes(Number(child), which), own);
+    return childrenOf(pid).reduce((sum, child) => sum + residentBytes(child, which), own);
   } catch {
     return 0;
   }
