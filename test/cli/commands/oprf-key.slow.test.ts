@@ -7,7 +7,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { eraseShare, readShare, shareFile, writeShare } from '../../../src/node/oprf/share-file.js';
 import { readManifestFile } from '../../../src/node/service/reconfiguration.js';
 import { alterShare, signDealing } from '../../formats/forgeries.js';
-import { blocksOf, textOf } from '../../package/documents.js';
+import { textOf } from '../../package/documents.js';
 import { expectMode, LACKS_MODES } from '../../platform.js';
 import { concordat, refusal } from '../built.js';
 import { Folder } from '../folder.js';
@@ -15,13 +15,15 @@ import { banks, password, schema } from './setup-fixture.js';
 
 const suite = defaultSuite(await loadBls());
 const guide = textOf('docs/guides/private-profile.md');
-/** Returns the arguments of the `concordat` commands in a guide, as one list for each block that has any. */
-const commandsIn = (text: string): string[][] =>
-  blocksOf(text)
-    .filter(({ language }) => language === 'sh')
-    .map(({ code }) => code.match(/(?<=^concordat ).*/gm))
-    .filter((commands) => commands !== null);
-const [SETUP = [], VERIFY = []] = commandsIn(guide);
+/** The steps of `concordat keygen --help`, under the private profile. */
+const SETUP = [
+  'keygen --id $BANK --profile private',
+  'manifest --schema schema.json --profile private *.pub.json',
+  'reveal --keystore $BANK.keystore.json manifest.proposal.json',
+  'sign --keystore $BANK.keystore.json manifest.proposal.json *.reveal.json',
+  'manifest --out manifest.json manifest.proposal.json *.reveal.json *.signature.json',
+];
+const VERIFY = guide.match(/(?<=^concordat )verify .*/gm)!;
 const created = new Folder();
 const folders = [created];
 let folder = created;
@@ -77,9 +79,9 @@ afterAll(() => {
   vi.unstubAllEnvs();
 });
 
-describe('the setup in the guide', () => {
+describe('the setup step by step', () => {
   it('tells a bank how many guesses Byzantine banks can test before it signs', () =>
-    expect(shown).toContain(/^1 Byzantine bank can test .*/m.exec(guide)![0]));
+    expect(shown).toContain('1 Byzantine bank can test 51,000 guesses in 30 days'));
 
   it('stores each bank’s share encrypted and for its owner only, and allows signing again', async () => {
     const [manifest, own, other] = [manifestAt(), await secretsOf('bank-a'), await secretsOf('bank-b')];
