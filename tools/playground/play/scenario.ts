@@ -43,7 +43,7 @@ export const DEFAULT_SCENARIO: Scenario = {
   records: 200,
   errors: 2,
   disputes: 0,
-  profile: 'shared',
+  profile: 'guarded',
   statistics: 'none',
   network: 'synchronous',
   latency: 50,
