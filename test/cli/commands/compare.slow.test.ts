@@ -4,6 +4,7 @@ import type { Comparison } from '../../../src/report/replication/comparison/mode
 import { paintFor } from '../../../src/report/text/paint.js';
 import { compare } from '../../../src/sim/replication/comparison/compare.js';
 import { FAULTS } from '../../../src/sim/replication/comparison/faults.js';
+import { figuresIn, textOf } from '../../package/documents.js';
 import { concordat, refusal } from '../built.js';
 import { Folder } from '../folder.js';
 
@@ -30,6 +31,23 @@ describe('concordat compare', () => {
     expect(row('pbft').certificateBytes).toBeGreaterThan(3 * 64);
     expect(row('linear').certificateBytes).toBe(99);
     expect(comparison.reconciliation).toHaveLength(6);
+  });
+
+  it('sends the messages of Concordat’s formula for equal tables, and only corrections beyond them', async () => {
+    const messagesAt = async (divergence: string) => {
+      const args = ['simulate', '--banks', '4', '--divergence', divergence, '--json'];
+      return JSON.parse((await concordat(folder.path, ...args)).stdout).messages;
+    };
+    const { textbook } = comparison.reconciliation.find(({ protocol }) => protocol === 'concordat')!;
+    const equal = await messagesAt('0');
+    const differing = await messagesAt('0.01');
+    expect(equal.total).toBe(textbook.messages!.value);
+    expect(differing.total - differing.byStep.records).toBe(equal.total);
+
+    const sentence = textOf('docs/explanation/costs.md')
+      .split('. ')
+      .find((text) => text.includes('Corrections'))!;
+    expect(figuresIn(sentence).map(Number)).toEqual([equal.total, differing.total]);
   });
 
   it('reports a violation for Raft under every Byzantine fault, and no other violation', () => {

@@ -54,7 +54,9 @@ export function partsOf({
       note: [
         'In the formulas, n is the number of banks, D is the size of one bank’s records, and d is the size of the differing ones.',
         'With more than 16 banks, votes go only to the leader, which saves messages and adds two delays.',
-        'Concordat’s formula for messages assumes n = 3f + 1.',
+        'Concordat’s formula for messages assumes n = 3f + 1 and equal tables.',
+        'A run also sends corrections, in at most one message from each bank to each other.',
+        'The formula for a certificate counts its signature and signers, and a run also counts what they signed.',
         'Naive broadcast is not compressed here.',
         'It shows every record to every bank and produces no certificate.',
       ].join(' '),
