@@ -67,6 +67,19 @@ test('the home page has the problem and the commands before the table of entry p
   );
 });
 
+test('the tables of entry points list the first calls of a real bank, and no experimental name', async () => {
+  await open('index.html');
+  const links = await page.$$eval('[id$="-entry-points"] + table br ~ a', (all) =>
+    all.map(({ textContent, href }) => ({ name: textContent, href })),
+  );
+  const names = links.map(({ name }) => name);
+  for (const name of ['createConsortium', 'runOnce', 'openSource']) assert.ok(names.includes(name), name);
+  for (const { name, href } of links) {
+    await page.goto(href);
+    assert.equal(await page.locator('.tsd-page-title .experimental').count(), 0, name);
+  }
+});
+
 test('the navigation lacks only the tables for auditors, which the contents link and no search lists', async () => {
   await open('documents/docs_contents.html');
   const listed = (await navigatedDocuments()).map(({ url }) => url);
@@ -176,6 +189,28 @@ test('no example is clipped on a wide or a narrow screen', async () => {
       assert.equal(Math.max(...hidden), 0, `${path} at ${width} pixels`);
     }
   }
+});
+
+test('no example wraps on the screen of a laptop or a wider one', async () => {
+  const paths = ['documents', 'functions', 'classes', 'modules'].flatMap((folder) =>
+    readdirSync(resolve(SITE, folder)).map((name) => `${folder}/${name}`),
+  );
+  const hasExample = (path) => /<code class="[tj]s">/.test(readFileSync(resolve(SITE, path), 'utf8'));
+  const wrapped = [];
+  for (const path of ['index.html', ...paths.filter(hasExample)]) {
+    await open(path);
+    // Without wrapping, a line that is too long overflows its box.
+    await page.addStyleTag({ content: 'pre > code { white-space: pre !important }' });
+    // These are the narrowest screens of the two layouts.
+    for (const width of [1280, 1520]) {
+      await page.setViewportSize({ width, height: 800 });
+      const overflows = await page.$$eval('pre:has(> code:is(.ts, .js))', (blocks) =>
+        blocks.some((block) => block.scrollWidth > block.clientWidth),
+      );
+      if (overflows) wrapped.push(`${path} at ${width} pixels`);
+    }
+  }
+  assert.deepEqual(wrapped, []);
 });
 
 test('the fonts and the colour of links are those of the report', async () => {

@@ -65,25 +65,20 @@ const isExperimental = (member) =>
 const isExperimentalModule = ({ children }) =>
   children.filter((member) => !targetOf(member).kindOf(TYPES)).every(isExperimental);
 
-/** Returns the table row of an entry point. It links to the names that have an example. */
+/** Returns the table row of an entry point. It links to the stable names that have an example. */
 function row(module) {
   const summary = firstSentence(module.comment.getShortSummary(true)).map((part) => ({
     ...part,
     text: part.text.replaceAll('\n', ' '),
   }));
-  const isMarked = isExperimentalModule(module);
   const names = module.categories
     .flatMap(({ children }) => children)
-    .filter(hasExample)
-    .flatMap((member, i) => [
-      text(i > 0 ? ', ' : ''),
-      link(member.name, targetOf(member)),
-      text(!isMarked && isExperimental(member) ? BADGE : ''),
-    ]);
+    .filter((member) => hasExample(member) && !isExperimental(member))
+    .flatMap((member, i) => [text(i > 0 ? ', ' : ''), link(member.name, targetOf(member))]);
   return [
     text('| '),
     link(module.name, module),
-    text(isMarked ? BADGE : ''),
+    text(isExperimentalModule(module) ? BADGE : ''),
     text(' | '),
     ...summary,
     text('<br>'),

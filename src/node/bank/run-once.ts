@@ -17,7 +17,8 @@ import type { EpochResult, OpenBankOptions } from './types.js';
  * ```ts
  * import { runOnce } from 'concordat/node';
  *
- * // `concordat node init` has made this bank's folder. The three other banks hold 12.50, and have requested an epoch.
+ * // `concordat node init` has made this bank's folder.
+ * // The three other banks hold 12.50, and have requested an epoch.
  * const { breaks, isClean } = await runOnce({
  *   config: 'bank/node.json',
  *   records: () => [{ account: 1, balance: '99.00' }],

@@ -76,7 +76,9 @@ export interface DecisionsHandle {
  * const transport = localTransport();
  * const voters = await Promise.all(
  *   banks.map(async (bank, i) =>
- *     openDecisions({ manifest, bank, secrets: secrets[i]!, transport, directory: await mkdtemp(bank), log: 'new' }),
+ *     openDecisions({
+ *       manifest, bank, secrets: secrets[i]!, transport, directory: await mkdtemp(bank), log: 'new',
+ *     }),
  *   ),
  * );
  * for (const voter of voters) await voter.vote({ id: 'fee', subject: 'Raise the fee', choice: 'approve' });

@@ -35,7 +35,9 @@ type ResultOf<S extends Schema> = (finished: FinishedSimulation) => SimulationRe
  * ```ts
  * import { generateDatasets, Simulation } from 'concordat/sim';
  *
- * const { schema, datasets, truth } = generateDatasets({ banks: ['a', 'b', 'c', 'd'], records: 50, divergence: 0.1 });
+ * const { schema, datasets, truth } = generateDatasets({
+ *   banks: ['a', 'b', 'c', 'd'], records: 50, divergence: 0.1,
+ * });
  * const simulation = await Simulation.create({ schema, datasets, seed: 1 });
  * console.log(simulation.runEpoch().breaks.length > 0); // true
  *
