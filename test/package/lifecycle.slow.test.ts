@@ -6,7 +6,7 @@ import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freeAddresses } from '../node/service/world.js';
 import { CONSUMERS, typeErrors } from './consumer.js';
-import { blocksOf, textOf } from './documents.js';
+import { textOf } from './documents.js';
 import { Installed } from './installed.js';
 
 let project: Installed;
@@ -69,7 +69,7 @@ describe('the example of a whole life', () => {
     expect(escapesOfTypes('f(a as B, c!, [1] as const); let d: any;')).toEqual(['a as B', 'c!', 'any']);
   });
 
-  it('mirrors every epoch, and prints what its guide says', { timeout: 300_000 }, async () => {
+  it('mirrors every epoch at every bank, through all the changes', { timeout: 300_000 }, async () => {
     const compilerOptions = { ...strict, noEmit: false, rewriteRelativeImportExtensions: true };
     for (const fileName of copies) {
       const { outputText } = ts.transpileModule(readFileSync(fileName, 'utf8'), {
@@ -80,8 +80,7 @@ describe('the example of a whole life', () => {
     }
     const { stdout, stderr } = await run('main.mjs', ...(await freeAddresses(5)));
 
-    const blocks = blocksOf(textOf('docs/guides/change-a-service.md'));
-    expect(stdout).toBe(blocks.find(({ language }) => language === 'text')!.code);
+    expect(stdout).toBe(textOf('test/package/lifecycle-output.txt'));
     // The restored bank reports the epochs that the others seal without it.
     expect(stderr).toMatch(/^((RECORDS_LATE|RECORDS_LEFT_OUT): .*\n)+$/);
   });

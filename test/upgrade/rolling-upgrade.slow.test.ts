@@ -64,7 +64,8 @@ export default {
   },
 };`;
 
-const [versionLine, startLine, checkLine, historyLine, guardLine] = guideLines('sh');
+const [versionLine, startLine, checkLine, historyLine] = guideLines('sh');
+const guardLine = 'node change --config $BANK/node.json --profile guarded';
 const [versionOutput, checkOutput] = guideLines('text');
 
 const apis = new Map<string, Api>();
@@ -310,12 +311,12 @@ describe('a rolling upgrade from the shared profile to the guarded one', { timeo
   });
 
   it('moves to the guarded profile for good, and builds the table anew without that row', async () => {
-    await changeTerms(guardLine!);
+    await changeTerms(guardLine);
     unresolved = rowsOfTwoBanks.length;
     await expectService(NEW, NEW, NEW, NEW);
     expect(await outputOf(start(NEW, checkLine!, 'north'))).toContain(checkOutput);
     expect(await agreedAccounts()).toEqual(['1', '2', '3', '4']);
-    const back = guardLine!.replace('guarded', 'shared');
+    const back = guardLine.replace('guarded', 'shared');
     expect(await outputOf(start(NEW, back, 'north'), 2)).toContain('the manifest in force is guarded');
   });
 
