@@ -171,6 +171,8 @@ function writePlayground() {
   return writeScreenshot('playground', pathToFileURL('dist/playground/index.html').href, async (page) => {
     await page.setViewportSize({ width: 1000, height: 1200 });
     await page.locator('#status', { hasText: 'All four' }).waitFor();
+    // The status gives the time that this machine took, which is no fact about the attack.
+    await page.locator('#status').evaluate((status) => status.remove());
     const end = Number(await page.getAttribute('#position', 'max'));
     await page.fill('#position', String(Math.round(PLAYGROUND_MOMENT * end)));
     await page.locator('#position').blur();
