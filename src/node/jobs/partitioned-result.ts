@@ -5,13 +5,11 @@
 
 import { join } from 'node:path';
 import { manifestDocument } from '../../consortium/manifest/documents.js';
-import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { runOf, scheduledTimeOf } from '../../consortium/signing/run.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
-import { isCleanResult, type NotCompared, notComparedIn } from '../../protocol/outcome/not-compared.js';
+import { isCleanResult, type NotCompared } from '../../protocol/outcome/not-compared.js';
 import { resultRoot } from '../../protocol/outcome/result-tree.js';
-import { findSimilarKeys, type HeldKey } from '../../protocol/outcome/similar-keys.js';
-import type { Totals } from '../../protocol/outcome/totals.js';
 import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
 import {
   checkPartitionSeals,
@@ -19,9 +17,11 @@ import {
   partitionsSummary,
 } from '../../protocol/seal/partitions.js';
 import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
-import { resultRootOf, type Seal } from '../../protocol/seal/seal.js';
-import { differencesOf } from '../../report/model/differences.js';
-import { heldKeys, nameOutcome, type ReportedOutcome } from '../../report/model/outcome-details.js';
+import { resultRootOf } from '../../protocol/seal/seal.js';
+import type { ReportedOutcome } from '../../report/model/outcome-details.js';
+import type { KeyCounts } from '../../report/model/report.js';
+import { type SealedPartition, tableFindings } from '../../report/model/whole-table.js';
+import type { TableReport } from '../../report/terminal/table-summary.js';
 import { asVerification } from '../../report/text/not-verified.js';
 import { throwInputError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
@@ -29,15 +29,22 @@ import { readJson } from '../../system/input.js';
 import { openResultFolder } from '../reconciliation/stored-result.js';
 import type { NodeConfig } from '../service/config.js';
 import { partitionConfig } from '../service/partition-nodes.js';
-import { epochFolder } from '../storage/result-folders.js';
+import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
+import { epochFolder, folderWithSeal } from '../storage/result-folders.js';
 import { readNode } from './read-node.js';
 
 /** A node's sealed epoch, with the manifest that was then in force. */
-export interface StoredEpoch {
+export interface StoredEpoch extends SealedPartition {
   readonly config: NodeConfig;
-  readonly manifest: Manifest;
+  /** The node's latest configuration. */
+  readonly consortium: ConsortiumConfiguration;
   readonly folder: string;
-  readonly seal: Seal;
+}
+
+/** An epoch of all partitions of a bank, by index, and the seal over their seals. */
+export interface StoredTable {
+  readonly parts: readonly StoredEpoch[];
+  readonly document: PartitionsDocument;
 }
 
 /**
@@ -54,21 +61,25 @@ export function storedEpoch(
     throwInputError(config.results, `it has no epoch ${epoch}, which is not sealed yet or is no longer kept`);
   const file = join(folder, 'seal.json');
   const document = readJson(file);
-  return { config, manifest, folder, seal: asVerification(file, () => readSeal(document, manifest)) };
+  const seal = asVerification(file, () => readSeal(document, manifest));
+  return { config, consortium, manifest, folder, seal };
 }
 
 /**
- * Yields the outcome of each epoch in turn. An outcome is readable until the next one is taken.
+ * Yields each epoch with its outcome. An outcome is readable until the next one is taken.
  * @throws `INPUT_UNREADABLE`, `RESULT_UNAVAILABLE`
  */
-export function* outcomesOf(epochs: readonly StoredEpoch[]): Generator<ReportedOutcome> {
-  for (const { config, manifest, folder, seal } of epochs) {
+export function* outcomesOf(
+  epochs: readonly StoredEpoch[],
+): Generator<StoredEpoch & { readonly outcome: ReportedOutcome }> {
+  for (const epoch of epochs) {
+    const { config, manifest, folder, seal } = epoch;
     const { file, results } = openResultFolder(folder, manifest, config.directory);
     try {
       const outcome = results.outcome(file.result);
       if (!equalBytes(resultRoot(outcome), resultRootOf(seal)))
         throwInputError(folder, 'its rows are not the sealed ones');
-      yield outcome;
+      yield { ...epoch, outcome };
     } finally {
       results.close();
     }
@@ -79,7 +90,10 @@ export function* outcomesOf(epochs: readonly StoredEpoch[]): Generator<ReportedO
  * Reads an epoch of every partition, and verifies the seals under the bank's own manifests.
  * @throws `INPUT_UNREADABLE`, `NOT_VERIFIED`, a `PARTITION_…` code
  */
-export async function readPartitions({ folder, count }: { folder: string; count: number }, epoch: number) {
+export async function readPartitions(
+  { folder, count }: { folder: string; count: number },
+  epoch: number,
+): Promise<StoredTable> {
   const parts: StoredEpoch[] = [];
   for (let partition = 0; partition < count; partition++)
     parts.push(storedEpoch(await readNode(partitionConfig(folder, partition)), epoch));
@@ -94,19 +108,45 @@ export async function readPartitions({ folder, count }: { folder: string; count:
 }
 
 /**
- * The verdict on an epoch of the whole table, with the members that `concordat reconcile --json` has under the same names.
+ * The verdict on an epoch of a whole partitioned table, as one bank sees it. `isClean`, `keys`, `differences` and
+ * `notCompared` mean what they do in `concordat reconcile --for BANK --json`.
  *
  * @category Temporal
  * @experimental
  */
 export interface TableSummary {
-  /** Whether no partition has a break, everything was compared, and this bank has the result of every partition. */
+  /** Whether the table has no break, everything was compared, and this bank has the result of every partition. */
   readonly isClean: boolean;
   /** The number of keys in each class, as the seals state them. */
-  readonly keys: Totals & { readonly total: number };
-  /** The number of rows, of breaks, of keys with a break, and of keys in each state. Partitions in `incomplete` are missing. */
-  readonly differences: Readonly<Record<(typeof COUNTS)[number], number>>;
-  /** The records that were not compared. An entry with a `partition` covers only that, also if it says `all`. */
+  readonly keys: KeyCounts;
+  /** The totals of the rows and the breaks, without the partitions in `incomplete`. They quote no key and no value. */
+  readonly differences: {
+    /** The number of rows in the table. */
+    readonly rows: number;
+    /** The number of breaks. A key has one for each field that differs. */
+    readonly breaks: number;
+    /** The number of keys with a break of any kind. */
+    readonly keys: number;
+    /** The number of keys for which no rule decided some field, or the whole record. */
+    readonly unresolved: number;
+    /** The number of keys that too few banks hold. */
+    readonly unvouched: number;
+    /** The number of keys on which some bank differs from a decision. */
+    readonly divergent: number;
+    /** For each field, the numbers of keys with an undecided and a decided break. A `field` of null means whole records. */
+    readonly byField: readonly {
+      readonly field: string | null;
+      readonly open: number;
+      readonly decided: number;
+    }[];
+    /** For each bank that differs from a decision, the number of such keys in all and in each field, most keys first. */
+    readonly byBank: readonly {
+      readonly bank: string;
+      readonly keys: number;
+      readonly fields: readonly { readonly name: string; readonly keys: number }[];
+    }[];
+  };
+  /** The records that were not compared. An entry with a `partition` covers only that, even if it says `all`. */
   readonly notCompared: readonly (NotCompared & { readonly partition?: number })[];
   /** The partitions of which this bank has the seal but not the sealed result, usually because it was late. */
   readonly incomplete: readonly number[];
@@ -116,66 +156,76 @@ export interface TableSummary {
   readonly notRewritten: readonly number[];
 }
 
-const COUNTS = ['rows', 'breaks', 'keys', 'unresolved', 'unvouched', 'divergent'] as const;
-
-type EpochFile = { readonly state?: string; readonly run?: number; readonly exported?: string };
-const epochFile = (folder: string) => readJson(join(folder, 'epoch.json')) as EpochFile;
-
-const keyCount = ({ unanimous, settled, disputed, unvouched }: Totals): number =>
-  unanimous + settled + disputed + unvouched;
-
-/** Returns whether an epoch read an export that was there at the previous cut, or null if that is unknown. */
-function hasOldExport({ config, folder, seal }: StoredEpoch): boolean | null {
-  const previous = unlessRefused(() => epochFile(epochFolder(config.results, seal.header.epoch - 1)));
-  const { exported } = epochFile(folder);
-  return previous?.run && exported ? Date.parse(exported) <= previous.run : null;
-}
-
-/** Adds up the results of {@link readPartitions}. */
-export function summarise({ parts, document }: Awaited<ReturnType<typeof readPartitions>>): TableSummary {
-  const keys = { total: keyCount(document.totals), ...document.totals };
-  const differences = { rows: 0, breaks: 0, keys: 0, unresolved: 0, unvouched: 0, divergent: 0 };
-  const notCompared: TableSummary['notCompared'][number][] = [];
-  const incomplete: number[] = [];
-  const { schema } = parts[0]!.manifest;
-  // Two spellings of a key may fall into different partitions. Under `vote` both are breaks, so nothing need be kept.
-  const comparesSpellings =
-    schema.absence === 'abstain' && schema.keyIndexes.some((f) => schema.fields[f]!.type === 'string');
-  const partlyHeld: HeldKey[] = [];
-  for (const [partition, part] of parts.entries()) {
-    const { manifest, seal, folder } = part;
-    const entries = notComparedIn(manifest, seal);
-    if (epochFile(folder).state !== 'complete') incomplete.push(partition);
-    else
-      for (const outcome of outcomesOf([part])) {
-        const own = differencesOf(nameOutcome(manifest.schema, outcome));
-        for (const name of COUNTS) differences[name] += own[name];
-        // An empty table is never clean, but a table that has keys may have none in one range.
-        if (keyCount(seal.totals) > 0 || keys.total === 0)
-          entries.push(
-            ...outcome.uncomparedInputs.filter(({ cause }) => !comparesSpellings || cause !== 'key-spelling'),
-          );
-        for (const { values, holders } of comparesSpellings ? heldKeys(schema, outcome) : [])
-          if (holders.length < seal.header.inputs.length)
-            partlyHeld.push({
-              values: values.map((value, f) => (schema.keyIndexes.includes(f) ? value : null)),
-              holders,
-            });
-      }
-    notCompared.push(...entries.map((entry) => ({ ...entry, partition })));
-  }
-  for (const { banks, keys, field } of findSimilarKeys(schema, partlyHeld))
-    notCompared.push(...banks.map((bank) => ({ bank, keys, cause: 'key-spelling' as const, field })));
-  const { bank } = parts[0]!.config;
-  const leftOut = notCompared.filter((each) => each.bank === bank && each.cause === 'left-out');
-  const ages = parts.map(hasOldExport);
+/**
+ * Reads the results of all partitions, and judges the whole table.
+ * @throws `INPUT_UNREADABLE`, `RESULT_UNAVAILABLE`, `OUTPUT_FAILED`
+ */
+export function tableReport(table: StoredTable): TableReport {
+  const { parts, document } = table;
+  const { unanimous, settled, disputed, unvouched } = document.totals;
+  const incomplete = incompletePartitions(table);
+  const complete = parts.filter((_, partition) => !incomplete.includes(partition));
   return {
-    isClean: incomplete.length === 0 && isCleanResult(differences.breaks, notCompared),
-    keys,
-    differences,
-    notCompared,
+    ...tableFindings(parts, () => outcomesOf(complete)),
+    bank: parts[0]!.config.bank,
+    partitions: parts,
+    root: document.root,
+    keys: { total: unanimous + settled + disputed + unvouched, ...document.totals },
     incomplete,
-    leftOut: leftOut.map(({ partition }) => partition!),
-    notRewritten: ages.includes(false) ? ages.flatMap((isOld, partition) => (isOld ? partition : [])) : [],
+    notRewritten: staleExports(table),
   };
 }
+
+/** Returns the part of a report that programs receive. */
+export function tableSummary(report: TableReport): TableSummary {
+  const { bank, partitions, notCompared, incomplete } = report;
+  const { rows, breaks, keys, unresolved, unvouched, divergent, byBank } = report.differences;
+  const byField = report.differences.byField.map(({ field, open, decided }) => ({ field, open, decided }));
+  return {
+    isClean: incomplete.length === 0 && isCleanResult(breaks, notCompared),
+    keys: report.keys,
+    differences: { rows, breaks, keys, unresolved, unvouched, divergent, byField, byBank },
+    notCompared,
+    incomplete,
+    leftOut: indexesOf(
+      partitions,
+      ({ manifest, seal }) => !seal.header.inputs.includes(manifest.indexOf(bank)),
+    ),
+    notRewritten: report.notRewritten,
+  };
+}
+
+/** Returns the partitions of which the bank has the seal, but not the sealed result. */
+export const incompletePartitions = ({ parts }: StoredTable): number[] =>
+  indexesOf(parts, (part) => detailsOf(part).state !== 'complete');
+
+/** Returns the partitions whose export was there at the previous cut, if that of another partition was not. */
+function staleExports({ parts, document }: StoredTable): number[] {
+  const previousCut = Math.max(...parts.map((part) => cutBefore(part, document.cut)));
+  // A node that read no export, or was restarted during the epoch, has noted no time.
+  const times = parts.map((part) => Date.parse(detailsOf(part).exported ?? ''));
+  return times.some((time) => time > previousCut) ? indexesOf(times, (time) => time <= previousCut) : [];
+}
+
+/**
+ * Returns a partition's latest cut before the given one, or 0 if it has kept none. That need not be the cut of the previous
+ * epoch, because a partition that is behind runs the epochs that it lacks with the same cut.
+ */
+function cutBefore({ config, consortium, seal }: StoredEpoch, cut: number): number {
+  for (let epoch = seal.header.epoch - 1; epoch >= 0; epoch--) {
+    const file = join(folderWithSeal(config.results, epoch), 'seal.json');
+    const earlier = unlessRefused(() =>
+      readSeal(readJson(file), configurationAt(consortium, epoch).manifest),
+    );
+    if (!earlier) break;
+    const time = scheduledTimeOf(runOf(earlier.header));
+    if (time < cut) return time;
+  }
+  return 0;
+}
+
+const detailsOf = ({ folder }: StoredEpoch) =>
+  readJson(join(folder, 'epoch.json')) as { readonly state?: string; readonly exported?: string };
+
+const indexesOf = <T>(items: readonly T[], matches: (item: T) => boolean): number[] =>
+  items.flatMap((item, index) => (matches(item) ? [index] : []));

@@ -9,7 +9,7 @@ import type { Dataset, Omissions, StatedAccount } from '../../data/records/datas
 import type { ConflictRow } from '../conflict/conflict.js';
 import { isOpened } from '../conflict/key-class.js';
 import { anyRecord, banksWithVersion, type ContestedRequest } from './request.js';
-import { findSimilarKeys } from './similar-keys.js';
+import { findSimilarKeys, type SimilarKeys } from './similar-keys.js';
 
 /**
  * Records of one bank that an epoch did not compare with those of the others. They can differ from the result without having a
@@ -129,7 +129,10 @@ export function uncomparedInputsOf(request: ContestedRequest, unanimous: number)
     const keys = request.table.rows.filter((row) => isWithheld(request, row, row.column[input]!)).length;
     return keys > 0 ? { bank, keys, cause: 'withheld' as const } : [];
   });
-  return [...withheld, ...withoutCommonKeys(request, unanimous), ...writtenDifferently(request)];
+  const contested = new HolderCounts();
+  for (const row of request.table.rows)
+    contested.add(banksWithVersion(request, row, (version) => version > 0));
+  return [...withheld, ...withoutCommonKeys(request, unanimous, contested), ...writtenDifferently(request)];
 }
 
 function writtenDifferently(request: ContestedRequest): NotCompared[] {
@@ -138,16 +141,40 @@ function writtenDifferently(request: ContestedRequest): NotCompared[] {
     if (!record) return [];
     return { values: record.values, holders: banksWithVersion(request, row, (version) => version > 0) };
   });
-  return findSimilarKeys(request.schema, partlyHeld).flatMap(({ banks, keys, field }) =>
-    banks.map((bank) => ({ bank, keys, cause: 'key-spelling' as const, field })),
-  );
+  return findSimilarKeys(request.schema, partlyHeld).flatMap(spellingEntries);
 }
+
+/** Returns an entry for each bank that departs from the usual spelling of these keys. */
+export const spellingEntries = ({ banks, keys, field }: SimilarKeys): NotCompared[] =>
+  banks.map((bank) => ({ bank, keys, cause: 'key-spelling', field }));
 
 /** A key that is voted out, of undecided existence or below the holder threshold needs no version, and is a break anyway. */
 function isWithheld({ closed, versions }: ContestedRequest, row: ConflictRow, version: number): boolean {
   if (version === 0 || version === row.baseVersion) return false;
   if (closed.has(row)) return closed.get(row) === 'rate-limit';
   return isOpened(row.classification) && !versions.get(row)?.[version - 1];
+}
+
+/** Counts keys by the banks that hold them. Its memory grows with the different sets of holders, and not with the keys. */
+export class HolderCounts {
+  readonly #countByHolders = new Map<string, { readonly holders: readonly string[]; keys: number }>();
+
+  /** Counts one key. */
+  add(holders: readonly string[]): void {
+    getOrInsert(this.#countByHolders, JSON.stringify(holders), () => ({ holders, keys: 0 })).keys++;
+  }
+
+  /** Each list of holders, with the number of its keys. */
+  get entries(): { readonly holders: readonly string[]; readonly keys: number }[] {
+    return [...this.#countByHolders.values()];
+  }
+
+  /** Returns the number of keys whose holders meet a condition. */
+  count(isCounted: (holders: readonly string[]) => boolean): number {
+    let sum = 0;
+    for (const { holders, keys } of this.#countByHolders.values()) if (isCounted(holders)) sum += keys;
+    return sum;
+  }
 }
 
 /** Two banks count as compared if they share at least this part of the keys of the smaller one. */
@@ -159,16 +186,11 @@ const MIN_SHARED = 0.2;
  * @param unanimous the number of keys that all banks hold alike
  * @param contested the holders of each other key
  */
-function uncomparedGroups(unanimous: number, contested: readonly (readonly string[])[]): string[][] {
-  if (unanimous >= MIN_SHARED * (unanimous + contested.length)) return [];
-  const patterns = new Map<string, { readonly holders: readonly string[]; keys: number }>();
-  for (const holders of contested) {
-    const name = JSON.stringify(holders);
-    getOrInsert(patterns, name, () => ({ holders, keys: 0 })).keys++;
-  }
-  const banks = [...new Set([...patterns.values()].flatMap(({ holders }) => holders))].sort();
+function uncomparedGroups(unanimous: number, contested: HolderCounts): string[][] {
+  if (unanimous >= MIN_SHARED * (unanimous + contested.count(() => true))) return [];
+  const banks = [...new Set(contested.entries.flatMap(({ holders }) => holders))].sort();
   const shared = banks.map(() => new Float64Array(banks.length).fill(unanimous));
-  for (const { holders, keys } of patterns.values()) {
+  for (const { holders, keys } of contested.entries) {
     const places = holders.map((bank) => banks.indexOf(bank));
     for (const a of places) for (const b of places) shared[a]![b]! += keys;
   }
@@ -187,23 +209,34 @@ function uncomparedGroups(unanimous: number, contested: readonly (readonly strin
   return groups.length > 1 ? groups : [];
 }
 
-/** The members of a group with most of the banks were compared with each other, except on the keys that only one holds. */
-function withoutCommonKeys(request: ContestedRequest, unanimous: number): NotCompared[] {
-  const { banks, table, schema } = request;
-  const holders = table.rows.map((row) => banksWithVersion(request, row, (version) => version > 0));
-  const filled = banks.filter((bank) => unanimous > 0 || holders.some((each) => each.includes(bank)));
-  const minorities = uncomparedGroups(unanimous, holders).filter(({ length }) => 2 * length <= filled.length);
+/**
+ * Returns the entries with the cause `no-common-keys`. The members of a group with most of the banks were compared with
+ * each other, except on the keys that only one holds.
+ * @param unanimous the number of keys that all banks hold alike
+ * @param contested the holders of the other keys
+ */
+export function withoutCommonKeys(
+  { banks, schema, faults }: Pick<ContestedRequest, 'banks' | 'schema' | 'faults'>,
+  unanimous: number,
+  contested: HolderCounts,
+): NotCompared[] {
+  const heldBy = (bank: string): number => contested.count((holders) => holders.includes(bank));
+  const filled = banks.filter((bank) => unanimous > 0 || heldBy(bank) > 0);
+  const minorities = uncomparedGroups(unanimous, contested).filter(
+    ({ length }) => 2 * length <= filled.length,
+  );
   // Under `vote`, or if f is above 0, a key with a single holder is a break.
-  const acceptsLoneKeys = schema.absence === 'abstain' && request.faults === 0;
+  const acceptsLoneKeys = schema.absence === 'abstain' && faults === 0;
   const keysOf = (bank: string): NotCompared['keys'] => {
     if (filled.length < 2 || (schema.absence === 'abstain' && !filled.includes(bank))) return 'all';
     const group = minorities.find((each) => each.includes(bank));
-    const own = holders.filter((each) => each.includes(bank));
-    const lone = own.filter(({ length }) => length === 1).length;
+    const lone = contested.count((holders) => holders.length === 1 && holders[0] === bank);
     if (!group) return acceptsLoneKeys ? lone : 0;
-    if (unanimous === 0 && lone === own.length) return 'all';
+    if (unanimous === 0 && lone === heldBy(bank)) return 'all';
     // If a bank shares a few keys with each of many others, none of its keys need be confined to its group.
-    return own.filter((each) => each.every((holder) => group.includes(holder))).length;
+    return contested.count(
+      (holders) => holders.includes(bank) && holders.every((each) => group.includes(each)),
+    );
   };
   return banks
     .map((bank) => ({ bank, keys: keysOf(bank), cause: 'no-common-keys' as const }))

@@ -86,6 +86,9 @@ function keyText(
   return parts.length === 1 ? parts[0]! : JSON.stringify(parts);
 }
 
+/** Returns a text that is equal for all spellings of a key. */
+export const foldedKey = (schema: Schema, key: HeldKey): string => keyText(schema, key, fold);
+
 /** Orders the spellings of a key: the one with most holders first, then the longest. */
 function compareSpellings(schema: Schema, a: HeldKey, b: HeldKey): number {
   const first = keyText(schema, a);
@@ -95,7 +98,7 @@ function compareSpellings(schema: Schema, a: HeldKey, b: HeldKey): number {
 
 /** Yields each group of two or more keys that are equal after folding. */
 function* groupsOf(schema: Schema, keys: HeldKeys): Generator<HeldKey[]> {
-  const hashes = new Uint32Array(keys.length).map((_, i) => fnv1a(keyText(schema, keys.at(i)!, fold)));
+  const hashes = new Uint32Array(keys.length).map((_, i) => fnv1a(foldedKey(schema, keys.at(i)!)));
   const order = hashes.map((_, i) => i).sort((a, b) => hashes[a]! - hashes[b]!);
   for (let from = 0, to = 0; from < order.length; from = to) {
     while (to < order.length && hashes[order[to]!] === hashes[order[from]!]) to++;
@@ -103,7 +106,7 @@ function* groupsOf(schema: Schema, keys: HeldKeys): Generator<HeldKey[]> {
     const groups = new Map<string, HeldKey[]>();
     for (const i of order.subarray(from, to)) {
       const key = keys.at(i)!;
-      const folded = keyText(schema, key, fold);
+      const folded = foldedKey(schema, key);
       if (!groups.get(folded)?.push(key)) groups.set(folded, [key]);
     }
     for (const group of groups.values()) if (group.length > 1) yield group;

@@ -1,3 +1,4 @@
+import { countOccurrences } from '../../data/maps.js';
 import { quotedName } from '../../data/resolve/bank-names.js';
 import type { BreakPattern } from '../diagnostics/patterns.js';
 import { isAgreedAbsent, ownSide } from '../files/breaks-csv.js';
@@ -128,7 +129,8 @@ Marked values differ from the agreed one or, if none was agreed, from the most c
     'Reason',
   ];
   const listedRows = [...openRows, ...decidedRows];
-  const excerpt = excerptNote(listedRows.length, breaks.length, rest, countsByState(cut));
+  const cutByState = countOccurrences(cut.map(({ state }) => state));
+  const excerpt = excerptNote(listedRows.length, breaks.length, rest, countsByState(cutByState));
   return html`<ul class="soft plain">${meanings}</ul>${excerpt}<form class="search" role="search" data-searches="breaks" hidden>
 <label>Search the breaks <input type="search" autocomplete="off" spellcheck="false"></label>
 <label>State <select><option value="">all</option>${states.map((state) => html`<option value="${state}">${STATE_NAMES[state]}</option>`)}</select></label>

@@ -1,6 +1,8 @@
 import { countOccurrences } from '../../data/maps.js';
+import type { Schema } from '../../data/schema/schema.js';
+import { BreakTally } from '../model/break-tally.js';
 import type { ReconcileOutcome } from '../model/dry-run-report.js';
-import type { NamedBreak, OutcomeDetails } from '../model/outcome-details.js';
+import type { OutcomeDetails } from '../model/outcome-details.js';
 import { patternInWords } from '../text/bank-words.js';
 import { labelledLines, listed } from '../text/facts.js';
 import { countsByState, leadsWithResult } from '../text/findings.js';
@@ -24,43 +26,49 @@ export function breakLines(
   verbose = false,
   isByKey = false,
 ): string[] {
-  const { breaks, patterns = [], report } = outcome;
-  if (breaks.length === 0) {
-    const none = report.notCompared.length > 0 ? 'unknown, because not all records were compared' : 'none';
-    return labelledLines([['Breaks', none]], paint);
-  }
-  // Without a schema, the user knows a field only by its header.
-  const titles = new Map(
-    outcome.schema.fields.map(({ name, columns }) => [name, isByKey ? printable(columns[0]!) : name]),
-  );
-  const byState = countsByState(breaks);
-  const byColumn = mostFrequent(breaks.map(subjectOf)).map(
-    ([name, count]) => `${titles.get(name) ?? name} ${grouped(count)}`,
-  );
-  const texts = joinedIfShort([`${byState}:`, fewInWords(byColumn, MAX_COLUMNS, 'column')], ' ');
+  const { schema, breaks, patterns = [], report } = outcome;
+  if (breaks.length === 0)
+    return labelledLines([['Breaks', noBreaksInWords(report.notCompared.length === 0)]], paint);
+
+  const tally = new BreakTally();
+  tally.add(breaks);
+  const titles = fieldTitles(schema, isByKey);
+  const texts = tallyInWords(tally, titles);
   if (verbose) texts.push(...reasonsInWords(breaks));
   if (verbose || outcome.reportOf) texts.push(whoseInWords(outcome));
+
+  const banks = report.perBank.map(({ id }) => id);
   const shown = patterns.slice(0, MAX_REASONS).map(patternInWords);
   const rest = patterns.length - MAX_REASONS;
   if (rest > 0) shown.push(`and ${grouped(rest)} more in report.html`);
   return [
     ...labelledLines(listed('Breaks', texts), paint),
-    ...(verbose || leadsWithResult(report) ? breakTable(outcome, titles, paint) : []),
+    ...(verbose || leadsWithResult(report) ? breakTable(tally, { schema, banks }, titles, paint) : []),
     ...labelledLines(listed('Patterns', shown), paint),
   ];
 }
 
-/** Returns the column of a break, or what is wrong with its whole row. */
-function subjectOf({ field, about, isRepeat, state, dissenters }: NamedBreak): string {
-  if (isRepeat) return 'repeated row';
-  if (!field && state === 'divergent' && dissenters.length === 0) return 'hidden row that may be right';
-  return field ?? (about === 'existence' ? 'missing row' : 'whole row');
+/** Returns the text that stands for the counts if no break is known. */
+export const noBreaksInWords = (isAllCompared: boolean): string =>
+  isAllCompared ? 'none' : 'unknown, because not all records were compared';
+
+/** Returns the name to show for each field. Under `--key`, the user knows a field only by its header. */
+export const fieldTitles = ({ fields }: Schema, isByKey = false): Map<string, string> =>
+  new Map(fields.map(({ name, columns }) => [name, isByKey ? printable(columns[0]!) : name]));
+
+/** Counts the breaks by state and by column, in one or two lines. */
+export function tallyInWords({ byState, bySubject }: BreakTally, titles: Map<string, string>): string[] {
+  const byColumn = mostFrequent(bySubject).map(
+    ([name, count]) => `${titles.get(name) ?? name} ${grouped(count)}`,
+  );
+  return joinedIfShort([`${countsByState(byState)}:`, fewInWords(byColumn, MAX_COLUMNS, 'column')], ' ');
 }
 
-const mostFrequent = (texts: readonly string[]): [text: string, count: number][] =>
-  [...countOccurrences(texts)].sort(([a, x], [b, y]) => y - x || (a < b ? -1 : 1));
+const mostFrequent = (counts: ReadonlyMap<string, number>): [text: string, count: number][] =>
+  [...counts].sort(([a, x], [b, y]) => y - x || (a < b ? -1 : 1));
 
-const whoseInWords = ({ reportOf = null }: OutcomeDetails): string =>
+/** Says whose knowledge the breaks show. */
+export const whoseInWords = ({ reportOf = null }: Pick<OutcomeDetails, 'reportOf'>): string =>
   reportOf === null
     ? 'all datasets are shown; --for BANK shows what one bank would learn'
     : `as ${reportOf} would see it: its own records, the agreed ones, and those disclosed to all`;
@@ -71,6 +79,8 @@ const MAX_REASONS = 5;
 /** Lists why keys or fields stayed open, with the most frequent reason first. */
 function reasonsInWords(breaks: OutcomeDetails['breaks']): string[] {
   const reasons = breaks.filter(({ state }) => state === 'unresolved').map(({ reason }) => reason);
-  const lines = mostFrequent(reasons).map(([reason, count]) => `${grouped(count)} × ${reason}`);
+  const lines = mostFrequent(countOccurrences(reasons)).map(
+    ([reason, count]) => `${grouped(count)} × ${reason}`,
+  );
   return firstFew(lines, MAX_REASONS, 'reason');
 }

@@ -1,7 +1,7 @@
 // The first breaks of a run in a terminal, each with the value of every side.
 
-import { firstBreaks } from '../model/break-order.js';
-import type { ReconcileOutcome } from '../model/dry-run-report.js';
+import type { Schema } from '../../data/schema/schema.js';
+import type { BreakTally } from '../model/break-tally.js';
 import type { NamedBreak, NamedSide } from '../model/outcome-details.js';
 import { excerpts } from '../text/excerpts.js';
 import { fewNames } from '../text/findings.js';
@@ -23,7 +23,6 @@ const WIDTH = PAGE_WIDTH - LABEL_WIDTH;
 const MAX_VALUE = 36;
 /** The most sides that are listed for one break. */
 const MAX_SIDES = 10;
-const MAX_BREAKS = 5;
 const GAP = '   ';
 
 /** A break with its texts ready for the terminal. */
@@ -38,10 +37,13 @@ interface BreakRow {
  * breaks contain, so they must be masked already.
  * @param titles the name to show for each field
  */
-export function breakTable(outcome: ReconcileOutcome, titles: Map<string, string>, paint: Paint): string[] {
-  const breaks = firstBreaks(outcome.breaks, MAX_BREAKS);
-  const banks = outcome.report.perBank.map(({ id }) => id);
-  const keyTitle = outcome.schema.key.map((name) => titles.get(name)).join(' / ');
+export function breakTable(
+  { first: breaks, total }: BreakTally,
+  { schema, banks }: { readonly schema: Schema; readonly banks: readonly string[] },
+  titles: Map<string, string>,
+  paint: Paint,
+): string[] {
+  const keyTitle = schema.key.map((name) => titles.get(name)).join(' / ');
   const keyTexts = breaks.map(({ keyText, id }) => keyText ?? `(id ${id})`);
   const keys = excerpts(keyTexts, WIDTH, widthOf);
   const rows = breaks.map((each, i) => rowOf(each, keys[i]!, each.field ? titles.get(each.field)! : '(row)'));
@@ -56,7 +58,7 @@ export function breakTable(outcome: ReconcileOutcome, titles: Map<string, string
   const lines = table.every((line) => widthOf(line) <= WIDTH)
     ? table.with(0, paint.bold(table[0]!))
     : rows.flatMap((row) => sideLines(row, keyTitle, paint));
-  const unlisted = outcome.breaks.length - breaks.length;
+  const unlisted = total - breaks.length;
   if (unlisted > 0) lines.push(`and ${grouped(unlisted)} more in breaks.csv`);
   return ['', ...lines.map((line) => ' '.repeat(LABEL_WIDTH) + line), ''];
 }

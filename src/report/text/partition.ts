@@ -2,6 +2,7 @@
 
 import type { SchemaPartition } from '../../data/schema/key-range.js';
 import type { Fact } from './facts.js';
+import { fewInWords } from './numbers.js';
 
 /** Returns the sentence that limits an output to a partition, or no line if the output covers the whole table. */
 export function partitionLines(partition: SchemaPartition | undefined): string[] {
@@ -16,3 +17,10 @@ export const partitionFact = (partition: SchemaPartition | undefined): Fact => [
   'Partition',
   partitionLines(partition)[0] ?? null,
 ];
+
+/** The most partitions that a sentence names. */
+const MAX_NAMED = 16;
+
+/** Names partitions by their indexes, such as `partition 1` or `partitions 0, 2`. */
+export const partitionsInWords = (indexes: readonly number[]): string =>
+  `${indexes.length === 1 ? 'partition' : 'partitions'} ${fewInWords(indexes.map(String), MAX_NAMED)}`;

@@ -88,7 +88,7 @@ it('the status page of a partition says which it shows', async () => {
   expect(await world.pageOf('north/partitions/1').finally(() => world.halt())).toContain(NOTE);
 });
 
-it.each(['breaks list', 'export --config partitions.json', 'node check'])(
+it.each(['breaks list', 'node check'])(
   '%s in the folder of a partitioned bank names the files to give',
   async (line) => {
     const refused = await concordat(world.at('north'), ...line.split(' '));

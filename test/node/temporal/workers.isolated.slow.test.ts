@@ -290,7 +290,7 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
       runAt('north'),
       runAt('south'),
     ]);
-    expect(east).toMatchObject({ code: 1, stderr: expect.stringContaining('left out of partitions 0\n') });
+    expect(east).toMatchObject({ code: 1, stderr: expect.stringContaining('left out of partition 0\n') });
     expect(folder.json('east/seals/000005.json').root).toBe(folder.json('south/seals/000005.json').root);
   });
 

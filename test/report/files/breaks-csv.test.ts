@@ -1,6 +1,12 @@
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { breaksCsv } from '../../../src/report/files/breaks-csv.js';
-import { compareKeyText } from '../../../src/report/model/break-order.js';
+import {
+  breakSortKey,
+  compareKeyText,
+  sortedBreaks,
+  URGENCY,
+} from '../../../src/report/model/break-order.js';
 import type { NamedBreak, NamedSide } from '../../../src/report/model/outcome-details.js';
 import { parseCsv } from '../../../src/sources/dialects/csv-parser.js';
 
@@ -167,5 +173,25 @@ describe('keys', () => {
       ['10', '1a', '9'],
     ])
       expect(mixed.sort(compareKeyText)).toEqual(['9', '10', '1a']);
+  });
+
+  it('give breaks the same order in an external sort as in memory', () => {
+    const key = fc.oneof(
+      fc.stringMatching(/^-?[0-9]{1,3}(\.[0-9]{1,2})?$/),
+      fc.string({ unit: fc.constantFrom('a', 'B', ' ', '0', '\n', '\uffff', '😀'), maxLength: 3 }),
+      fc.constantFrom('9'.repeat(154), `-${'9'.repeat(154)}.${'9'.repeat(38)}`, '9'.repeat(155)),
+    );
+    const part = fc.record({
+      keyText: key,
+      state: fc.constantFrom(...URGENCY),
+      field: fc.constantFrom(null, 'a', 'ab'),
+    });
+    fc.assert(
+      fc.property(fc.array(part), (parts) => {
+        const breaks = parts.map((each) => ({ ...common, ...each }));
+        const byBytes = breaks.toSorted((a, b) => Buffer.compare(breakSortKey(a), breakSortKey(b)));
+        expect(byBytes).toEqual(sortedBreaks(breaks));
+      }),
+    );
   });
 });

@@ -1,0 +1,125 @@
+// The summary of a partitioned table that `partitions run` and `export` print. It is made of the parts of that of `reconcile`.
+
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { resolutionOf } from '../../protocol/seal/seal.js';
+import type { KeyCounts } from '../model/report.js';
+import type { SealedPartition, TableFindings } from '../model/whole-table.js';
+import { toleranceInWords } from '../text/bank-words.js';
+import { type Fact, labelledLines, listed } from '../text/facts.js';
+import { type Findings, type ResultSummary, type Verdict, verdictOf } from '../text/findings.js';
+import { nextSteps } from '../text/next-steps.js';
+import { counted } from '../text/numbers.js';
+import type { Paint } from '../text/paint.js';
+import { partitionsInWords } from '../text/partition.js';
+import { fieldTitles, noBreaksInWords, tallyInWords, whoseInWords } from './break-lines.js';
+import { breakTable } from './break-table.js';
+import { differenceFacts, keyLines, resultFacts, titleLines } from './summary.js';
+
+/** An epoch of a partitioned table, as one bank holds it. */
+export interface TableReport extends TableFindings {
+  readonly bank: string;
+  readonly partitions: readonly SealedPartition[];
+  /** The root of the seal over seals. */
+  readonly root: string;
+  readonly keys: KeyCounts;
+  /** The partitions of which the bank lacks the result. */
+  readonly incomplete: readonly number[];
+  /** The partitions whose export is older than the previous cut, while that of another is newer. */
+  readonly notRewritten: readonly number[];
+}
+
+/**
+ * Returns the summary of a partitioned table, for a terminal of 80 columns.
+ * @param firstSteps the steps that precede those which follow from the result
+ * @param lastFacts the facts that end the summary, such as where its files are
+ */
+export function tableSummaryLines(
+  table: TableReport,
+  paint: Paint,
+  firstSteps: readonly string[],
+  lastFacts: readonly Fact[],
+): string[] {
+  const { partitions, incomplete, keys } = table;
+  const { manifest, seal } = partitions[0]!;
+  const isComplete = incomplete.length === 0;
+  const report = resultSummaryOf(table);
+  const findings: Findings = {
+    differences: table.differences,
+    reportOf: table.bank,
+    breaksLocation: 'breaks.csv',
+  };
+  const settings = [
+    toleranceInWords(manifest.size, manifest.faults),
+    `quorum ${manifest.quorum}`,
+    counted(partitions.length, 'partition'),
+    `epoch ${seal.header.epoch}`,
+  ];
+
+  const verdict = isComplete ? verdictOf(report, findings) : incompleteVerdict(report, incomplete);
+  // The count of rows and the advice on breaks would pass for those of the whole table.
+  const facts = resultFacts(report, findings).filter(([name]) => isComplete || name !== 'Rows');
+  const steps = isComplete ? nextSteps(report, findings) : [INCOMPLETE_STEP];
+  return [
+    '',
+    ...titleLines(manifest.schema.name, verdict, settings, paint),
+    '',
+    ...labelledLines(facts, paint),
+    ...tableBreakLines(table, manifest, paint),
+    ...labelledLines(differenceFacts(report, findings), paint),
+    ...labelledLines(listed('Next', [...firstSteps, ...steps]), paint),
+    ...(keys.total > 0 ? keyLines(keys, true, paint) : []),
+    ...labelledLines([['Notices', staleInWords(table)], ['Root hash', table.root], ...lastFacts], paint),
+  ];
+}
+
+const INCOMPLETE_STEP = 'Ask another bank for this epoch’s table, which `concordat export` writes';
+
+/** Returns the facts on which the verdict and the next steps are based. */
+function resultSummaryOf({ partitions, keys, notCompared }: TableReport): ResultSummary {
+  const { size, faults, quorum, profile, banks } = partitions[0]!.manifest;
+  const resolutions = partitions.flatMap(
+    ({ manifest, seal }) => resolutionOf(manifest, seal).resolution ?? [],
+  );
+  return {
+    agreement: true,
+    banks: size,
+    faults,
+    quorum,
+    profile,
+    keys,
+    notCompared,
+    resolution: { isCertified: resolutions.every(({ isCertified }) => isCertified) },
+    statistics: null,
+    statisticsWithheld: null,
+    // A bank that was left out has an entry in `notCompared`, which says so.
+    perBank: banks.map(({ id }) => ({ id, state: 'agreed' })),
+  };
+}
+
+/** Returns the verdict that the seals support, for a bank that lacks some results. */
+function incompleteVerdict(report: ResultSummary, incomplete: readonly number[]): Verdict {
+  const { text } = verdictOf(report, { differences: null });
+  return { tone: 'odd', mark: '!', text: `${text}, but this bank lacks ${partitionsInWords(incomplete)}` };
+}
+
+function tableBreakLines(table: TableReport, { schema, banks }: Manifest, paint: Paint): string[] {
+  const { breaks, incomplete, notCompared } = table;
+  const limits = incomplete.length > 0 ? [`those of ${partitionsInWords(incomplete)} are unknown`] : [];
+  if (breaks.total === 0)
+    return labelledLines([['Breaks', limits[0] ?? noBreaksInWords(notCompared.length === 0)]], paint);
+
+  const titles = fieldTitles(schema);
+  const texts = [...tallyInWords(breaks, titles), ...limits, whoseInWords({ reportOf: table.bank })];
+  return [
+    ...labelledLines(listed('Breaks', texts), paint),
+    ...breakTable(breaks, { schema, banks: banks.map(({ id }) => id) }, titles, paint),
+  ];
+}
+
+function staleInWords({ notRewritten }: TableReport): string | null {
+  if (notRewritten.length === 0) return null;
+  return [
+    `The export of ${partitionsInWords(notRewritten)} dates from before the previous cut, although another is newer.`,
+    'Check that your job replaces every export.',
+  ].join(' ');
+}
