@@ -1,0 +1,89 @@
+import { describe, expect, it } from 'vitest';
+import { dryRun } from '../../../src/cli/dry-run.js';
+import { defineSchema } from '../../../src/index.js';
+
+/** Reconciles one column `v`, which each bank gives as cells between spaces, with `-` for an empty one. */
+async function faultsOf(type: string, columns: readonly string[], options: object = {}) {
+  const fields = {
+    id: { type: 'integer' },
+    name: { type: 'string', optional: true },
+    v: { type, optional: true },
+  };
+  const schema = defineSchema({ name: 'x', version: 1, absence: 'vote', key: ['id'], fields } as never);
+  const datasets = columns.map((column, bank) => ({
+    id: `bank-${bank}`,
+    dataset: column.split(' ').flatMap((cell, id) => {
+      const row = { id: String(id), name: id % 2 === 0 ? 'even' : null, v: cell === '-' ? null : cell };
+      return cell === 'absent' ? [] : row;
+    }),
+  }));
+  const { unfilled, disputeCause } = await dryRun({ schema, datasets, seed: 1, ...options } as never);
+  return { unfilled, disputeCause };
+}
+
+describe('a field counts as unfilled', () => {
+  const full = '1 2 3 4 5 6';
+  const blank = '- - - - - -';
+
+  it.each([
+    ['one of two banks never fills it', [full, blank], ['bank-1']],
+    ['two of three banks never fill it', [blank, full, blank], ['bank-0', 'bank-2']],
+    ['one of six banks never fills it', [blank, full, full, full, full, full], ['bank-0']],
+    ['the other bank fills it only rarely', ['- 2 - - 5 -', blank], ['bank-1']],
+  ])('if %s', async (_, columns, banks) => {
+    expect((await faultsOf('integer', columns)).unfilled).toMatchObject({ fields: ['v'], banks });
+  });
+
+  it.each([
+    ['a bank has lost only some values', [full, '- - - - - 6']],
+    [
+      'the only value that all banks share is in the last of many empty rows',
+      [`1 2 ${blank} 9`, `- - ${blank} 9`],
+    ],
+    ['a third bank has a wrong value', [full, blank, '1 2 9003 4 5 6']],
+    ['a third bank has lost a value', [full, blank, '1 2 - 4 5 6']],
+    [
+      'a third bank has a wrong value in a row that the others lack',
+      [full, '- - - - - absent', '1 2 3 4 5 9006', '1 2 3 4 5 absent'],
+    ],
+  ])('unless %s', async (_, columns) => {
+    expect((await faultsOf('integer', columns)).unfilled).toBeNull();
+  });
+
+  it('unless a version that the reader cannot see may have lost a value', async () => {
+    const reader = '- - - - - absent';
+    const unfilledBeside = async (last: string) =>
+      (await faultsOf('integer', [reader, full, full, full, full, last], { reportOf: 'bank-0' })).unfilled;
+    expect(await unfilledBeside(full)).toMatchObject({ fields: ['v'] });
+    expect(await unfilledBeside('1 2 3 4 5 -')).toBeNull();
+  });
+});
+
+describe.each(['string', 'date'])('a %s that differs in most rows', (type) => {
+  const days = (list: string): string => list.replace(/\S+/g, '2030-$&');
+  const booked = days('03-13 03-14 03-15 03-16 03-17 03-18');
+
+  it.each([
+    [
+      'each bank has the day of its load',
+      true,
+      days('03-20 03-20 03-20 03-20 03-20 03-21'),
+      days('03-22 03-22 03-22 03-22 03-22 03-22'),
+    ],
+    ['the banks agree on one day', false, booked, days('03-13 04-20 04-20 04-20 04-20 04-20')],
+    [
+      'one bank is a day later, except in one row',
+      false,
+      booked,
+      days('03-14 03-15 03-16 04-27 03-18 03-19'),
+    ],
+  ])('where %s may be a load time: %s', async (_, mayBeLoadTime, a, b) => {
+    expect((await faultsOf(type, [a, b])).disputeCause).toMatchObject({ field: 'v', mayBeLoadTime });
+  });
+});
+
+it('days with their day and month swapped are no load time', async () => {
+  const column = (format: string) => [1, 2, 4, 5, 6, 7].map((n) => format.replace('#', String(n))).join(' ');
+  const { disputeCause } = await faultsOf('date', [column('2030-03-0#'), column('2030-0#-03')]);
+  expect(disputeCause).toMatchObject({ mayBeLoadTime: false });
+});
