@@ -57,7 +57,7 @@ export function throwColumnTypeError(source: string, column: string, type: strin
   const reason = [
     `column ${JSON.stringify(column)} is ${type}, which has no exact reading:`,
     `cast it to a decimal or a text where it is exported${consent};`,
-    'under --key, --ignore leaves it out',
+    'under --key, --ignore leaves it out, and it is then not compared',
   ].join(' ');
   throw new ConcordatError<SourceError>(
     { code: 'SOURCE_COLUMN_TYPE', source, column, reason },

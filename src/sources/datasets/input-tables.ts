@@ -126,7 +126,9 @@ function adviceFor(
   column: string | null,
 ): string {
   if (isByKey && !skipBadRows)
-    return column === null ? '' : '; --where leaves out rows, and --ignore a column outside the key';
+    return column === null
+      ? ''
+      : '; --where leaves out rows, and --ignore a column outside the key, which are then not compared';
   if (skipBadRows === undefined) return '';
   if (skipBadRows)
     return `; --skip-bad-rows is refused under "absence": "vote", where a row left out says that its key does not exist`;

@@ -45,7 +45,7 @@ describe('a refused cell', () => {
     ['decimal', "1'234", `"thousands": "'" makes it 1234.00`],
     ['decimal', '(7)', '"negative": ["parentheses"] makes it -7.00'],
     ['integer', '1.000', '"decimal": "," with "thousands": "." makes it 1000'],
-    ['decimal', '€ 5.00', 'a "replace" under "normalise" can remove "€"'],
+    ['decimal', '€ 5.00', 'a "replace" under "normalise" can remove "€", which is then not compared'],
     [
       'date',
       '11/12/2024',

@@ -41,7 +41,8 @@ describe('a field without a column stops the read, and the error', () => {
     const hint = await hintFor(text);
     expect(hint).toBe(
       `if "fee" or "note" is among the unused columns ("charge", "column_4"), rename that column or add it to the field's "columns"; ` +
-        'if this source has no "fee" or "note", add "constants": { "fee": "", "note": "" } to its dialect (see `concordat check --help`)',
+        'if this source has no "fee" or "note", add "constants": { "fee": "", "note": "" } to its dialect (see `concordat check --help`), ' +
+        'and the unused columns are then not compared',
     );
     expect(await feesOf(text, JSON.parse(`{${/"constants".*\}/.exec(hint)}}`))).toEqual([null]);
   });
