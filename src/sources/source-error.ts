@@ -42,11 +42,12 @@ export function throwSourceChanged(source: string): never {
 /**
  * Rethrows an error from a package or the operating system as `SOURCE_UNREADABLE`. Errors of this library
  * pass unchanged.
+ * @param remedy the advice that follows the error's message
  */
-export function throwSourceFailed(source: string, error: unknown): never {
+export function throwSourceFailed(source: string, error: unknown, remedy?: string): never {
   if (isConcordatError(error)) throw error;
-  const message = errorMessage(error);
-  return throwSourceError('SOURCE_UNREADABLE', source, message.split('\n', 1)[0]!.slice(0, 300));
+  const message = errorMessage(error).split('\n', 1)[0]!.slice(0, 300);
+  return throwSourceError('SOURCE_UNREADABLE', source, remedy ? `${message}; ${remedy}` : message);
 }
 
 /** Throws `SOURCE_COLUMN_TYPE`. */

@@ -1,0 +1,141 @@
+// Connections to a real PostgreSQL server. Each refusal is followed by the remedy that it names.
+import { execFileSync, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { chownSync, statSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
+import { PostgresFeed } from '../../../src/node/feeds/postgres/postgres-feed.js';
+import { readRecords } from '../../../src/node/service/data-source.js';
+import { Folder } from '../../cli/folder.js';
+import { rowsOf } from '../forms.js';
+import { PASSWORD, POSTGRES_BIN, startPostgres } from '../postgres-server.js';
+
+const HAS_OPENSSL = spawnSync('openssl', ['version']).status === 0;
+
+const schema = defineSchema({
+  name: 't',
+  version: 1,
+  absence: 'vote',
+  key: ['k'],
+  fields: { k: { type: 'integer' } },
+});
+const manifest = { schema, proofs: null } as unknown as Manifest;
+const folder = new Folder();
+afterAll(() => folder.remove());
+
+/** Everything that accepts a URL. */
+const CLIENTS: [string, (source: string) => Promise<unknown>][] = [
+  ['the reader', (source) => rowsOf(source)],
+  ['a node', (source) => readRecords({ bank: 'a', data: { source } }, manifest, 0)],
+  ['a feed', (source) => new PostgresFeed({ bank: 'a', data: { source, publication: 'p' } }, schema).check()],
+];
+
+it.each(CLIENTS)('%s gives up on a silent server after connect_timeout', async (_, use) => {
+  const silent = createServer((socket) => socket.resume()).listen(0, '127.0.0.1');
+  onTestFinished(() => void silent.close());
+  await once(silent, 'listening');
+  const { port } = silent.address() as AddressInfo;
+  await expect(use(`postgres://127.0.0.1:${port}/x?connect_timeout=1#t`)).rejects.toThrow('timeout expired');
+});
+
+describe.skipIf(!POSTGRES_BIN)('a PostgreSQL server', () => {
+  let server: Awaited<ReturnType<typeof startPostgres>>;
+  const sql = (text: string) => server.client.query(text);
+  const setting = async (name: string): Promise<string> => (await sql(`SHOW ${name}`)).rows[0][name];
+  const urlWith = (parameters: string, host = 'localhost') =>
+    `${server.url.replace('127.0.0.1', host)}?${parameters}#t`;
+
+  beforeAll(async () => {
+    server = await startPostgres();
+    await sql(`CREATE TABLE t (k int PRIMARY KEY); INSERT INTO t VALUES (1); ALTER TABLE t REPLICA IDENTITY FULL;
+      CREATE PUBLICATION p FOR TABLE t; CREATE SCHEMA books; CREATE TABLE books.t AS SELECT 2 AS k`);
+    await sql(`SET password_encryption = md5; CREATE USER old SUPERUSER PASSWORD '${PASSWORD}'`);
+    await sql(`CREATE USER plain SUPERUSER PASSWORD '${PASSWORD}'; CREATE USER strict SUPERUSER`);
+    await sql('ALTER SYSTEM SET wal_level = logical');
+    const rules = [
+      'hostssl all strict all trust',
+      'host all plain all password',
+      'host all bank,old all md5',
+    ];
+    writeFileSync(await setting('hba_file'), rules.join('\n'));
+    await server.restart();
+  }, 120_000);
+  afterAll(() => server.stop());
+  afterEach(() => void vi.unstubAllEnvs());
+
+  it('gives the table of the schema that the refusal of ?schema= spells out', async () => {
+    const message = await rowsOf(urlWith('schema=books')).catch((error) => error.message);
+    const rows = await rowsOf(server.url + /#\S+/.exec(message)![0], { password: PASSWORD });
+    expect(rows.map(({ cells }) => cells)).toEqual([['2']]);
+  });
+
+  describe.each(CLIENTS)('without TLS, which %s uses,', (_, use) => {
+    it.each(['bank', 'old', 'plain'])('gets the password of the user %s in either way', async (user) => {
+      const from = urlWith(`user=${user}`);
+      vi.stubEnv('PGPASSWORD', undefined);
+      await expect(use(from)).rejects.toThrow(/asks for a password.*PGPASSWORD.*"passwordFile"/);
+      await use(folder.write('a.source.json', { from, passwordFile: folder.write('password', PASSWORD) }));
+      vi.stubEnv('PGPASSWORD', 'wrong');
+      await expect(use(from)).rejects.toThrow('authentication failed');
+      vi.stubEnv('PGPASSWORD', PASSWORD);
+      await use(from);
+    });
+
+    it('is read only with sslmode=disable if the URL asks for TLS', async () => {
+      vi.stubEnv('PGPASSWORD', PASSWORD);
+      for (const parameters of ['sslmode=prefer', 'sslmode=require', 'ssl=true', 'sslrootcert=system']) {
+        await expect(use(urlWith(parameters))).rejects.toThrow('sslmode=disable');
+      }
+      await use(urlWith('ssl=true&sslrootcert=system&sslmode=disable'));
+      await expect(use(urlWith('channel_binding=require'))).rejects.toThrow('remove "channel_binding"');
+    });
+  });
+
+  describe.skipIf(!HAS_OPENSSL)('whose certificate has a private authority', () => {
+    const authority = folder.at('ca.crt');
+    beforeAll(async () => {
+      const data = await setting('data_directory');
+      const create = (name: string, path: string, ...more: string[]) => {
+        const key = [
+          '-newkey',
+          'ec',
+          '-pkeyopt',
+          'ec_paramgen_curve:P-256',
+          '-nodes',
+          '-keyout',
+          `${path}.key`,
+        ];
+        const request = ['req', '-x509', ...key, '-subj', `/CN=${name}`, '-out', `${path}.crt`, ...more];
+        execFileSync('openssl', request, { stdio: 'pipe' });
+      };
+      create('authority', folder.at('ca'));
+      create('localhost', join(data, 'server'), '-CA', authority, '-CAkey', folder.at('ca.key'));
+      chownSync(join(data, 'server.key'), statSync(data).uid, statSync(data).gid);
+      await sql('ALTER SYSTEM SET ssl = on');
+      await server.restart();
+    }, 120_000);
+
+    it.each(CLIENTS)('is verified by %s in every mode, without a warning of the driver', async (_, use) => {
+      const warn = vi.spyOn(process, 'emitWarning');
+      onTestFinished(() => warn.mockRestore());
+      for (const mode of ['allow', 'prefer', 'require', 'verify-ca', 'verify-full']) {
+        const parameters = `user=strict&sslmode=${mode}`;
+        const trusting = `${parameters}&sslrootcert=${authority}`;
+        await expect(use(urlWith(parameters))).rejects.toThrow('sslrootcert=FILE');
+        await expect(use(urlWith(trusting, '127.0.0.1'))).rejects.toThrow('a name in the certificate');
+        await use(urlWith(trusting));
+      }
+      expect(warn).not.toHaveBeenCalled();
+    });
+
+    it.each(CLIENTS)('is read by %s unverified only with sslmode=no-verify', async (_, use) => {
+      await expect(use(urlWith('user=strict'))).rejects.toThrow('sslmode=verify-full');
+      await expect(use(urlWith('user=strict&sslrootcert=~/ca.crt'))).rejects.toThrow('~ is not expanded');
+      await expect(use(urlWith('user=strict&sslrootcert=system'))).rejects.toThrow(/no-verify.*pose as/);
+      await use(urlWith('user=strict&sslrootcert=system&sslmode=no-verify', '127.0.0.1'));
+    });
+  });
+});
