@@ -237,8 +237,64 @@ describe('the headers of two files', () => {
     ['Balance - 2030', 'Balance (2030)'],
   ])('%s and %s are one field', (a, b) => expect(namesOf(a, b).size).toBe(1));
 
+  it.each([
+    ['OrderDate', 'order_date'],
+    ['order_date', 'OrderDate'],
+    ['ORDERDATE', 'OrderDate', 'Order Date'],
+  ])('%s and %s are the field order_date', (...headers) => {
+    expect([...namesOf(...headers)]).toEqual(['order_date']);
+  });
+
+  it('stay two fields if one file has both', () => {
+    expect(fieldNames([['OrderDate', 'order_date'], ['order_date']])).toEqual([
+      ['orderdate', 'order_date'],
+      ['order_date'],
+    ]);
+  });
+
+  it('give a dialect the name that a later file spells, also in the search for outliers', async () => {
+    const texts = ['id;NetSum\nA;open\nB;1.5\nC;1.5\nD;1.25\n', 'id;net_sum\nA;\nB;1.5\nC;1.5\nD;1.5\n'];
+    const { keys } = await new Exports(texts, [{ nulls: { net_sum: ['open'] } }]).infer();
+    expect(keys).toEqual(['D']);
+  });
+
   it('cause breaks if they are first rows whose amounts have opposite signs', async () => {
     const { keys } = await new Exports(['P0;5000.50\nP1;10.50\n', 'P0;-5000.50\nP1;10.50\n']).infer();
     expect(keys).toContain('P1');
+  });
+});
+
+describe('a boolean that another file writes in other words', () => {
+  const booleans = table('true', 'false', 'false', 'false');
+
+  it.each([
+    ['t', 'f'],
+    ['Y', 'N'],
+    ['1', '0'],
+  ])('is equal to %s or %s, and a real difference remains', async (yes, no) => {
+    const { type, keys } = await new Exports([table(yes, no, no, yes), booleans]).infer();
+    expect({ type, keys }).toEqual({ type: 'boolean', keys: ['K3'] });
+  });
+
+  it('may have a null word beyond the sample', async () => {
+    const { keys } = await new Exports([
+      table('t', 'f', 'f', '\\N'),
+      table('true', 'false', 'false', ''),
+    ]).infer();
+    expect(keys).toEqual([]);
+  });
+
+  it.each([
+    ['in the sample', ['N', 'F', 'N', 'F']],
+    ['beyond the sample', ['Y', 'N', 'N', 'F']],
+    ['after empty cells', ['', '', 'N', 'F']],
+  ])('stays a text if a column has both N and F %s', async (_, cells) => {
+    const { type, keys } = await new Exports([booleans, table(...cells), table('Y', 'N', 'N', 'N')]).infer();
+    expect(type).toBe('string');
+    expect(keys).toContain('K3');
+  });
+
+  it('is not proposed if no file has booleans', async () => {
+    expect((await new Exports([table('N', 'N'), table('F', 'F')]).infer()).keys).toEqual(['K0', 'K1']);
   });
 });

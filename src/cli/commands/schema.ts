@@ -9,7 +9,7 @@ import {
 } from '../../sources/readers/bank-statements/schemas.js';
 import { jsonText } from '../../system/json-file.js';
 import { expectNew, PUBLIC_FILE, writeNewFiles } from '../../system/output.js';
-import { names, wholeNumber } from '../options.js';
+import { repeated, wholeNumber } from '../options.js';
 import { type JsonFlag, printLines } from '../output.js';
 import { inputFiles } from '../wildcard.js';
 
@@ -23,7 +23,7 @@ export function define(command: Command): void {
       .option('--json', 'print the schema even with --out');
   add('infer', 'Infer a schema. It cannot be used until you answer its questions.')
     .argument('<file...>', 'one sample for each bank, from any kind of source', inputFiles)
-    .option('--key <column,…>', 'the columns that identify a row (default: propose some)', names)
+    .option('--key <column,…>', 'the columns that identify a row (default: propose some)', repeated)
     .option('--name <name>', 'name of the schema', 'records')
     .option(
       '--rows <n>',
