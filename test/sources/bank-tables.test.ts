@@ -16,3 +16,9 @@ it.each(['a.csv x/../a.csv', 'a.xlsx a.xlsx#Jan', 'postgres://me@host/db#t postg
   'refuses %s, which could compare a table with itself',
   (files) => expect(() => bankNames(files.split(' '))).toThrow('are one file'),
 );
+
+it('a database whose name no bank can have gets a description file as its remedy', () => {
+  const url = `postgres://me@host/${'ж'.repeat(20)}#t`;
+  expect(() => bankNames([url])).toThrow('NAME.source.json');
+  expect(bankNames(['north.source.json'])).toEqual(['north']);
+});

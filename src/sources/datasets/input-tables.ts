@@ -4,7 +4,8 @@ import { ConcordatError, errorMessage } from '../../crypto/encoding/error.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { formatPosition, type InputOutputError, throwUsageError } from '../../system/errors.js';
 import type { BankTables } from '../bank-tables.js';
-import { remark } from '../notice.js';
+import type { BadRow } from '../table-error.js';
+import { withoutHarmlessNotices } from './harmless-notices.js';
 import { isAboutGroups, readersNotices } from './row-orders.js';
 import type { TableReadResult } from './tables.js';
 
@@ -46,35 +47,11 @@ export function collectTables(
   const seesOtherFiles = visible.length > 1;
   return {
     datasets: results.map(({ bank, table }) => ({ id: bank, dataset: table!.dataset })),
-    notices: seesOtherFiles ? withDifferingElements(notices, results.length) : notices,
+    notices: seesOtherFiles ? withoutHarmlessNotices(notices, results) : notices,
     badRows: visible.flatMap(({ table }) => table!.badRows),
     repeats: visible.flatMap(({ bank, table }) => table!.repeats.map((repeat) => ({ bank, ...repeat }))),
     columns: results.map(({ bank, table }) => ({ bank, columns: table!.columns })),
   };
-}
-
-/** The most elements that are named although they are not known to differ. */
-const MAX_NAMED = 3;
-
-/**
- * Shortens each statement's list of the elements that are not compared to those in which the files differ.
- * @param notices the notices of all files
- */
-function withDifferingElements(notices: BankTables['notices'], fileCount: number): BankTables['notices'] {
-  const lists = notices.flatMap(({ notice }) => (notice.digests ? [notice.digests] : []));
-  const isCommon = (name: string): boolean =>
-    lists.every((digests) => digests.get(name) === lists[0]!.get(name));
-  return notices.flatMap((each) => {
-    if (!each.notice.digests) return [each];
-    const names = each.notice.names!.filter((name) => !isCommon(name));
-    const text = `elements that are not compared differ between the files, or belong to entries that differ: ${names.join(', ')}`;
-    if (names.length > 0) return [{ ...each, notice: remark(text) }];
-    if (lists.length === fileCount) return [];
-    // A file without a list, such as a ledger, cannot confirm these elements, but need not differ in them.
-    const { length } = each.notice.names!;
-    const brief = remark(`${length} elements are not compared; \`concordat check\` lists them`);
-    return [length > MAX_NAMED ? { ...each, notice: brief } : each];
-  });
 }
 
 const counted = (count: number, noun: string): string =>
@@ -99,8 +76,7 @@ export function expectReadable(
   if (first)
     throwUnreadable(first.file, `${errorMessage(first.failure)}${more}`, null, { cause: first.failure });
   const { file, line, column, reason } = bad[0]!;
-  const isRepeat = policy.isByKey && column === null && !reason.startsWith('the row has ');
-  const advice = isRepeat ? '; if a key repeats, add a column to --key' : adviceFor(schema, policy, column);
+  const advice = adviceFor(schema, policy, bad[0]!);
   throwUnreadable(
     file,
     `${formatPosition(file, line, column)}: ${reason}${advice}${more}${reportHint(results)}`,
@@ -123,12 +99,14 @@ function reportHint(results: readonly TableReadResult[]): string {
 function adviceFor(
   { absence }: Schema,
   { skipBadRows, isByKey }: Partial<BadRowPolicy>,
-  column: string | null,
+  { column, sharesKey }: BadRow,
 ): string {
-  if (isByKey && !skipBadRows)
+  if (isByKey && !skipBadRows) {
+    if (sharesKey) return '; if a key repeats, add a column to --key';
     return column === null
       ? ''
       : '; --where leaves out rows, and --ignore a column outside the key, which are then not compared';
+  }
   if (skipBadRows === undefined) return '';
   if (skipBadRows)
     return `; --skip-bad-rows is refused under "absence": "vote", where a row left out says that its key does not exist`;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { compare } from './own-files.js';
+import { compare, runOn } from './own-files.js';
 
 describe('reconcile --key', () => {
   it('passes equal tables whose rows and columns are in another order, and points to schemas', async () => {
@@ -254,4 +254,43 @@ describe('two stray quotes', () => {
   ])('pass the gate %s', async (_, text, options) => {
     expect((await compare({ 'a.csv': text, 'b.csv': text }, options)).code).toBe(0);
   });
+});
+
+describe('a header with a comma', () => {
+  const table = (fee: number) => `"No., old",Fee,net,"Fee, net"\n1,${fee},${fee},${fee}\n`;
+  const files = { 'a.csv': table(1), 'b.csv': table(2) };
+
+  it('can be the key, and can be ignored without the columns that its parts name', async () => {
+    const { breaks } = await compare(files, ['--key', 'No., old', '--ignore', 'fee, net']);
+    expect(breaks().sort()).toEqual(['1 Fee', '1 net']);
+    const { stdout } = await runOn(files, 'schema', 'infer', '--key', 'No., old');
+    expect(JSON.parse(stdout).key).toEqual(['no_old']);
+  });
+
+  it('needs an option of its own beside other columns', async () => {
+    expect((await compare(files, ['--key', 'No., old,net'])).said).toContain('an option of its own');
+    const { said } = await compare(files, ['--key', 'No., old', '--key', 'net']);
+    expect(said).toContain('Keys');
+  });
+});
+
+describe('a row with a stray comma', () => {
+  it.each(['Elm', ''])('is to be quoted, and is not blamed on the key, if it ends in %j', async (city) => {
+    const table = (address: string) => `id,address,city\n1,${address},${city}\n2,Yard 9,Oak\n`;
+    const quoted = table('"7, Quay Street"');
+    const { said } = await compare({ 'a.csv': table('7, Quay Street'), 'b.csv': quoted });
+    expect(said).toContain('enclose it as in "a,b"');
+    expect(said).not.toContain('--key');
+    expect((await compare({ 'a.csv': quoted, 'b.csv': quoted })).code).toBe(0);
+  });
+});
+
+it('a file name of over 64 bytes is to be changed together with that of its dialect', async () => {
+  const filesNamed = (name: string) => ({
+    [`${name}.csv`]: 'Report\nid\n1\n',
+    [`${name}.dialect.json`]: { skipLines: 1 },
+    'b.csv': 'id\n1\n',
+  });
+  expect((await compare(filesNamed('a'.repeat(65)))).said).toMatch(/rename the file, and a+\.dialect\.json/);
+  expect((await compare(filesNamed('a'.repeat(64)))).code).toBe(0);
 });

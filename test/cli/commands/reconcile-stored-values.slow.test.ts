@@ -164,3 +164,34 @@ it.runIf(process.platform === 'linux')(
     ]);
   },
 );
+
+describe('a stored decimal with a final zero', () => {
+  async function database(name: string, type: string, second: string): Promise<Buffer> {
+    const path = scratch.at(`${name}.parquet`);
+    const rows = `(VALUES (1, '10.50'), (2, '${second}')) t(id, amount)`;
+    const copy = `COPY (SELECT id, amount::${type} AS amount FROM ${rows}) TO '${path}'`;
+    await inDuckdb(':memory:', (connection) => connection.run(copy));
+    return readFileSync(path);
+  }
+
+  it('gets no notice if all files store numbers, and is not blamed for a break', async () => {
+    const { said, breaks } = await compare({
+      'a.parquet': await database('a', 'DECIMAL(12, 2)', '7.25'),
+      'b.parquet': await database('b', 'DECIMAL(12, 3)', '725.25'),
+    });
+    expect(breaks()).toEqual(['2 amount']);
+    expect(said).not.toMatch(/read correctly|stored number/);
+  });
+
+  it('keeps its notice if one file has texts, and is not blamed for a break in a string field', async () => {
+    const files = {
+      'a.parquet': await database('a', 'DECIMAL(12, 2)', '7.25'),
+      'b.parquet': await database('b', 'DECIMAL(12, 2)', '7.25'),
+      'c.parquet': await database('c', 'VARCHAR', '725.25'),
+      'schema.json': { ...schemaWith({}), fields: { id: { type: 'string' }, amount: { type: 'string' } } },
+    };
+    const { said } = await compare(files, WITH_SCHEMA);
+    expect(said).toContain('stored number 10.50');
+    expect(said).not.toContain('read correctly');
+  });
+});

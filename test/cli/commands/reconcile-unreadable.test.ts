@@ -47,7 +47,7 @@ describe('an input that cannot be read ends with 2, one line, and no output', ()
   it('a long row, with its line', async () => {
     put('bank-2.csv', table({ 3: ['4', 'Owner 4', '1.00', 'more'] }));
     expect(await refused()).toBe(
-      'bank-2.csv:5: the row has 4 cells, the header has 3; --skip-bad-rows leaves such rows out, as if the bank did not know them',
+      'bank-2.csv:5: the row has 4 cells, the header has 3; if a cell contains ",", enclose it as in "a,b"; --skip-bad-rows leaves such rows out, as if the bank did not know them',
     );
   });
   it('a value of the wrong type, with its line and column', async () => {
