@@ -87,10 +87,31 @@ describe('Dataset.fromObjects', () => {
   it('skips only the properties that it is told to ignore', () => {
     expect(read({ id: 1, note: 1 }, { ignore: ['note'] })).toEqual(EMPTY);
     expect(read({ ...EMPTY, note: 1, other: 2 }, { ignore: true })).toEqual(EMPTY);
-    expect(() => read({ id: 1, other: 2 }, { ignore: true })).toThrow('is missing: give null');
     expect(() => read({ id: 1, note: 1, onwer: 'Ada' }, { ignore: ['note'] })).toThrow(
       'did you mean "owner"?',
     );
+  });
+
+  it('refuses a row that lacks an optional field if it skips all unknown properties', async () => {
+    const { balance: _, ...withoutBalance } = EMPTY;
+    const misspelt = { ...withoutBalance, balance_eur: '9000.00' };
+    const refusal = { code: 'DATASET_ROW_INVALID', detail: expect.objectContaining({ row: 1 }) };
+    const rows = [{ ...EMPTY, id: 0 }, misspelt];
+    expect(() => Dataset.fromObjects(untyped, rows, { ignore: true })).toThrow(
+      expect.objectContaining(refusal),
+    );
+    await expect(Dataset.fromAsync(untyped, rows, { ignore: true })).rejects.toMatchObject(refusal);
+
+    expect(() => read(misspelt, { ignore: true })).toThrow(
+      /"balance" is missing.* If "balance_eur" is that field/,
+    );
+    expect(() => read({ ...withoutBalance, saldo_x: '1' }, { ignore: true })).toThrow('under another name');
+    expect(read(misspelt, { ignore: ['balance_eur'] })).toEqual(EMPTY);
+  });
+
+  it('does not advise null for a missing field that is required', () => {
+    const { id: _, ...withoutId } = EMPTY;
+    expect(() => read(withoutId, { ignore: true })).toThrow(/"id" is missing.*rename it$/);
   });
 
   it('reads the getters of a class, which are inherited', () => {
