@@ -1,4 +1,4 @@
-import { appendFileSync, truncateSync } from 'node:fs';
+import { appendFileSync, rmSync, truncateSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { readNode } from '../../../src/node/jobs/read-node.js';
 import { BankStore } from '../../../src/node/storage/store.js';
@@ -39,3 +39,44 @@ it.each([
     expect(await world.command(VERIFY)).toContain('The store is intact');
   },
 );
+
+it('log verify tells a wrong folder from a store that has lost files', { timeout: 120_000 }, async () => {
+  const world = await OperatedWorld.create('a');
+  await world.runOnce(['a'], 0);
+  for (const folder of ['./a', './a/state', './a/state/from-7', './a/state/from-0/log']) {
+    const refusal = await world.command(VERIFY.replace('./a/state/from-0', folder), 2);
+    expect(refusal).toContain('is not a store');
+    expect(refusal).not.toContain('--log');
+  }
+
+  for (const file of ['history', 'log']) {
+    rmSync(world.at(`a/state/from-0/${file}`));
+    expect(await world.command(VERIFY, 1)).toMatch(new RegExp(`${file} is missing .*--log lost`));
+  }
+});
+
+it('log verify says that a store is retired, and leads to the one in use', { timeout: 120_000 }, async () => {
+  const world = await OperatedWorld.create('a');
+  await world.runOnce(['a'], 0);
+  const { ended } = await world.propose(['a'], 'change --delta 400');
+  await world.runOnce(['a'], 1);
+  await ended;
+  await world.runOnce(['a'], 2);
+
+  const retired = await world.command(VERIFY);
+  expect(retired).toContain('is retired');
+  expect(retired).not.toContain('intact');
+  const { replacedBy } = JSON.parse(await world.command(`${VERIFY} --json`));
+  expect(retired).toContain(replacedBy);
+
+  const verifyLatest = (manifest: string) => `log verify ${replacedBy} --manifest ./a/${manifest} --bank a`;
+  expect(await world.command(verifyLatest('manifest.json'), 2)).toContain('successors/after-P.manifest.json');
+  expect(await world.command(verifyLatest('successors/after-0.manifest.json'))).toContain(
+    'The store is intact',
+  );
+
+  truncateSync(world.at('a/state/from-0/log'));
+  const damaged = await world.command(VERIFY, 1);
+  expect(damaged).toContain('retired, and damaged');
+  expect(damaged).not.toContain('--log lost');
+});
