@@ -56,12 +56,21 @@ for (const path of process.argv.splice(2)) {
 }
 `;
 
-/** Runs examples in one process, which loads the package only once, and returns the output of each. */
-async function outputsOf(paths: readonly string[]): Promise<string[]> {
+/**
+ * Runs examples in one process, which loads the package only once, and returns the output of each.
+ * @param stopAfterLines the number of printed lines after which the process gets `SIGTERM`
+ */
+async function outputsOf(paths: readonly string[], stopAfterLines = Infinity): Promise<string[]> {
   const args = [...childV8Flags(), project.write('runner.mjs', RUNNER), ...paths];
   const env = { ...process.env, FORCE_COLOR: '0' };
   // The limit kills an example that hangs, before the test's own limit abandons it.
-  const { stdout } = await run(process.execPath, args, { env, timeout: TIMEOUT_MS - 20_000 });
+  const running = run(process.execPath, args, { env, timeout: TIMEOUT_MS - 20_000, killSignal: 'SIGKILL' });
+  let lines = 0;
+  running.child.stdout!.on('data', (text: string) => {
+    lines += text.split('\n').length - 1;
+    if (lines >= stopAfterLines && !running.child.killed) running.child.kill('SIGTERM');
+  });
+  const { stdout } = await running;
   return stdout.split('\0');
 }
 
@@ -109,7 +118,8 @@ describe('the examples in docstrings', () => {
       const paths = examples.map(write);
       const surroundings = await fixture.start(dirname(paths[0]!));
       try {
-        const outputs = await outputsOf(paths);
+        const promised = examples.flatMap(({ code }) => promisedOutput(code));
+        const outputs = await outputsOf(paths, fixture.isService ? promised.length : undefined);
         for (const [i, example] of examples.entries()) expectPromisedOutput(example, outputs[i]);
       } finally {
         await surroundings.stop?.();
