@@ -28,6 +28,7 @@ import { ledgerCampaign } from './ledger/run.js';
 import { loadCryptography, speedUpKeyGeneration } from './nodes/cryptography.js';
 import { drawFullScenario, MIN_GUARDED_COVERAGE, MIN_NODE_COVERAGE, runNodes } from './nodes/run.js';
 import { type NodeScenario, smallerNodeScenarios, withCalmStart } from './nodes/scenario.js';
+import { withWeek } from './nodes/week-scenario.js';
 import { ENGINES } from './replication/engines.js';
 import { runReconfiguration } from './replication/reconfiguration/run.js';
 import { type ReconfiguringScenario, withManifests } from './replication/reconfiguration/scenario.js';
@@ -133,7 +134,9 @@ async function nodes(banks?: number, isGuarded = false): Promise<Campaign<NodeSc
   const cryptography = await loadCryptography();
   return {
     draw: (seed) =>
-      withCalmStart(drawFullScenario(seed, banks ?? largeSize(seed) ?? drawSize(seed, 0.4), isGuarded)),
+      withWeek(
+        withCalmStart(drawFullScenario(seed, banks ?? largeSize(seed) ?? drawSize(seed, 0.4), isGuarded)),
+      ),
     run: (scenario) => runNodes(scenario, cryptography),
     smaller: smallerNodeScenarios,
     maxShrinkRuns: 15,

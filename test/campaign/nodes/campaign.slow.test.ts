@@ -6,6 +6,8 @@ import { withFunction } from './reconcile-function.js';
 import { attack, REGRESSIONS } from './regressions.js';
 import { drawFullScenario, runNodes } from './run.js';
 import { drawNodeScenario, type NodeScenario } from './scenario.js';
+import { runWeek } from './week.js';
+import { drawWeek } from './week-scenario.js';
 
 it.each(Object.keys(REGRESSIONS))('%s', async (title) => {
   await attack(title);
@@ -49,6 +51,14 @@ it('nodes hold the output of a reconcile function that throws at one bank', asyn
   const { violations, coverage } = await runNodes(scenario, await loadCryptography());
   expect(violations).toEqual([]);
   expect(coverage).toMatchObject({ 'a reconcile function': true, 'a failed call': true });
+});
+
+it.each([
+  [6, 'a return after a restore'],
+  [7, 'a return beside a false epoch'],
+])('the week of seed %i violates nothing, and has %s', async (seed, situation) => {
+  const { violations, coverage } = await runWeek(drawWeek(seed, 'shared'), await loadCryptography());
+  expect([violations, coverage[situation]]).toEqual([[], true]);
 });
 
 const ON_SLOW_LINKS: NodeScenario = {

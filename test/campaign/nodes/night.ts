@@ -13,7 +13,7 @@ import type { Table } from './tables.js';
 
 const HOUR_MS = 3_600_000;
 /** The key of the row whose value changes overnight. */
-const DAY_KEY = -2;
+export const DAY_KEY = -2;
 
 /** An interruption of an epoch, which ends after all clocks have moved on. */
 export interface Night {
@@ -37,7 +37,7 @@ export function withNight(scenario: NodeScenario): NodeScenario {
 }
 
 /** Returns the value of the day's row that a bank has contributed, null if it lacked the row, or undefined if the result does not say. */
-async function contributedDay(result: EpochResult, bank: string): Promise<number | null | undefined> {
+export async function contributedDay(result: EpochResult, bank: string): Promise<number | null | undefined> {
   if (result.state !== 'complete' || result.notCompared.some((each) => each.bank === bank)) return undefined;
   const mayBeAboutDay = result.breaks.filter(({ key }) => key === null || Number(key.k) === DAY_KEY);
   for (const { key, field, sides } of mayBeAboutDay) {

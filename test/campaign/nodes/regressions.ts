@@ -6,6 +6,8 @@ import { interruptRecovery } from './interrupted-recovery.js';
 import type { Night } from './night.js';
 import { runNodes } from './run.js';
 import { drawNodeScenario, type NodeScenario } from './scenario.js';
+import { runWeek } from './week.js';
+import type { Incident, Role } from './week-scenario.js';
 
 const cryptography = once(loadCryptography);
 
@@ -29,6 +31,10 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
     runSeed(730091),
   'a request passes over an epoch that a blackout interrupted last night': () => runNight('blackout'),
   'a request passes over an epoch that a network cut interrupted last night': () => runNight('cut'),
+  'a job that starts before the services returns after a missed night': () =>
+    runAmongServices('job', ['none', 'missed', 'early', 'early']),
+  'a restored program that starts before the services does not get an old result': () =>
+    runAmongServices('program', ['none', 'none', 'snapshot']),
 };
 
 /**
@@ -52,6 +58,24 @@ const runNight = (type: Night['type']): Promise<void> =>
     faults: [],
     night: { type, share: 0.5, hours: 24 },
   });
+
+/** Runs some nights of a bank that starts before the schedule of three services. */
+async function runAmongServices(
+  role: Role,
+  nights: Exclude<Incident, { afterMs: number }>['type'][],
+): Promise<void> {
+  const service = { role: 'service', startMs: 0 } as const;
+  const week = {
+    seed: 1,
+    profile: 'shared',
+    banks: { a: service, b: service, c: service, d: { role, startMs: -30_000 } },
+    hasCommonSchedule: false,
+    victim: 'd',
+    nights: nights.map((type) => ({ type })),
+  } as const;
+  const { violations } = await runWeek(week, await cryptography());
+  if (violations.length > 0) throw new Error(violations[0]);
+}
 
 async function runScenario(scenario: NodeScenario): Promise<void> {
   const { violations } = await runNodes(scenario, await cryptography());

@@ -6,6 +6,7 @@ import type { ManifestChange } from '../../../src/testing/types.js';
 import { Random } from '../../../src/virtual/random.js';
 import type { DeadEnd } from './dead-end.js';
 import type { Night } from './night.js';
+import { smallerWeeks, type Week } from './week-scenario.js';
 
 export const DELTA = 200;
 /** The time between two epochs. */
@@ -82,6 +83,8 @@ export interface NodeScenario {
   readonly deadEnd?: DeadEnd | undefined;
   /** A night that follows all other faults and checks. It needs the source `function`. */
   readonly night?: Night | undefined;
+  /** A week of nightly programs, which another consortium with the same profile goes through afterwards. */
+  readonly week?: Week | undefined;
   /** Whether the banks have the linear start although they are few. */
   readonly hasLinearStart?: boolean | undefined;
 }
@@ -239,7 +242,11 @@ export function withCalmStart(scenario: NodeScenario): NodeScenario {
 
 /** Yields the scenario with one fault or feature less. */
 export function* smallerNodeScenarios(scenario: NodeScenario): Iterable<NodeScenario> {
-  const { faults, changes, skewsMs, deadEnd } = scenario;
+  const { faults, changes, skewsMs, deadEnd, week } = scenario;
+  if (week) {
+    yield { ...scenario, week: undefined };
+    for (const smaller of smallerWeeks(week)) yield { ...scenario, week: smaller };
+  }
   if (deadEnd) {
     yield { ...scenario, deadEnd: undefined };
     const calm = {

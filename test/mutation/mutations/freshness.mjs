@@ -96,4 +96,14 @@ export const freshness = [
     attack: 'a request passes over an epoch that a blackout',
     alarm: /^freshness: a request/,
   },
+  {
+    name: 'once-counts-a-missed-epoch',
+    fault: "gives a nightly program an earlier night's epoch, which it began only to get the rows",
+    file: 'node/reconciliation/session.ts',
+    find: '!begun || (begun.wasLate && this.#reads.stored !== undefined)',
+    replace: '!begun',
+    campaign: 'nodes',
+    attack: 'a restored program that starts before the services',
+    alarm: /^freshness: on night 2, the program of d gets its records of night 1/,
+  },
 ];

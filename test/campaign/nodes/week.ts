@@ -1,0 +1,332 @@
+/**
+ * Runs a week of nightly programs, jobs and services on simulated computers, and judges what each of them got. Every
+ * bank's table has one row with the number of the night, so a result shows when its records were read. The days are
+ * skipped by moving all wall clocks. Set `TRACE=1` to print the logs.
+ */
+
+import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { decodeFrame, encodeFrame } from '../../../src/host/transport/channels.js';
+import type { RunningBank } from '../../../src/node/bank/running-bank.js';
+import type { EpochResult } from '../../../src/node/bank/types.js';
+import type { LogFields } from '../../../src/node/service/logger.js';
+import { sealedEpochs } from '../../../src/node/storage/result-folders.js';
+import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
+import { rmSync } from '../../../src/system/files.js';
+import { Cluster, type SimulatedNode } from '../../../src/testing/cluster.js';
+import type { DiskDirectory } from '../../../src/testing/disk.js';
+import { Random } from '../../../src/virtual/random.js';
+import { type Verdict, violationOf } from '../campaign.js';
+import type { Cryptography } from './cryptography.js';
+import { contributedDay, DAY_KEY } from './night.js';
+import { DELTA } from './scenario.js';
+import { csvOf, SCHEMA } from './tables.js';
+import { type Incident, SPREAD_MS, type Week } from './week-scenario.js';
+
+/** The situations of a week, with the share of all seeds that each must reach. Every fourth seed has a week. */
+export const MIN_WEEK_COVERAGE = {
+  'a week of nights': 0.2,
+  'a nightly bank among services': 0.04,
+  'a return after a missed night': 0.03,
+  'a return after an interrupted night': 0.02,
+  'a return after a late start': 0.01,
+  'a return with an early start': 0.03,
+  'a return after a restore': 0.05,
+  'a return beside a false epoch': 0.04,
+};
+
+/** The wait for absent banks. Like the default, it outlasts the spread of the starts and a returning bank's wait for rows. */
+const GATHER_MS = 2 * SPREAD_MS + 70 * DELTA;
+/** The distance of an early or a late start from the scheduled time. */
+const OFF_TIME_MS = GATHER_MS + 2 * SPREAD_MS;
+/** The time after its start within which a program or a job must end. */
+const LIMIT_MS = 600_000;
+/** The number of epochs from which a restored bank abstains. */
+const ABSTENTIONS = 3;
+const POLL_MS = 1000;
+
+/** A result's epoch, and the night whose records it has from the bank that got it. That is undefined if it says nothing about them. */
+interface DatedResult {
+  readonly epoch: number;
+  readonly night: number | null | undefined;
+}
+
+async function dateResult(result: EpochResult, bank: string): Promise<DatedResult> {
+  return { epoch: result.epoch, night: await contributedDay(result, bank) };
+}
+
+/** The results that a bank's own program has got in one night. */
+interface Report {
+  /** The result that a program was returned, the last one that a job has left, or those that a service was yielded. */
+  readonly results: readonly DatedResult[];
+  /** Whether a job has exited with 0. */
+  readonly isDone?: boolean;
+}
+
+class WeekSimulation {
+  readonly violations: string[] = [];
+  readonly cluster: Cluster;
+  /** The incidents after which the victim has been an input again. */
+  readonly #returns = new Set<Incident['type']>();
+  /** The victim's incidents since it was last an input. */
+  #pending: Incident['type'][] = [];
+  /** The banks that were on time and undisturbed last night, but no input. */
+  readonly #leftOut = new Set<string>();
+  #night = 0;
+  #restoredAt = Number.NEGATIVE_INFINITY;
+  /** The last epoch that any bank has sealed. */
+  #lastSealed = -1;
+  #sealedBeforeTonight = -1;
+  /** The power failure that waits for the victim to begin an epoch. */
+  #interruption: Extract<Incident, { afterMs: number }> | null = null;
+  #backup: DiskDirectory | undefined;
+
+  constructor(
+    private readonly week: Week,
+    cryptography: Cryptography,
+  ) {
+    const { seed, banks, profile, hasCommonSchedule } = week;
+    this.cluster = new Cluster({
+      ...cryptography(),
+      banks: Object.keys(banks),
+      random: new Random(seed).fork('week'),
+      startTime: Date.UTC(2030, 0, 1, 12),
+      terms: {
+        schema: SCHEMA,
+        profile,
+        oprf: profile === 'private' ? {} : undefined,
+        parameters: { delta: DELTA, statistics: 'none' },
+      },
+      configOf: (bank) => ({
+        stopMs: 5000,
+        epochs: {
+          gatherMs: GATHER_MS,
+          ...((hasCommonSchedule || banks[bank]!.role === 'service') && { cron: '0 22 * * *' }),
+        },
+        ...(banks[bank]!.role === 'job' && { data: { source: 'export.csv' } }),
+      }),
+      records: () => this.#table,
+      onLog: (bank, _, event, fields) => this.#onLog(bank, event, fields),
+    });
+  }
+
+  get coverage(): Record<keyof typeof MIN_WEEK_COVERAGE, boolean> {
+    const { banks, victim, falseEpoch } = this.week;
+    const returns = this.#returns;
+    const hasService = Object.values(banks).some(({ role }) => role === 'service');
+    return {
+      'a week of nights': true,
+      'a nightly bank among services': hasService && banks[victim]!.role !== 'service',
+      'a return after a missed night': returns.has('missed'),
+      'a return after an interrupted night': returns.has('crash') || returns.has('blackout'),
+      'a return after a late start': returns.has('late'),
+      'a return with an early start': returns.has('early'),
+      'a return after a restore': returns.has('snapshot') || returns.has('archive'),
+      'a return beside a false epoch': falseEpoch !== undefined && returns.size > 0,
+    };
+  }
+
+  async run(): Promise<void> {
+    const { nights, falseEpoch } = this.week;
+    if (falseEpoch) this.#falsifyEpoch(this.#node(falseEpoch.bank), falseEpoch.by);
+    for (const incident of nights) {
+      await this.#passNight(incident);
+      if (this.violations.length > 0) return;
+      this.#backup ??= this.#node(this.week.victim).backUp();
+      this.#night++;
+    }
+  }
+
+  get #table() {
+    return [{ k: DAY_KEY, v: this.#night }];
+  }
+
+  #node(bank: string): SimulatedNode {
+    return this.cluster.nodes.get(bank)!;
+  }
+
+  #violate(guarantee: string, bank: string, what: string): void {
+    const { role } = this.week.banks[bank]!;
+    this.violations.push(`${guarantee}: on night ${this.#night}, the ${role} of ${bank} ${what}`);
+  }
+
+  #falsifyEpoch(node: SimulatedNode, by: number): void {
+    const victim = this.cluster.generations[0]!.manifest.indexOf(this.week.victim);
+    node.wrapLinks = (links) => {
+      const send = links.send.bind(links);
+      links.send = (to, frame) => {
+        const { channel, message } = decodeFrame(frame);
+        const status = to === victim && channel === 'start-barrier' ? decodeBarrierStatus(message) : null;
+        if (!status) return send(to, frame);
+        const falsified = { ...status, epoch: Math.max(0, status.epoch + by) };
+        return send(to, encodeFrame('start-barrier', encodeBarrierStatus(falsified, status.sentAt)));
+      };
+      return links;
+    };
+  }
+
+  #onLog(bank: string, event: string, fields: LogFields): void {
+    const { scheduler, nodes } = this.cluster;
+    if (process.env.TRACE) console.log(this.#night, scheduler.now, bank, event, JSON.stringify(fields));
+    if (event === 'failed' || event === 'evidence') this.#violate('failure', bank, `logs "${event}"`);
+    if (event === 'epoch sealed') this.#lastSealed = Math.max(this.#lastSealed, fields.epoch as number);
+
+    const interruption = this.#interruption;
+    if (!interruption || event !== 'epoch begun' || bank !== this.week.victim) return;
+    this.#interruption = null;
+    const struck = interruption.type === 'blackout' ? [...nodes.values()] : [this.#node(bank)];
+    scheduler.after(interruption.afterMs, () => {
+      for (const { computer } of struck) computer.crash('power');
+    });
+  }
+
+  async #passNight(incident: Incident): Promise<void> {
+    const { scheduler, nodes } = this.cluster;
+    const { victim, falseEpoch } = this.week;
+    const evening = Date.UTC(2030, 0, 1 + this.#night, 22) - OFF_TIME_MS;
+    for (const node of nodes.values()) {
+      node.computer.clockOffset = evening - scheduler.now;
+      node.write('export.csv', csvOf(this.#table));
+    }
+    this.#prepare(incident);
+
+    this.#sealedBeforeTonight = this.#lastSealed;
+    const banks = [...nodes.keys()];
+    const reports = await Promise.all(
+      banks.map((bank) => this.#runBank(bank, bank === victim ? incident : { type: 'none' })),
+    );
+    for (const [i, bank] of banks.entries()) {
+      if (bank === falseEpoch?.bank) continue;
+      this.#judgeFreshness(bank, reports[i]!);
+      this.#judgeReturn(bank, reports[i]!, incident);
+    }
+    // A power failure may still be due.
+    await scheduler.advance(POLL_MS);
+  }
+
+  #prepare(incident: Incident): void {
+    const node = this.#node(this.week.victim);
+    const { type } = incident;
+    this.#interruption = 'afterMs' in incident ? incident : null;
+    if (type === 'missed' || type === 'late') node.computer.crash('kill');
+    if (type !== 'snapshot' && type !== 'archive') return;
+    node.replaceDisk(this.#backup);
+    if (type === 'archive') node.computer.operate(() => rmSync(node.path('state'), { recursive: true }));
+    this.#restoredAt = this.#night;
+  }
+
+  /** Runs one bank through a night. */
+  async #runBank(bank: string, { type }: Incident): Promise<Report> {
+    if (type === 'missed') return { results: [] };
+    const { role, startMs } = this.week.banks[bank]!;
+    const offTimeMs = type === 'early' ? -OFF_TIME_MS : OFF_TIME_MS;
+    const delayMs = OFF_TIME_MS + (type === 'early' || type === 'late' ? offTimeMs : startMs);
+    const node = this.#node(bank);
+    try {
+      return await (role === 'service' ? this.#serve(node, delayMs) : this.#runOnce(node, delayMs));
+    } catch (error) {
+      // A crash ends a call with `BANK_CLOSED`. Whether a halt was justified shows in the count of nights without the bank.
+      if (isConcordatError(error, 'BANK_CLOSED') || isConcordatError(error, 'EPOCH_HALTED')) {
+        return { results: [] };
+      }
+      throw error;
+    }
+  }
+
+  async #runOnce(node: SimulatedNode, delayMs: number): Promise<Report> {
+    const { scheduler } = this.cluster;
+    await scheduler.advance(delayMs);
+    const bank = (await node.start({ once: true })) as RunningBank;
+    const cancel = scheduler.after(LIMIT_MS, () => {
+      this.#violate('termination', node.name, 'does not end');
+      node.computer.crash('kill');
+    });
+    try {
+      if (this.week.banks[node.name]!.role === 'program')
+        return { results: [await dateResult(await bank.onlyResult(), node.name)] };
+      await bank.closed;
+      const isDone = await bank.outcome;
+      return { results: [await dateResult(await bank.result(), node.name)], isDone };
+    } finally {
+      cancel();
+    }
+  }
+
+  /** Starts a service if it is down, and reads its new results until one has tonight's records or the night is over. */
+  async #serve(node: SimulatedNode, delayMs: number): Promise<Report> {
+    const { scheduler } = this.cluster;
+    const epochs = () => node.computer.operate(() => sealedEpochs(node.path('results')));
+    const seen = new Set(epochs());
+    const scheduledAt = scheduler.now + OFF_TIME_MS;
+    await scheduler.advance(delayMs);
+    if (!node.isRunning) await node.start();
+
+    const results: DatedResult[] = [];
+    // The epoch that early programs request does not spare the services their scheduled one.
+    while (scheduler.now < scheduledAt + (this.#hasTonight(results) ? 2 * SPREAD_MS : 2 * OFF_TIME_MS)) {
+      await scheduler.advance(POLL_MS);
+      if (!node.isRunning) break;
+      for (const epoch of epochs().filter((each) => !seen.has(each))) {
+        seen.add(epoch);
+        results.push(await dateResult(await node.handle!.result(epoch), node.name));
+      }
+    }
+    return { results };
+  }
+
+  #hasTonight(results: readonly DatedResult[]): boolean {
+    return results.some(({ night }) => night === this.#night);
+  }
+
+  /** Checks that no program or job takes an earlier night's result for tonight's. */
+  #judgeFreshness(bank: string, { results, isDone }: Report): void {
+    const { role } = this.week.banks[bank]!;
+    const [result] = results;
+    if (role === 'service' || !result) return;
+    const { epoch, night } = result;
+    const isInput = night === this.#night;
+    if (role === 'job') {
+      if (isDone !== isInput)
+        this.#violate('freshness', bank, `exits with ${isDone ? 0 : 1} after epoch ${epoch}`);
+    } else if (night !== undefined && !isInput) {
+      this.#violate('freshness', bank, `gets its records of night ${night}`);
+    } else if (epoch <= this.#sealedBeforeTonight) {
+      this.#violate('freshness', bank, `gets epoch ${epoch}, which was sealed on an earlier night`);
+    }
+  }
+
+  /** Checks that a bank that is on time is an input by its second night, and that a restored one keeps up until then. */
+  #judgeReturn(bank: string, { results }: Report, { type }: Incident): void {
+    const isInput = this.#hasTonight(results);
+    const { victim } = this.week;
+    const { size, quorum } = this.cluster.generations[0]!.manifest;
+    if (bank === victim) this.#noteReturn(type, isInput);
+
+    const isVictimAway = type === 'missed' || type === 'late' || type === 'crash';
+    const isExcused = type === 'blackout' || (isVictimAway && (bank === victim || size === quorum));
+    const abstains = bank === victim && this.#night < this.#restoredAt + ABSTENTIONS;
+    if (abstains && !results.some(({ epoch }) => epoch > this.#sealedBeforeTonight)) {
+      this.#violate('termination', bank, 'does not keep up while it abstains');
+    }
+    if (isInput || isExcused || abstains) this.#leftOut.delete(bank);
+    else if (this.#leftOut.has(bank)) this.#violate('termination', bank, 'is on time and left out again');
+    else this.#leftOut.add(bank);
+  }
+
+  /** Notes for the coverage after which incidents the victim has become an input again. */
+  #noteReturn(type: Incident['type'], isInput: boolean): void {
+    const isBehind = this.#pending.length > 0;
+    if (type === 'early' ? isBehind : type !== 'none') this.#pending.push(type);
+    if (!isInput) return;
+    for (const each of this.#pending) this.#returns.add(each);
+    this.#pending = [];
+  }
+}
+
+/** Runs a week in a consortium of its own. */
+export async function runWeek(week: Week, cryptography: Cryptography): Promise<Verdict> {
+  const simulation = new WeekSimulation(week, cryptography);
+  const { violations } = simulation;
+  await simulation.run().catch((error) => violations.push(violationOf(error)));
+  await simulation.cluster.close();
+  return { violations, coverage: simulation.coverage };
+}
