@@ -244,7 +244,7 @@ class WeekSimulation {
       if (this.week.banks[node.name]!.role === 'program')
         return { results: [await dateResult(await bank.onlyResult(), node.name)] };
       await bank.closed;
-      const isDone = await bank.outcome;
+      const isDone = await node.outcome;
       return { results: [await dateResult(await bank.result(), node.name)], isDone };
     } finally {
       cancel();

@@ -18,7 +18,7 @@ describe('runOnce', () => {
   it('refuses a bank without records, and a misspelt option', async () => {
     const options = await optionsOfLoneBank();
     await expect(runOnce({ ...options, records: undefined })).rejects.toMatchObject({
-      code: 'USAGE_INVALID',
+      code: 'CONFIG_INVALID',
       message: expect.stringContaining('"data"'),
     });
     await expect(runOnce(options, { singal: null } as object)).rejects.toMatchObject({

@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import type { RunningBank } from '../../../src/node/bank/running-bank.js';
 import { sealedEpochs } from '../../../src/node/storage/result-folders.js';
 import { rmSync } from '../../../src/system/files.js';
 import { TableCluster } from '../bank/table-cluster.js';
@@ -90,9 +89,9 @@ it('--until fails for an epoch that a change has put out of reach, and succeeds 
   cluster.node('d').copyReconfigurations(cluster.node('a'));
   const outcomes = [];
   for (const until of [1, 2, 0]) {
-    const bank = (await cluster.node('d').start({ until })) as RunningBank;
+    const bank = await cluster.node('d').start({ until });
     await bank.closed;
-    outcomes.push(await bank.outcome);
+    outcomes.push(await cluster.node('d').outcome);
   }
   expect([epochsAt(cluster, 'd'), outcomes]).toEqual([
     [0, 2],
