@@ -34,7 +34,7 @@ const RESTRICTED_PARAMETERS = new Map<string, readonly [RegExp, string]>([
  * Parses a PostgreSQL URL. A URL with a password is refused and not quoted in the error, because source names
  * appear in reports, logs and process lists. The raw text is searched, because a password containing `/` or
  * `#` would be parsed as another part of the URL.
- * @throws `SOURCE_INVALID`, which names all parameters that would have no effect
+ * @throws `SOURCE_INVALID`, which names all parameters to remove
  */
 export function databaseUrl(name: string): URL {
   const url = URL.canParse(name) ? new URL(name) : null;
@@ -63,7 +63,7 @@ function unknownParameterFaults({ searchParams, hash }: URL): string[] {
   if (unknown.length === 0) return [];
 
   const faults = [
-    `remove ${unknown.map((name) => JSON.stringify(name)).join(', ')}, which would have no effect`,
+    `remove ${unknown.map((name) => JSON.stringify(name)).join(', ')}, which Concordat does not apply`,
   ];
   const find = (pattern: RegExp) => unknown.find((name) => pattern.test(name));
   const schema = find(/schema|search_?path/i);
