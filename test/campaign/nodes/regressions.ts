@@ -33,8 +33,8 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
   'a request passes over an epoch that a network cut interrupted last night': () => runNight('cut'),
   'a job that starts before the services returns after a missed night': () =>
     runAmongServices('job', ['none', 'missed', 'early', 'early']),
-  'a restored program that starts before the services does not get an old result': () =>
-    runAmongServices('program', ['none', 'none', 'snapshot']),
+  'a program that starts before the services does not get the epoch that it has missed': () =>
+    runAmongServices('program', ['none', 'missed', 'early']),
 };
 
 /**

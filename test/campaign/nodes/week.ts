@@ -257,7 +257,8 @@ class WeekSimulation {
     const epochs = () => node.computer.operate(() => sealedEpochs(node.path('results')));
     const seen = new Set(epochs());
     const scheduledAt = scheduler.now + OFF_TIME_MS;
-    await scheduler.advance(delayMs);
+    // A node's schedule begins at its first start, which must therefore precede the first scheduled time.
+    await scheduler.advance(this.#night === 0 ? 0 : delayMs);
     if (!node.isRunning) await node.start();
 
     const results: DatedResult[] = [];

@@ -103,7 +103,7 @@ export const freshness = [
     find: '!begun || (begun.wasLate && this.#reads.stored !== undefined)',
     replace: '!begun',
     campaign: 'nodes',
-    attack: 'a restored program that starts before the services',
-    alarm: /^freshness: on night 2, the program of d gets its records of night 1/,
+    attack: 'a program that starts before the services',
+    alarm: /^freshness: on night 2, the program of d gets epoch 1, which was sealed/,
   },
 ];
