@@ -50,6 +50,18 @@ describe('a field counts as unfilled', () => {
     expect((await faultsOf('integer', columns)).unfilled).toBeNull();
   });
 
+  it('unless the other bank has some of its values in another column', async () => {
+    const optional = { type: 'integer', optional: true } as const;
+    const fields = { id: { type: 'integer' }, amount: optional, sum: optional } as const;
+    const schema = defineSchema({ name: 'x', version: 1, absence: 'vote', key: ['id'], fields });
+    const ids = ['1', '2', '3', '4', '5', '6'];
+    const datasets = [
+      { id: 'north', dataset: ids.map((id) => ({ id, amount: null, sum: `${id}00` })) },
+      { id: 'south', dataset: ids.map((id) => ({ id, amount: id === '1' ? '100' : null, sum: null })) },
+    ];
+    expect((await dryRun({ schema, datasets, seed: 1 } as never)).unfilled).toBeNull();
+  });
+
   it('unless a version that the reader cannot see may have lost a value', async () => {
     const reader = '- - - - - absent';
     const unfilledBeside = async (last: string) =>
