@@ -118,7 +118,8 @@ async function reconcileIn(folder: Folder, args: string[], settings: Settings, r
   if (missing) throw new Error(`only the report says "${missing}"`);
   const breaks = recordsOf(folder.text('out/breaks.csv')).map(({ key_text, field }) => ({
     key: key_text!,
-    field: field!,
+    // Inference gives a renamed or nameless column a field of its own, in which an error in the amounts may show.
+    field: field!.replace(/^(sum|column_\d+)$/, 'amount'),
   }));
   return { texts, breaks };
 }

@@ -94,7 +94,9 @@ export async function followAdvice(
       violations.push(`advice: ${kind} in ${key} has no break after [${followed.join(' | ')}]`);
       break;
     }
-    wasShown ||= isShown;
+    // Once a constant has replaced a bank's amounts, every row has a break in them, which says nothing about the error.
+    const isUnread = field === 'amount' && settings.dialects.size > 0;
+    wasShown ||= isShown && !isUnread;
     if (round === MAX_ROUNDS) break;
 
     const advice = [...new Set(texts)].filter((text) => COMPARES_LESS.test(text));
