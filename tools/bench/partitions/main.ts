@@ -19,6 +19,8 @@ import { PARTITIONS, PartitionedConsortium } from './partitioned-consortium.js';
 const GUIDE = 'docs/guides/partitions.md';
 /** Matches the measured text of that guide, between its two markers. */
 const GUIDE_COSTS = /(?<=bench -- partitions`\. -->\n).*?(?=<!-- End)/s;
+/** No timer expires while four partitions share few cores. A single node needs the longer Δ of `PATIENT`. */
+const PARTITION_DELTA = 60_000;
 const EPOCHS = ['first', 'second'];
 
 const command = new Command('npm run bench -- partitions')
@@ -66,7 +68,7 @@ function costRow(run: string, cost: EpochCost, longestMs: number, folder: string
 async function measurePartitions(): Promise<{ costs: string[]; notes: string[] }> {
   const table = new Accounts(rows);
   const consortium = new PartitionedConsortium(join(scratch, 'partitions'), build, table);
-  await consortium.start(temporal, { profile: 'guarded', delta: PATIENT.delta });
+  await consortium.start(temporal, { profile: 'guarded', delta: PARTITION_DELTA });
 
   const costs: string[] = [];
   const notes: string[] = [];
@@ -120,7 +122,7 @@ const section = [
   [
     `Four banks under \`guarded\` have ${grouped(rows)} rows of three fields. Each is wrong in ${WRONG_ROWS} rows, and ${grouped(CHANGES)} rows change before the second epoch.`,
     'Each partition has its own export, and they run one after the other on a Temporal server. The single nodes keep running between the epochs.',
-    `All banks share the ${cores} cores, so Δ is ${duration(PATIENT.delta)}, and wall times are longer than on separate machines.`,
+    `All banks share the ${cores} cores, so wall times are longer than on separate machines. Δ is ${duration(PARTITION_DELTA)} for partitions, and ${duration(PATIENT.delta)} for the single nodes.`,
     'One bank has two workers. In the first epoch, one of them is killed with its node while that reads, and the other takes over.',
   ].join('\n'),
   table,
