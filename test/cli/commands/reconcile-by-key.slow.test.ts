@@ -178,10 +178,10 @@ describe('reconcile --ignore', () => {
     expect((await compare(fees, ['--key=id', '--ignore=fee'])).breaks()).toEqual(['1 fee_2']);
   });
 
-  it.each(['Tue', ''])('is the advice for a column that has %j in all rows of one file', async (other) => {
+  it.each(['2030-03-05', ''])('is the advice for a column with %j in all rows of a file', async (other) => {
     const table = (day: string) =>
       `id,v,Loaded At\n${[...'ABCDEFGHIJ'].map((id) => `${id},x,${day}\n`).join('')}`;
-    const daily = { 'a.csv': table('Mon'), 'b.csv': table(other) };
+    const daily = { 'a.csv': table('2030-03-04'), 'b.csv': table(other) };
     const advice = /--ignore \w+/.exec((await compare(daily)).said)![0].split(' ');
     expect((await compare(daily, ['--key=id', ...advice])).code).toBe(0);
   });
