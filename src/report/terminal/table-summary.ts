@@ -46,6 +46,7 @@ export function tableSummaryLines(
   const findings: Findings = {
     differences: table.differences,
     reportOf: table.bank,
+    isPartitioned: true,
     breaksLocation: 'breaks.csv',
   };
   const settings = [

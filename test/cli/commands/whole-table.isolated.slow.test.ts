@@ -238,6 +238,7 @@ describe('two banks with an export for each partition', { timeout: 300_000 }, ()
 
   it('the command that the summary names writes a table that verifies only unchanged, and with all trees', async () => {
     const next = factOf((await consortium.run(`${RUN} 0`)).stdout, 'Next')!;
+    expect(next).toContain('run the next epoch');
     expect(await consortium.run(/`npx concordat (.*?)`/.exec(next)![1]!.replaceAll("'", ''))).toMatchObject({
       code: 0,
     });
