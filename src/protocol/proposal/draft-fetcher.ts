@@ -6,6 +6,7 @@ import type { SliceStore } from '../dispersal/slice-store.js';
 import { agreedValue, draftDigest } from '../draft/draft.js';
 import type { Seal } from '../seal/seal.js';
 import type { MessageOf, SignedDispersal } from '../wire/messages.js';
+import type { RefusalCode } from '../wire/refusal-code.js';
 import { wantStatement } from '../wire/statements.js';
 import type { DraftStore } from './draft-store.js';
 
@@ -119,7 +120,7 @@ export class DraftFetcher {
    * Answers a request for a draft or, if it names no value, for the seal. Answers are rate-limited, because they can be megabytes
    * long. Returns the reason for refusing the request, or null.
    */
-  onWant(from: number, message: MessageOf<'want'>): string | null {
+  onWant(from: number, message: MessageOf<'want'>): RefusalCode | null {
     const { value } = message;
     const { drafts, slices, finalizer } = this.host;
     const contents = value && drafts.get(value);
@@ -141,7 +142,7 @@ export class DraftFetcher {
   }
 
   /** Handles the answer to a fetch. Returns the reason for refusing it, or null. */
-  onDraftCopy({ contents, dispersals }: MessageOf<'draft-copy'>): string | null {
+  onDraftCopy({ contents, dispersals }: MessageOf<'draft-copy'>): RefusalCode | null {
     const { drafts, finalizer, onDraft } = this.host;
     const value = agreedValue(draftDigest(contents.draft.header), contents.agreed);
     if (!this.isFetching(value)) return null;

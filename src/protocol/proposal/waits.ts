@@ -11,6 +11,7 @@ import { acknowledgementStatement } from '../draft/attestations.js';
 import type { DecodedDraft } from '../draft/decoded-draft.js';
 import { areHoldings, type DraftHeader, draftDigest } from '../draft/draft.js';
 import type { AcknowledgementMessage, ForwardedDraft } from '../wire/messages.js';
+import type { RefusalCode } from '../wire/refusal-code.js';
 
 /** The prefix of the timers that mark the proof deadlines of a draft. */
 export const PROOF_TIMER = 'proofs/';
@@ -293,7 +294,7 @@ export class AcknowledgementTracker {
   }
 
   /** Verifies and stores an acknowledgement, from its sender or relayed. Returns a refusal code, or null. */
-  add(acknowledgement: AcknowledgementMessage): string | null {
+  add(acknowledgement: AcknowledgementMessage): RefusalCode | null {
     const { manifest, chain } = this.context;
     const { bank, slot, draft } = acknowledgement;
     const known = this.#waits.get(toHex(draft));
@@ -333,7 +334,7 @@ export class AcknowledgementTracker {
     return !wait || banks.every((bank) => wait.received.has(bank) || wait.late.has(bank));
   }
 
-  #take(acknowledgement: AcknowledgementMessage): string | null {
+  #take(acknowledgement: AcknowledgementMessage): RefusalCode | null {
     const wait = this.#waits.get(toHex(acknowledgement.draft));
     const { header } = wait ?? {};
     const fitting =

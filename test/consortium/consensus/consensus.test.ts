@@ -143,7 +143,7 @@ describe('a prepare certificate', () => {
   it('locks the bank for its view, and is answered with a commit vote', () => {
     const bank = new Driver().start();
     expect(bank.consensus.lock).toBeNull();
-    expect(bank.consensus.onCertificate(prepared(at(0)))).toBe(true);
+    expect(bank.consensus.onCertificate(prepared(at(0)))).toBeNull();
     expect([bank.consensus.lock, ...bank.prepared]).toEqual([prepared(at(0)), prepared(at(0))]);
     expect(bank.votes).toEqual([{ to: 0, vote: voteOf(3, at(0), COMMIT), attachment: null }]);
     bank.consensus.onJustification(ended(0));
@@ -152,8 +152,8 @@ describe('a prepare certificate', () => {
 
   it('is refused if it is forged, and ignored if it is of another epoch', () => {
     const bank = new Driver().start();
-    expect(bank.consensus.onCertificate(forged(prepared(at(0))))).toBe(false);
-    expect(bank.consensus.onCertificate(prepared(at(0), { epoch: EPOCH + 1 }))).toBe(true);
+    expect(bank.consensus.onCertificate(forged(prepared(at(0))))).toBe('certificate-invalid');
+    expect(bank.consensus.onCertificate(prepared(at(0), { epoch: EPOCH + 1 }))).toBeNull();
     expect([bank.prepared, bank.log]).toEqual([[], []]);
   });
 
@@ -194,7 +194,7 @@ describe('a decision', () => {
     const bank = new Driver().start(1);
     const certificate = committed(at(0));
     bank.consensus.onCertificate(certificate);
-    expect(bank.consensus.onCertificate(committed(at(1)))).toBe(true);
+    expect(bank.consensus.onCertificate(committed(at(1)))).toBeNull();
     expect([bank.consensus.decision, ...bank.decided]).toEqual([certificate, certificate]);
     expect(bank.log.at(-1)).toEqual({ type: 'committed', certificate });
     expect(bank.timers).toEqual({});
@@ -206,14 +206,14 @@ describe('a decision', () => {
     consensus.extend();
     bank.fire(RESEND_TIMER);
     expect([bank.vote(at(0)), consensus.abandon()]).toEqual([false, false]);
-    expect(consensus.onJustification(ended(0))).toBe(true);
+    expect(consensus.onJustification(ended(0))).toBeNull();
     expect(consensus.onNewView(1, { view: 1, justification: null })).toBeNull();
     expect([bank.entered, bank.timers, bank.timeouts]).toEqual([[0], {}, []]);
   });
 
   it('is the answer to a timeout', () => {
     const bank = decided();
-    expect(bank.consensus.onTimeout(2, timeoutOf(2, 0))).toBe(true);
+    expect(bank.consensus.onTimeout(2, timeoutOf(2, 0))).toBeNull();
     expect(bank.certificates).toEqual([{ to: 2, certificate: committed(at(0)) }]);
   });
 });
@@ -227,9 +227,9 @@ describe('timeouts', () => {
       bank.consensus.view,
     ]);
     expect(steps).toEqual([
-      [true, -1, 0],
-      [true, view, 0],
-      [true, view, view + 1],
+      [null, -1, 0],
+      [null, view, 0],
+      [null, view, view + 1],
     ]);
     expect(bank.timeouts).toEqual([
       { ...timeoutOf(3, view), uncountedViews: view || undefined },
@@ -239,7 +239,7 @@ describe('timeouts', () => {
 
   it('report the lock, and pass it on', () => {
     const bank = new Driver().start();
-    expect(bank.consensus.onTimeout(0, timeoutOf(0, 0, prepared(at(0))))).toBe(true);
+    expect(bank.consensus.onTimeout(0, timeoutOf(0, 0, prepared(at(0))))).toBeNull();
     bank.consensus.abandon();
     expect(bank.timeouts).toEqual([timeoutOf(3, 0, prepared(at(0)))]);
   });
@@ -247,13 +247,13 @@ describe('timeouts', () => {
   it('are refused with a valid certificate of another phase or epoch', () => {
     const bank = new Driver().start();
     for (const certificate of [committed(at(0)), prepared(at(0), { epoch: EPOCH + 1 })])
-      expect(bank.consensus.onTimeout(0, timeoutOf(0, 0, certificate))).toBe(false);
+      expect(bank.consensus.onTimeout(0, timeoutOf(0, 0, certificate))).toBe('timeout-invalid');
   });
 
   it('move a lagging bank into their view by their justification, which a bank already in that view does not check', () => {
     const { consensus } = new Driver().start();
     for (const justification of [ended(0), forged(ended(0))]) {
-      expect(consensus.onTimeout(0, { ...timeoutOf(0, 1), justification })).toBe(true);
+      expect(consensus.onTimeout(0, { ...timeoutOf(0, 1), justification })).toBeNull();
       expect([consensus.view, consensus.justification]).toEqual([1, ended(0)]);
     }
   });
@@ -263,7 +263,7 @@ describe('a timeout certificate', () => {
   it('has the bank send its own timeout for that view, and lock on the value in it', () => {
     const bank = new Driver().start();
     const justification = ended(2, prepared(at(1)));
-    expect(bank.consensus.onJustification(justification)).toBe(true);
+    expect(bank.consensus.onJustification(justification)).toBeNull();
     expect([bank.entered, bank.prepared]).toEqual([[0, 3], [prepared(at(1))]]);
     expect(bank.timeouts).toEqual([{ ...timeoutOf(3, 2, prepared(at(1))), justification }]);
   });
@@ -271,7 +271,7 @@ describe('a timeout certificate', () => {
   it('is refused if it is forged, of another epoch, or older than that of the current view', () => {
     const { consensus } = new Driver().start(2);
     for (const proof of [forged(ended(2)), ended(2, null, EPOCH + 1), ended(0)])
-      expect(consensus.onJustification(proof)).toBe(false);
+      expect(consensus.onJustification(proof)).toBe('unjustified');
     expect(consensus.justification).toEqual(ended(1));
   });
 });
