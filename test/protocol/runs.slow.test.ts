@@ -10,7 +10,7 @@ describe('runs', () => {
 
   it('have one encoding, in which run 0 takes no bytes', () => {
     const root = new Uint8Array(32);
-    const plain = { bank: 1, epoch: 2, base: root, records: 3, statistics: root };
+    const plain = { bank: 1, epoch: 2, baseRoot: root, records: 3, statistics: root };
     const bytes = encode(commitmentCodec, plain);
     expect(encode(commitmentCodec, { ...plain, run: 0 })).toEqual(bytes);
     expect(encode(commitmentCodec, { ...plain, run: 5 })).toEqual(Uint8Array.of(0x81, 0, 5, ...bytes));

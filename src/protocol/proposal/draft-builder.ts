@@ -87,9 +87,9 @@ export class DraftBuilder {
       includedByRequest: included,
       commonRoot: saltedRoot(salt, common.root),
       commonRecords: common.size,
-      table: tableDigest(salt, encodedTable),
-      commitments: commitmentsDigest(commitments, openingSum),
-      symbols: symbolsDigest(salt, symbols),
+      tableDigest: tableDigest(salt, encodedTable),
+      commitmentsDigest: commitmentsDigest(commitments, openingSum),
+      symbolsDigest: symbolsDigest(salt, symbols),
     };
 
     return {

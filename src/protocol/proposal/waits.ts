@@ -203,7 +203,7 @@ export class AcknowledgementSender {
     const acknowledgement = {
       epoch: chain.epoch,
       slot: decoded.draft.header.slot,
-      draft: decoded.digest,
+      draftDigest: decoded.digest,
       holdings: this.slices.holdings(decoded.digest),
     };
     const statement = acknowledgementStatement(acknowledgement);
@@ -296,8 +296,8 @@ export class AcknowledgementTracker {
   /** Verifies and stores an acknowledgement, from its sender or relayed. Returns a refusal code, or null. */
   add(acknowledgement: AcknowledgementMessage): RefusalCode | null {
     const { manifest, chain } = this.context;
-    const { bank, slot, draft } = acknowledgement;
-    const known = this.#waits.get(toHex(draft));
+    const { bank, slot, draftDigest: digest } = acknowledgement;
+    const known = this.#waits.get(toHex(digest));
     const early = this.#early.get(earlyKey(slot.index, bank));
     if (known?.received.has(bank) || (early && equalBytes(early.signature, acknowledgement.signature)))
       return null;
@@ -335,7 +335,7 @@ export class AcknowledgementTracker {
   }
 
   #take(acknowledgement: AcknowledgementMessage): RefusalCode | null {
-    const wait = this.#waits.get(toHex(acknowledgement.draft));
+    const wait = this.#waits.get(toHex(acknowledgement.draftDigest));
     const { header } = wait ?? {};
     const fitting =
       header?.inputs.includes(acknowledgement.bank) &&

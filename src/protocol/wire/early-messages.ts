@@ -59,7 +59,7 @@ export class EarlyMessages {
     if (index > LAST_DRAFT_INDEX) return;
     const name = `${from}/${message.type}/${message.type === 'vote' ? message.phase : index}`;
     const replaced = this.#buffered.get(name);
-    const forwarded = message.type === 'forward' ? message.draft.draft.header.slot : null;
+    const forwarded = message.type === 'forward' ? message.signedDraft.draft.header.slot : null;
     const slot = message.type === 'omitted' ? message.slot : forwarded;
     if (replaced && isSuperseded({ address, slot }, replaced)) return;
     const room = isProposal ? MAX_PROPOSAL_BYTES - this.bytesOf(from, true) : this.bufferSpaceFor(from);

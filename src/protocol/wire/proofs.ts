@@ -15,7 +15,7 @@ export const proofMessageCodec = struct({
   /** The slot of the draft. */
   slot: slotCodec,
   /** The digest of the draft, 32 bytes. An equivocating leader may have sent the dealer a different one. */
-  draft: fixed(32, 'draft'),
+  draftDigest: fixed(32, 'draft'),
   /** An encoded `StatisticsProof`. It is decoded only once the draft gives a bound on its length. */
   proof: bytes(1 << 23, 'proof'),
   /**

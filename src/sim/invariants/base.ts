@@ -104,7 +104,7 @@ export class BaseChecker extends GuaranteeChecker {
     if (message.type === 'result' && !this.#holds(from, message.base.root))
       this.alarm('availability', `${name} signs a result whose base it lacks`);
     if (message.type === 'commitment') {
-      const { base, records, run = 0 } = message.commitment;
+      const { baseRoot: base, records, run = 0 } = message.commitment;
       const differences = countDifferences(this.#base.rows, datasetOf(run));
       if (!equalBytes(base, this.#base.root)) this.alarm('base', `${name} commits to the wrong base`);
       else if (records !== differences)
@@ -112,7 +112,7 @@ export class BaseChecker extends GuaranteeChecker {
     }
     if (message.type === 'draft') {
       const stray = message.draft.commitments.find(
-        (commitment) => 'base' in commitment && !equalBytes(commitment.base, this.#base.root),
+        (commitment) => 'baseRoot' in commitment && !equalBytes(commitment.baseRoot, this.#base.root),
       );
       if (stray) this.alarm('base', `${name} proposes an input that has another base`);
     }

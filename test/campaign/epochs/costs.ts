@@ -27,7 +27,7 @@ export function draftSketchBytes(
   if (!['draft', 'forward', 'reproposal', 'draft-copy'].includes(label)) return 0;
   const message = decode(messageCodec(banks), bytes);
   if (message.type === 'draft') return message.draft.symbols.length;
-  if (message.type === 'forward') return message.draft.draft.symbols.length;
+  if (message.type === 'forward') return message.signedDraft.draft.symbols.length;
   return 'contents' in message ? message.contents.draft.symbols.length : 0;
 }
 

@@ -34,9 +34,9 @@ export function sealOf(
     includedByRequest: [],
     commonRoot: bytesOf('common root'),
     commonRecords: 200,
-    table: bytesOf('table'),
-    commitments: bytesOf('commitments'),
-    symbols: bytesOf('symbols'),
+    tableDigest: bytesOf('table'),
+    commitmentsDigest: bytesOf('commitments'),
+    symbolsDigest: bytesOf('symbols'),
     ...changes.header,
   };
   const { agreed = { holdings: [], summed: [] } } = changes;

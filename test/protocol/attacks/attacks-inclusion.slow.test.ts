@@ -70,7 +70,7 @@ describe('a Byzantine bank that does not attest', () => {
       'a list of made-up roots': (packet) => [resaid(four, packet, dealers([0, 1, 2, 3]))],
       'another list to everybody': (packet) => [resaid(four, packet, dealers([packet.to]))],
       'another draft to the leader': (packet) =>
-        packet.to === leader ? [resaid(four, packet, { draft: new Uint8Array(32) })] : [packet],
+        packet.to === leader ? [resaid(four, packet, { draftDigest: new Uint8Array(32) })] : [packet],
     };
     for (const lie of Object.values(lies)) {
       const net = expectEnded(four, [attacker], {
@@ -262,7 +262,7 @@ describe('a Byzantine bank that sends a refusal', () => {
       epoch: 0,
       slot,
       commitment,
-      records: new Uint8Array(32),
+      dataRoot: new Uint8Array(32),
       rows: [],
       symbols: new Uint8Array(0),
       signature,

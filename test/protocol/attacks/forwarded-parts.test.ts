@@ -18,7 +18,10 @@ const rubbish: Record<string, (forward: Forward) => Forward> = {
   'symbols that are not its': (forward) => changed(forward, { symbols: new Uint8Array(40) }),
 };
 function changed(forward: Forward, parts: object): Forward {
-  return { ...forward, draft: { ...forward.draft, draft: { ...forward.draft.draft, ...parts } } };
+  return {
+    ...forward,
+    signedDraft: { ...forward.signedDraft, draft: { ...forward.signedDraft.draft, ...parts } },
+  };
 }
 
 /** A Byzantine bank that shows every draft at once to all but its leader, its parts changed; all within Δ, its own messages fastest. */
@@ -34,7 +37,12 @@ function spoiled(change: (forward: Forward) => Forward) {
       if (message.type === 'new-view') open = message;
       if (message.type !== 'draft' || !open || message.draft.header.slot.view !== open.view) return;
       const [{ type: _, ...opened }, { type: __, ...draft }] = [open, message];
-      const forward = change({ type: 'forward', newView: opened, draft, wantsAcknowledgement: false });
+      const forward = change({
+        type: 'forward',
+        newView: opened,
+        signedDraft: draft,
+        wantsAcknowledgement: false,
+      });
       for (const to of others(four, attacker, input.from)) net.post({ from: attacker, to, message: forward });
     },
     byzantine: {

@@ -46,7 +46,7 @@ it('no two keys that a leader lacks make an honest inclusion request unreadable'
     net.post({ from: leader, to, message: { type: 'new-view', ...forward.newView } });
   net.run(500);
   for (const to of [first, second])
-    net.post({ from: leader, to, message: { type: 'draft', ...forward.draft } });
+    net.post({ from: leader, to, message: { type: 'draft', ...forward.signedDraft } });
   net.run(8000);
   expect(net.packets('inclusion-request').length).toBe(2);
   for (const { message } of net.packets('inclusion-request'))

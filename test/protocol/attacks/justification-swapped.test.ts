@@ -56,7 +56,7 @@ it('only the leader of a view can choose that view’s justification', async () 
   const header = { ...shown.draft.header, slot: { view: 1, index: 0 } };
   const forward = {
     newView: { ...opened, justification: other },
-    draft: { ...shown, draft: { ...shown.draft, header } },
+    signedDraft: { ...shown, draft: { ...shown.draft, header } },
   };
   for (const to of [leader, locked, free])
     net.post({ from: attacker, to, message: { type: 'forward', ...forward, wantsAcknowledgement: false } });
@@ -118,7 +118,7 @@ async function overtaken(known: boolean) {
       message: {
         type: 'forward',
         newView: { ...open()!, justification },
-        draft,
+        signedDraft: draft,
         wantsAcknowledgement: false,
       },
     });

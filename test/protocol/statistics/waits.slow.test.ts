@@ -142,7 +142,7 @@ describe('honest banks that use all of the proving time', () => {
       // The leader lets its own deadlines pass early.
       meddle(net) {
         if (net.now !== 5 * DELTA) return;
-        const id = `0/${PROOF_TIMER}${toHex(net.packets('proof')[0]!.message.draft)}`;
+        const id = `0/${PROOF_TIMER}${toHex(net.packets('proof')[0]!.message.draftDigest)}`;
         for (let i = 0; i < 2; i++) net.input(leader, { type: 'timer', id });
       },
     });

@@ -120,21 +120,21 @@ describe('a bank that restarts from its log', () => {
     const net = new Net(fixture, { absent: others(fixture, out) }).start();
     const deliver = (message: Message) =>
       net.input(out, { type: 'message', from: leader, bytes: fixture.encode(message) })!;
-    const { draft } = draftOf(fixture, desks, others(fixture, out)).forward;
+    const { signedDraft: draft } = draftOf(fixture, desks, others(fixture, out)).forward;
     const types = (effects: Effects): string[] => effects.send.map(({ bytes }) => fixture.decode(bytes).type);
-    expect(types(deliver({ type: 'forward', newView: open, draft, wantsAcknowledgement: false }))).toContain(
-      'inclusion-request',
-    );
+    expect(
+      types(deliver({ type: 'forward', newView: open, signedDraft: draft, wantsAcknowledgement: false })),
+    ).toContain('inclusion-request');
     // Other symbols ask for another inclusion request in the same slot.
     const symbols = new Uint8Array(0);
     const header = {
       ...draft.draft.header,
-      symbols: symbolsDigest(draftSalt(draft.draft.saltProof), symbols),
+      symbolsDigest: symbolsDigest(draftSalt(draft.draft.saltProof), symbols),
     };
-    const other = signDraft(fixture, { ...draft.draft, header, symbols }).forward.draft;
+    const other = signDraft(fixture, { ...draft.draft, header, symbols }).forward.signedDraft;
     net.crash(out);
     net.restart(out);
-    const said = deliver({ type: 'forward', newView: open, draft: other, wantsAcknowledgement: false });
+    const said = deliver({ type: 'forward', newView: open, signedDraft: other, wantsAcknowledgement: false });
     const before = net.packets('inclusion-request')[0]!.message;
     for (const { bytes } of said.send) {
       const message = fixture.decode(bytes);

@@ -13,12 +13,12 @@ const { forward } = draftOf(
   [0, 1, 2],
 );
 const shown = (epoch: number, slot: Slot): MessageOf<'forward'> => {
-  const { draft } = forward.draft;
+  const { draft } = forward.signedDraft;
   return {
     type: 'forward',
     wantsAcknowledgement: false,
     newView: { ...forward.newView, epoch, view: slot.view },
-    draft: { ...forward.draft, draft: { ...draft, header: { ...draft.header, epoch, slot } } },
+    signedDraft: { ...forward.signedDraft, draft: { ...draft, header: { ...draft.header, epoch, slot } } },
   };
 };
 const at = (view: number, index: number): Slot => ({ view, index });
@@ -38,7 +38,7 @@ function left(forwards: readonly (readonly [number, Slot])[], epoch: number): Sl
     const packet = kept.take({ ...chain, epoch }, { view: 0, phase: 'active' });
     if (!packet) return slots;
     const message = fixture.decode(packet.encoded);
-    if (message.type === 'forward') slots.push(message.draft.draft.header.slot);
+    if (message.type === 'forward') slots.push(message.signedDraft.draft.header.slot);
   }
 }
 

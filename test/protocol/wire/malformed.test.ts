@@ -27,11 +27,12 @@ describe('a bank', () => {
       for (const schedule of [[], [0], [0, 1, 2], [0, 1, 2, 3, 4], Array(256).fill(65535)]) {
         const message = structuredClone(packet.message) as unknown as {
           header: object;
-          draft: { header: object; draft: { header: object } };
+          draft: { header: object };
+          signedDraft: { draft: { header: object } };
         };
         if (type === 'proposal') message.header = { ...message.header, schedule };
         else if (type === 'draft') message.draft.header = { ...message.draft.header, schedule };
-        else message.draft.draft.header = { ...message.draft.draft.header, schedule };
+        else message.signedDraft.draft.header = { ...message.signedDraft.draft.header, schedule };
         const subject = new Net(fixture).start();
         subject.run(150);
         const bytes = fixture.encode(message as unknown as Message);

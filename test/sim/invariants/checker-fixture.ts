@@ -123,7 +123,7 @@ export interface Fabricated {
 
 /** The parts of a draft header from which the next leader schedule follows. */
 export const HEADER = {
-  commitments: new Uint8Array(32),
+  commitmentsDigest: new Uint8Array(32),
   epoch: 0,
   schedule: [0, 1, 2, 3],
   slot: { view: 0, index: 0 },

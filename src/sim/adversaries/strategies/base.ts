@@ -101,7 +101,7 @@ export const otherBase = defineAdversary({
   attack: (outgoing, context) =>
     rewriteMessages(outgoing, context, (message) => {
       if (message.type !== 'commitment' && message.type !== 'inclusion-request') return message;
-      const commitment = { ...message.commitment, base: flipBit(message.commitment.base) };
+      const commitment = { ...message.commitment, baseRoot: flipBit(message.commitment.baseRoot) };
       const signature = context.sign(commitmentStatement(commitment));
       return { ...message, commitment: { ...commitment, signature } };
     }),

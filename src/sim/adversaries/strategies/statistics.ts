@@ -107,7 +107,7 @@ export const forgeProof = defineAdversary({
     const forged = new Map<string, Message>();
     return rewriteMessages(outgoing, context, (message) => {
       if (message.type !== 'proof') return message;
-      const name = toHex(message.draft);
+      const name = toHex(message.draftDigest);
       const decoded = drafts.has(name) && !forged.has(name) && decodeDraft(context, drafts.get(name)!);
       if (decoded) forged.set(name, forgeProofMessage(message, decoded, context));
       return forged.get(name) ?? message;
