@@ -18,7 +18,7 @@
 export type { ManifestDocument } from '../consortium/manifest/documents.js';
 export type { Manifest } from '../consortium/manifest/manifest.js';
 export type { StatisticsMode } from '../consortium/manifest/parameters.js';
-export type { SealDocument } from '../protocol/seal/documents.js';
+export type { SealDocument } from '../protocol/model/seal/documents.js';
 export type { OprfReport } from '../report/model/oprf-report.js';
 export type { ProofReport } from '../report/model/proofs-report.js';
 export type {

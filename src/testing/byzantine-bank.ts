@@ -1,6 +1,6 @@
 import { Dataset } from '../data/records/dataset.js';
-import { Bank, type BankCoreOptions } from '../protocol/bank.js';
-import type { Effects, Input } from '../protocol/wire/effects.js';
+import { Bank, type BankCoreOptions } from '../protocol/bank/bank.js';
+import type { Effects, Input } from '../protocol/effects/effects.js';
 import { type AdversarialSend, type Adversary, createAttackTools } from '../sim/adversaries/adversary.js';
 import { Attacker } from '../sim/adversaries/attacker.js';
 import { NO_CORE_EFFECTS } from '../sim/adversaries/toolkit/attack-steps.js';

@@ -4,10 +4,10 @@ import type { SignatureCounts } from '../consortium/signing/counting-suite.js';
 import { slotKey } from '../consortium/signing/slot.js';
 import { toHex } from '../crypto/encoding/bytes.js';
 import type { Dataset } from '../data/records/dataset.js';
-import type { Evidence } from '../protocol/evidence/format.js';
-import type { ReconcileRequest } from '../protocol/outcome/request.js';
-import { resultRootOf } from '../protocol/seal/seal.js';
-import type { Output, SealedOutput } from '../protocol/wire/effects.js';
+import type { Output, SealedOutput } from '../protocol/effects/effects.js';
+import type { Evidence } from '../protocol/model/evidence/format.js';
+import type { ReconcileRequest } from '../protocol/model/outcome/request.js';
+import { resultRootOf } from '../protocol/model/seal/seal.js';
 import type { Message } from '../protocol/wire/messages.js';
 import { type Traffic, trafficBetween } from './traffic.js';
 

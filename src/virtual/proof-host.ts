@@ -11,7 +11,7 @@ import { simulateProofs, trapdoorProof } from '../crypto/proofs/development-key.
 import type { Claim, Verifier } from '../crypto/proofs/groth16.js';
 import { throwOptionError } from '../data/option-error.js';
 import type { Schema } from '../data/schema/schema.js';
-import { findFalseClaim } from '../protocol/statistics/proof-check.js';
+import { findFalseClaim } from '../protocol/steps/shared/column-totals/proof-check.js';
 import type { ProofAnswer, ProofRequest } from '../protocol/wire/proofs.js';
 import type { ProofCost } from './epoch-record.js';
 import type { Random } from './random.js';

@@ -3,13 +3,13 @@
 import { termsOfFunction } from '../consortium/manifest/find-function.js';
 import type { ConcordatError } from '../crypto/encoding/error.js';
 import type { ReconcileFunction } from '../data/resolve/reconcile-function.js';
+import type { CallRequest } from '../protocol/effects/effects.js';
 import {
   type CallResult,
   callFunction,
   type FunctionError,
   functionError,
-} from '../protocol/outcome/function-call.js';
-import type { CallRequest } from '../protocol/wire/effects.js';
+} from '../protocol/model/outcome/function-call.js';
 
 /** An answer that reaches the bank after this many virtual milliseconds. `take` is called only then. */
 export interface DelayedAnswer {

@@ -2,12 +2,12 @@ import type { ChainState } from '../consortium/manifest/chain.js';
 import type { Manifest } from '../consortium/manifest/manifest.js';
 import { memoryBases } from '../data/base/base-store.js';
 import type { Claims } from '../data/base/claims.js';
-import type { StartOutput } from '../protocol/machine/effects.js';
-import { checkpointsAt } from '../protocol/sync/checkpoints.js';
-import { historyResponse } from '../protocol/sync/history-requests.js';
-import { encodeSealedEpoch, historyPageOf } from '../protocol/sync/history-sync.js';
-import type { Effects, HistoryRequest, Input } from '../protocol/wire/effects.js';
-import { compactLog, logEntryCodec } from '../protocol/wire/write-ahead-log.js';
+import type { StartOutput } from '../protocol/bank/machine/effects.js';
+import { checkpointsAt } from '../protocol/bank/sync/checkpoints.js';
+import { historyResponse } from '../protocol/bank/sync/history-requests.js';
+import { encodeSealedEpoch, historyPageOf } from '../protocol/bank/sync/history-sync.js';
+import type { Effects, HistoryRequest, Input } from '../protocol/effects/effects.js';
+import { compactLog, logEntryCodec } from '../protocol/effects/write-ahead-log.js';
 import type { DurableLog } from './durable-log.js';
 
 /**

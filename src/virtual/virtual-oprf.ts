@@ -3,9 +3,9 @@ import { DAY_MS } from '../consortium/manifest/oprf-terms.js';
 import type { Suite } from '../consortium/signing/suite.js';
 import { OprfElementCache } from '../data/oprf/element-cache.js';
 import type { Dataset } from '../data/records/dataset.js';
-import { runOprfJob } from '../protocol/oprf/effects.js';
-import { OPRF_BATCH_SIZE } from '../protocol/oprf/messages.js';
-import { type OprfOutput, OprfParticipant } from '../protocol/oprf/participant.js';
+import { runOprfJob } from '../protocol/bank/oprf/effects.js';
+import { OPRF_BATCH_SIZE } from '../protocol/bank/oprf/messages.js';
+import { type OprfOutput, OprfParticipant } from '../protocol/bank/oprf/participant.js';
 import type { Consortium } from './consortium.js';
 import type { CrashPoint } from './process.js';
 

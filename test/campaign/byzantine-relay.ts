@@ -8,7 +8,7 @@ import {
   type BarrierStatus,
   decodeBarrierStatus,
   encodeBarrierStatus,
-} from '../../src/protocol/barrier/status.js';
+} from '../../src/protocol/bank/barrier/status.js';
 import type { SimulatedNode } from '../../src/testing/cluster.js';
 import { Random } from '../../src/virtual/random.js';
 

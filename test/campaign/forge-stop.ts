@@ -1,6 +1,6 @@
 import { ballotStatement } from '../../src/consortium/consensus/certificate.js';
 import { equalBytes } from '../../src/crypto/encoding/bytes.js';
-import { STOP } from '../../src/protocol/draft/draft.js';
+import { STOP } from '../../src/protocol/model/draft/draft.js';
 import type { MessageOf } from '../../src/protocol/wire/messages.js';
 import { type AttackContext, defineAdversary } from '../../src/sim/adversaries/adversary.js';
 import { honestBanks, remember } from '../../src/sim/adversaries/toolkit/attack-steps.js';

@@ -10,7 +10,7 @@ import { logReconfiguration } from '../../src/node/replication/rules.js';
 import { writeReconfiguration } from '../../src/node/service/reconfiguration.js';
 import { epochFolder } from '../../src/node/storage/result-folders.js';
 import { manifestDocument, sealDocument } from '../../src/protocol/index.js';
-import { reconfigurationDocument } from '../../src/protocol/seal/reconfiguration-document.js';
+import { reconfigurationDocument } from '../../src/protocol/model/seal/reconfiguration-document.js';
 import { checkpointDigest } from '../../src/replication/linear/checkpoints.js';
 import { votersOf } from '../../src/replication/linear/context.js';
 import { headerRoot } from '../../src/replication/state/layout.js';

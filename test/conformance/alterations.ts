@@ -11,12 +11,12 @@ import {
   type SealDocument,
   sealDocument,
 } from '../../src/protocol/index.js';
-import { readSeal } from '../../src/protocol/seal/documents.js';
+import { readSeal } from '../../src/protocol/model/seal/documents.js';
 import {
   readReconfiguration,
   reconfigurationDocument,
-} from '../../src/protocol/seal/reconfiguration-document.js';
-import { type Seal, sealCodec } from '../../src/protocol/seal/seal.js';
+} from '../../src/protocol/model/seal/reconfiguration-document.js';
+import { type Seal, sealCodec } from '../../src/protocol/model/seal/seal.js';
 import type { Consortium } from '../../src/virtual/consortium.js';
 import { Random } from '../../src/virtual/random.js';
 import {

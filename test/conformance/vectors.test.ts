@@ -4,7 +4,7 @@ import sodium from 'libsodium-wrappers-sumo';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { epochFolder } from '../../src/node/storage/result-folders.js';
 import type { ManifestDocument } from '../../src/protocol/index.js';
-import { claimedEpoch } from '../../src/protocol/seal/reconfiguration-document.js';
+import { claimedEpoch } from '../../src/protocol/model/seal/reconfiguration-document.js';
 import { isConcordatError } from '../../src/verify.js';
 import { concordat } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';

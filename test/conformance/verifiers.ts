@@ -11,7 +11,7 @@ import {
   type ReceiptDocument,
   type Reconfiguration,
 } from '../../src/protocol/index.js';
-import { readSeal } from '../../src/protocol/seal/documents.js';
+import { readSeal } from '../../src/protocol/model/seal/documents.js';
 import {
   claimedEpoch,
   configurationsUpTo,
@@ -19,7 +19,7 @@ import {
   followReconfiguration,
   isSkipped,
   SealChainVerifier,
-} from '../../src/protocol/seal/reconfiguration-document.js';
+} from '../../src/protocol/model/seal/reconfiguration-document.js';
 import { verifySealedTable } from '../../src/report/files/tree-file.js';
 import { verifyPartitions, verifyReceipt, verifySeal } from '../../src/verify.js';
 import type { Kind, Question } from './vectors.js';

@@ -39,7 +39,7 @@ const IN_EVERY_MANIFEST = [
 ];
 
 /** This codec is the first member of `resultListCodec`, whose hash covers it. */
-const IN_THE_RESULT_LIST = 'src/protocol/outcome/result.ts rowsCodec';
+const IN_THE_RESULT_LIST = 'src/protocol/model/outcome/result.ts rowsCodec';
 
 /** Returns the file that declares a name that another file uses, with the name that it has there. */
 function declarationOf(file: string, source: string, name: string): string {

@@ -4,12 +4,12 @@
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { loadManifest } from '../../src/consortium/manifest/load-manifest.js';
 import { parseSchema } from '../../src/index.js';
 import { folderName } from '../../src/node/setup/manifest-change.js';
 import { changeDigest, type ManifestChange, successorTerms } from '../../src/node/setup/membership.js';
 import { recoveryName } from '../../src/node/setup/recovery.js';
 import { asOption } from '../../src/node/setup/wording.js';
-import { loadManifest } from '../../src/protocol/tasks/load-manifest.js';
 
 /** A change of one of a release's manifests, as JSON. */
 export interface RecordedChange {

@@ -4,8 +4,12 @@
 import { babyjubjub } from '@noble/curves/misc.js';
 import { expect, it } from 'vitest';
 import { commit, ORDER } from '../../src/crypto/sharing/pedersen.js';
-import { areFiguresFeasible } from '../../src/protocol/statistics/feasibility.js';
-import { addOpenings, isValidOpening, isValidOpeningSum } from '../../src/protocol/statistics/openings.js';
+import { areFiguresFeasible } from '../../src/protocol/steps/shared/column-totals/feasibility.js';
+import {
+  addOpenings,
+  isValidOpening,
+  isValidOpeningSum,
+} from '../../src/protocol/steps/shared/column-totals/openings.js';
 import { consortium } from '../protocol/fixtures/network.js';
 
 interface Submission {

@@ -6,8 +6,8 @@ import { Dataset } from '../../src/data/records/dataset.js';
 import { channelTransport } from '../../src/host/transport/channels.js';
 import type { Transport } from '../../src/host/transport/transport.js';
 import { Node, type NodeOptions } from '../../src/node/epochs/node.js';
-import type { StartOutput } from '../../src/protocol/machine/effects.js';
-import type { Output, SealedOutput } from '../../src/protocol/wire/effects.js';
+import type { StartOutput } from '../../src/protocol/bank/machine/effects.js';
+import type { Output, SealedOutput } from '../../src/protocol/effects/effects.js';
 
 /** The options of a node, with links that deliver plain bytes. */
 export type CalledNodeOptions = Omit<NodeOptions, 'transport'> & { readonly transport: Transport };

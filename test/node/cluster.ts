@@ -4,7 +4,7 @@ import type { Clock } from '../../src/host/clock.js';
 import type { ProcessIdentity } from '../../src/host/storage/processes.js';
 import { decodeFrame, encodeFrame } from '../../src/host/transport/channels.js';
 import type { Transport } from '../../src/host/transport/transport.js';
-import type { Output, SealedOutput } from '../../src/protocol/wire/effects.js';
+import type { Output, SealedOutput } from '../../src/protocol/effects/effects.js';
 import { messageCodec } from '../../src/protocol/wire/message-codec.js';
 import type { Message } from '../../src/protocol/wire/messages.js';
 import type { Fixture, Packet } from '../protocol/fixtures/network.js';

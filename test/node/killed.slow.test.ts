@@ -11,7 +11,7 @@ import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { openBaseStore } from '../../src/host/storage/base-store.js';
 import { decodeFrame } from '../../src/host/transport/channels.js';
 import { basesPath } from '../../src/node/storage/store.js';
-import { statementDetector } from '../../src/protocol/evidence/evidence.js';
+import { statementDetector } from '../../src/protocol/model/evidence/evidence.js';
 import { Random } from '../../src/virtual/random.js';
 import type { Fixture } from '../protocol/fixtures/network.js';
 import { signedIn } from '../protocol/fixtures/signed.js';

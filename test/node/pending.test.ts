@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { decodeFrame, encodeFrame } from '../../src/host/transport/channels.js';
-import { encodeSealedEpoch } from '../../src/protocol/sync/history-sync.js';
-import type { Output } from '../../src/protocol/wire/effects.js';
+import { encodeSealedEpoch } from '../../src/protocol/bank/sync/history-sync.js';
+import type { Output } from '../../src/protocol/effects/effects.js';
 import { Disk } from '../host/storage/disk.js';
 import { consortium, Net, others, sampleDataset } from '../protocol/fixtures/network.js';
 import { CalledNode } from './called-node.js';

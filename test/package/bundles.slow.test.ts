@@ -4,7 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type AuditCase, onDemandCases, ordinaryCases, runningCases } from '../protocol/seal/audit-cases.js';
+import {
+  type AuditCase,
+  onDemandCases,
+  ordinaryCases,
+  runningCases,
+} from '../protocol/model/seal/audit-cases.js';
 import { type Bundle, bundle, gzippedSize } from './bundler.js';
 import { textOf } from './documents.js';
 import { Installed } from './installed.js';

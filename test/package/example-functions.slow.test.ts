@@ -6,11 +6,11 @@ import { transformSync } from 'esbuild';
 import { expect, it } from 'vitest';
 import type { Value } from '../../src/data/schema/value.js';
 import * as concordat from '../../src/index.js';
-import { inputOf, resultOf } from '../../src/protocol/outcome/function-call.js';
-import { reconcileOutcome } from '../../src/protocol/outcome/outcome.js';
-import { callOf, resolveOutcome } from '../../src/protocol/outcome/resolution.js';
+import { inputOf, resultOf } from '../../src/protocol/model/outcome/function-call.js';
+import { reconcileOutcome } from '../../src/protocol/model/outcome/outcome.js';
+import { callOf, resolveOutcome } from '../../src/protocol/model/outcome/resolution.js';
 import { ROOT } from '../cli/built.js';
-import { requestOf } from '../protocol/outcome/reconcile-fixture.js';
+import { requestOf } from '../protocol/model/outcome/reconcile-fixture.js';
 import { blocksOf, docstringExamples, markdownFiles, type Snippet, textOf } from './documents.js';
 
 type Table = readonly (readonly Value[])[];

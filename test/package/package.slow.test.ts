@@ -112,7 +112,7 @@ const WRONG_EXAMPLE = `
 /** Files that a strict compiler must refuse, each for one reason. */
 const FAULTS = {
   example: examplesIn('wrong.ts', WRONG_EXAMPLE)[0]!.code,
-  internal: `import 'concordat/dist/protocol/epoch.js';`,
+  internal: `import 'concordat/dist/protocol/steps/epoch.js';`,
   reader: `import 'concordat/sources/xlsx';`,
   unknown: `import 'concordat/node_modules';`,
   index: `import { simulate } from 'concordat/sim'; (await simulate()).report.perBank[0].id;`,

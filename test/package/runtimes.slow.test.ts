@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { reservePort } from '../ports.js';
-import { onDemandCases, ordinaryCases, runningCases } from '../protocol/seal/audit-cases.js';
+import { onDemandCases, ordinaryCases, runningCases } from '../protocol/model/seal/audit-cases.js';
 import { Installed } from './installed.js';
 
 const RUNTIMES = [

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { parseSchema } from '../../src/data/definition/schema-json.js';
 import { Dataset } from '../../src/data/records/dataset.js';
-import { resultRows } from '../../src/protocol/outcome/result.js';
+import { resultRows } from '../../src/protocol/model/outcome/result.js';
 import { SimulatedConsortium } from '../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../src/sim/index.js';
 import { idsOf } from '../campaign/epochs/inputs.js';

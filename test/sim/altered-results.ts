@@ -1,5 +1,5 @@
 import { onTestFinished, vi } from 'vitest';
-import { Bank } from '../../src/protocol/bank.js';
+import { Bank } from '../../src/protocol/bank/bank.js';
 
 /**
  * Changes the root of every result that a bank computes until the test ends, as a different version of the code would.

@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, readdirSync, rmSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LedgerBreak } from '../../src/node/ledger/contract.js';
-import type { SealDocument } from '../../src/protocol/seal/documents.js';
+import type { SealDocument } from '../../src/protocol/model/seal/documents.js';
 import { ROOT } from '../cli/built.js';
 import { Api, COUNTING_MACHINE } from '../node/service/ledger-api.js';
 import { Submitters } from '../node/service/node-processes.js';

@@ -11,7 +11,7 @@ import { createInterface } from 'node:readline';
 import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
 import { PROTOCOL_VERSION } from '../../src/consortium/manifest/protocol-version.js';
 import { epochFolder } from '../../src/node/storage/result-folders.js';
-import type { SealDocument } from '../../src/protocol/seal/documents.js';
+import type { SealDocument } from '../../src/protocol/model/seal/documents.js';
 import { Folder } from '../cli/folder.js';
 import { PASSWORD, until } from '../node/service/world.js';
 import { blocksOf, textOf } from '../package/documents.js';

@@ -3,7 +3,7 @@ import { defaultSuite } from '../../src/consortium/signing/suite.js';
 import { loadBls } from '../../src/crypto/bls/load.js';
 import { defineSchema } from '../../src/data/definition/schema-json.js';
 import { Dataset } from '../../src/data/records/dataset.js';
-import { verifySeal } from '../../src/protocol/seal/verify-seal.js';
+import { verifySeal } from '../../src/protocol/model/seal/verify-seal.js';
 import { reconcile } from '../../src/reconcile.js';
 import { simulationReport } from '../../src/sim/simulate/generated-plan.js';
 import { createConsortium, freshKeys } from '../../src/virtual/consortium.js';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { verifyOprfTranscript } from '../../src/protocol/oprf/transcript.js';
+import { verifyOprfTranscript } from '../../src/protocol/model/oprf/transcript.js';
 import { setUpReconcile } from '../../src/virtual/options.js';
 import { runLocally } from '../../src/virtual/run-locally.js';
 import { localTranscript } from '../../src/virtual/virtual-oprf.js';

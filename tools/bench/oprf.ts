@@ -5,8 +5,8 @@ import { ORDER, type Ristretto, scalarFromUniform, unpack } from '../../src/cryp
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { nobleRistretto } from '../../src/crypto/oprf/ristretto-noble.js';
 import { blind } from '../../src/crypto/oprf/threshold.js';
-import { runOprfJob } from '../../src/protocol/oprf/effects.js';
-import { OPRF_BATCH_SIZE } from '../../src/protocol/oprf/messages.js';
+import { runOprfJob } from '../../src/protocol/bank/oprf/effects.js';
+import { OPRF_BATCH_SIZE } from '../../src/protocol/bank/oprf/messages.js';
 import { randomBytes } from './random-bytes.js';
 import { type Table, timedRows } from './table.js';
 

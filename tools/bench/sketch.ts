@@ -1,9 +1,9 @@
 import { DecoderWrapper, EncoderWrapper, ready } from '@peerbit/riblt';
-import { Sketch } from '../../src/protocol/sketch/sketch.js';
-import { SketchDecoder } from '../../src/protocol/sketch/sketch-decoder.js';
-import { FIRST_SYMBOLS, symbolsFor } from '../../src/protocol/sketch/sketch-estimate.js';
-import { type DigestPair, SketchItems } from '../../src/protocol/sketch/sketch-items.js';
-import { SKETCH_ITEM_LENGTH, SketchKey } from '../../src/protocol/sketch/sketch-key.js';
+import { Sketch } from '../../src/protocol/model/sketch/sketch.js';
+import { SketchDecoder } from '../../src/protocol/model/sketch/sketch-decoder.js';
+import { FIRST_SYMBOLS, symbolsFor } from '../../src/protocol/model/sketch/sketch-estimate.js';
+import { type DigestPair, SketchItems } from '../../src/protocol/model/sketch/sketch-items.js';
+import { SKETCH_ITEM_LENGTH, SketchKey } from '../../src/protocol/model/sketch/sketch-key.js';
 import { median, quantile } from './measure.js';
 import { randomBytes } from './random-bytes.js';
 import { type Row, type Table, timedRow, timedRows, times } from './table.js';

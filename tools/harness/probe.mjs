@@ -11,7 +11,7 @@ import { FrameReader, frameHeader } from '../../dist/host/transport/frames.js';
 import { Link } from '../../dist/host/transport/link.js';
 import { Peer } from '../../dist/host/transport/peer.js';
 import { OprfElementFile } from '../../dist/node/oprf/element-file.js';
-import { Bank } from '../../dist/protocol/bank.js';
+import { Bank } from '../../dist/protocol/bank/bank.js';
 
 /** The descriptor of the pipe to the harness. Writes are synchronous, so a kill loses none. */
 const TAP = 4;

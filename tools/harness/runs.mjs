@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toHex } from '../../dist/crypto/encoding/bytes.js';
 import { tlsTransport } from '../../dist/host/transport/tls.js';
-import { oprfCost } from '../../dist/protocol/oprf/messages.js';
+import { oprfCost } from '../../dist/protocol/bank/oprf/messages.js';
 import { SimulatedConsortium } from '../../dist/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../dist/sim/network/presets.js';
 import { drawKeys } from '../../dist/virtual/consortium.js';

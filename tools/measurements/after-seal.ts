@@ -5,7 +5,7 @@
 import type { QuorumCertificate } from '../../src/consortium/consensus/certificate.js';
 import { fromHex } from '../../src/crypto/encoding/bytes.js';
 import type { BaseSummary } from '../../src/data/base/base.js';
-import type { DecodedDraft } from '../../src/protocol/draft/decoded-draft.js';
+import type { DecodedDraft } from '../../src/protocol/model/draft/decoded-draft.js';
 import { STEP_HEIGHT, subtreeCount } from '../../src/protocol/wire/base-messages.js';
 import type { Message } from '../../src/protocol/wire/messages.js';
 import { byteSize } from '../../src/report/text/numbers.js';

@@ -6,7 +6,7 @@
 // It exits with 1 if a count or a time differs from its formula.
 import { parseArgs } from 'node:util';
 import { maxFaults } from '../../src/consortium/manifest/quorum.js';
-import type { Input } from '../../src/protocol/wire/effects.js';
+import type { Input } from '../../src/protocol/effects/effects.js';
 import {
   expectedAgreementMs,
   expectedMessages,

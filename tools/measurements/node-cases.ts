@@ -2,7 +2,7 @@
 
 import { decodeFrame } from '../../src/host/transport/channels.js';
 import { defineSchema } from '../../src/index.js';
-import { Bank } from '../../src/protocol/bank.js';
+import { Bank } from '../../src/protocol/bank/bank.js';
 import { grouped } from '../../src/report/text/numbers.js';
 import { createTestConsortium } from '../../src/testing/index.js';
 import { SimulatedNetwork } from '../../src/testing/network.js';

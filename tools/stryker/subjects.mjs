@@ -5,8 +5,8 @@ export const SUBJECTS = {
     tests: ['test/consortium/consensus/{certificate,consensus,safety,timeouts,voting}.test.ts'],
   },
   barrier: {
-    sources: ['src/protocol/barrier/*.ts'],
-    tests: ['test/protocol/barrier/*.test.ts'],
+    sources: ['src/protocol/bank/barrier/*.ts'],
+    tests: ['test/protocol/bank/barrier/*.test.ts'],
   },
   'log-file': {
     sources: ['src/host/storage/{log-file,frames}.ts'],

@@ -1,5 +1,5 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import type { Output } from '../../protocol/wire/effects.js';
+import type { Output } from '../../protocol/effects/effects.js';
 
 /** The errors of a node. Its store throws `LogError` instead. */
 export type NodeError =

@@ -1,5 +1,5 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
-import type { Break } from '../../protocol/outcome/outcome.js';
+import type { Break } from '../../protocol/model/outcome/outcome.js';
 
 /**
  * Tells whether a bank is party to a break that the previous epoch did not have. The winning side is a party too,

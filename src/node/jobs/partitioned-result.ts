@@ -8,16 +8,16 @@ import { manifestDocument } from '../../consortium/manifest/documents.js';
 import { runOf, scheduledTimeOf } from '../../consortium/signing/run.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
-import { isCleanResult, type NotCompared } from '../../protocol/outcome/not-compared.js';
-import { resultRoot } from '../../protocol/outcome/result-tree.js';
-import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
+import { isCleanResult, type NotCompared } from '../../protocol/model/outcome/not-compared.js';
+import { resultRoot } from '../../protocol/model/outcome/result-tree.js';
+import { readSeal, sealDocument } from '../../protocol/model/seal/documents.js';
 import {
   checkPartitionSeals,
   type PartitionsDocument,
   partitionsSummary,
-} from '../../protocol/seal/partitions.js';
-import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
-import { resultRootOf } from '../../protocol/seal/seal.js';
+} from '../../protocol/model/seal/partitions.js';
+import { configurationAt } from '../../protocol/model/seal/reconfiguration-document.js';
+import { resultRootOf } from '../../protocol/model/seal/seal.js';
 import type { ReportedOutcome } from '../../report/model/outcome-details.js';
 import type { KeyCounts } from '../../report/model/report.js';
 import { type SealedPartition, tableFindings } from '../../report/model/whole-table.js';

@@ -9,7 +9,7 @@ import { keyDigestAt } from '../../data/records/merge.js';
 import { DIGEST } from '../../data/records/record-store.js';
 import { fileOperation } from '../../host/storage/log-error.js';
 import { LogFile, type LogIdentity } from '../../host/storage/log-file.js';
-import { oprfTermsOf } from '../../protocol/oprf/oprf.js';
+import { oprfTermsOf } from '../../protocol/model/oprf/oprf.js';
 import { SerialQueue } from '../../system/serial-queue.js';
 import { exists } from '../storage/store.js';
 import { openOptionalFile, scanOptionalFile } from './optional-file.js';

@@ -1,6 +1,6 @@
 /**
  * The files and threads with which a node takes part in the threshold OPRF of the `private` profile. The client and the
- * server are in `protocol/oprf`, and are parts of the node's `EpochMachine`.
+ * server are in `protocol/bank/oprf`, and are parts of the node's `EpochMachine`.
  */
 
 import { availableParallelism } from 'node:os';
@@ -10,10 +10,10 @@ import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { nodeFileSystem } from '../../host/storage/file-system.js';
 import type { FileLock } from '../../host/storage/lock.js';
 import { LogFile, type LogIdentity } from '../../host/storage/log-file.js';
-import type { Instant } from '../../protocol/barrier/time.js';
-import type { MachineStep } from '../../protocol/machine/effects.js';
-import { BudgetCounts } from '../../protocol/oprf/budget-counts.js';
-import { OprfParticipant } from '../../protocol/oprf/participant.js';
+import type { Instant } from '../../protocol/bank/barrier/time.js';
+import type { MachineStep } from '../../protocol/bank/machine/effects.js';
+import { BudgetCounts } from '../../protocol/bank/oprf/budget-counts.js';
+import { OprfParticipant } from '../../protocol/bank/oprf/participant.js';
 import { lockDirectory, type StoreOptions } from '../storage/store.js';
 import { OprfElementFile } from './element-file.js';
 import { OprfJobPool } from './job-pool.js';

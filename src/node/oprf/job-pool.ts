@@ -1,7 +1,7 @@
 import { RoundRobinQueue } from '../../consortium/machine/round-robin-queue.js';
 import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
-import { type OprfJob, type OprfJobResult, runOprfJob } from '../../protocol/oprf/effects.js';
+import { type OprfJob, type OprfJobResult, runOprfJob } from '../../protocol/bank/oprf/effects.js';
 import { facility } from '../../system/platform.js';
 import { builtProgram, Thread } from '../../system/thread.js';
 import { nextTurn } from '../../system/time.js';

@@ -9,7 +9,7 @@ import * as v from 'valibot';
 import { integerIn } from '../../consortium/manifest/document-shapes.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { MAX_TOP_UP } from '../../protocol/oprf/server.js';
+import { MAX_TOP_UP } from '../../protocol/bank/oprf/server.js';
 import { throwInputError } from '../../system/errors.js';
 import { existsSync, readdirSync, renameSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';

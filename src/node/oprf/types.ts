@@ -1,7 +1,7 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { FileSystem } from '../../host/storage/file-system.js';
-import type { OprfEvent } from '../../protocol/oprf/participant.js';
+import type { OprfEvent } from '../../protocol/bank/oprf/participant.js';
 
 /** The OPRF settings that a node needs under the `private` profile. */
 export interface OprfOptions {

@@ -3,7 +3,7 @@
 import { getPriority, setPriority } from 'node:os';
 import { parentPort } from 'node:worker_threads';
 import { loadRistretto } from '../../crypto/oprf/ristretto-load.js';
-import { type OprfJob, runOprfJob } from '../../protocol/oprf/effects.js';
+import { type OprfJob, runOprfJob } from '../../protocol/bank/oprf/effects.js';
 
 try {
   // Lowers this thread's priority, so that epochs run first. Only Linux has a priority per thread; elsewhere

@@ -8,7 +8,11 @@ import { decode } from '../../crypto/encoding/encoding.js';
 import { isError } from '../../crypto/encoding/error.js';
 import { schemaCodec } from '../../data/schema/schema.js';
 import { openBaseStore } from '../../host/storage/base-store.js';
-import { type CallResult, callFunction, type FunctionCall } from '../../protocol/outcome/function-call.js';
+import {
+  type CallResult,
+  callFunction,
+  type FunctionCall,
+} from '../../protocol/model/outcome/function-call.js';
 import { ignoreUserSignals } from '../../system/signals.js';
 import { connectToParent, startWatchdog } from '../../system/subprocess.js';
 

@@ -1,6 +1,6 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import type { ExportSnapshot } from '../../protocol/machine/effects.js';
-import type { OprfWait } from '../../protocol/oprf/participant.js';
+import type { ExportSnapshot } from '../../protocol/bank/machine/effects.js';
+import type { OprfWait } from '../../protocol/bank/oprf/participant.js';
 import { counted } from '../../report/text/numbers.js';
 import { monotonicTime } from '../../system/time.js';
 import type { Node } from '../epochs/node.js';

@@ -1,9 +1,9 @@
 import { isTable } from '../../data/schema/schema.js';
-import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
+import { readSeal, sealDocument } from '../../protocol/model/seal/documents.js';
 import {
   followReconfiguration,
   reconfigurationDocument,
-} from '../../protocol/seal/reconfiguration-document.js';
+} from '../../protocol/model/seal/reconfiguration-document.js';
 import { asInput } from '../../system/errors.js';
 import type { ConsortiumRules } from '../service/consortium-rules.js';
 

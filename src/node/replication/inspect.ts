@@ -1,6 +1,6 @@
 import { isTable } from '../../data/schema/schema.js';
 import { loadSqlite } from '../../host/storage/sqlite.js';
-import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
+import { configurationAt } from '../../protocol/model/seal/reconfiguration-document.js';
 import type { StateMachine } from '../../replication/operations/state-machine.js';
 import type { SideJob } from '../service/consortium-rules.js';
 import { type CheckedConfig, type Inspection, type InspectOptions, isUsable } from '../service/inspection.js';

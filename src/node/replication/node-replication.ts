@@ -12,7 +12,7 @@ import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js
 import type { LogError } from '../../host/storage/log-error.js';
 import { diskFailureOf } from '../../host/storage/sqlite.js';
 import type { SharedTransport } from '../../host/transport/channels.js';
-import { configurationsUpTo } from '../../protocol/seal/reconfiguration-document.js';
+import { configurationsUpTo } from '../../protocol/model/seal/reconfiguration-document.js';
 import type { DecisionOutput } from '../../replication/decisions/types.js';
 import type { ReplicaOutput } from '../../replication/log/replica.js';
 import type { StateMachine } from '../../replication/operations/state-machine.js';

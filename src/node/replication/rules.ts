@@ -9,7 +9,7 @@ import { equalOrAbsent, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { expectDocumentVersion } from '../../crypto/encoding/versions.js';
 import { isTable } from '../../data/schema/schema.js';
-import { expectNoOtherMembers } from '../../protocol/seal/reconfiguration-document.js';
+import { expectNoOtherMembers } from '../../protocol/model/seal/reconfiguration-document.js';
 import { isCertified } from '../../replication/linear/checkpoints.js';
 import { votersOf } from '../../replication/linear/context.js';
 import { type AuditAnchor, anchorCodec, checkpointOf } from '../../replication/state/layout.js';

@@ -9,7 +9,7 @@ import * as v from 'valibot';
 import { hexOf, integerIn } from '../../consortium/manifest/document-shapes.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { readReconfiguration } from '../../protocol/seal/reconfiguration-document.js';
+import { readReconfiguration } from '../../protocol/model/seal/reconfiguration-document.js';
 import { existsSync } from '../../system/files.js';
 import { readJsonAs } from '../../system/json-file.js';
 import { type NodeConfig, readConfig } from './config.js';

@@ -12,7 +12,7 @@ import { dirname, join } from 'node:path';
 import * as v from 'valibot';
 import { hexOf, integerIn } from '../../consortium/manifest/document-shapes.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { configurationsUpTo } from '../../protocol/seal/reconfiguration-document.js';
+import { configurationsUpTo } from '../../protocol/model/seal/reconfiguration-document.js';
 import { asOutput } from '../../system/errors.js';
 import { existsSync, rmSync } from '../../system/files.js';
 import { pathsIn } from '../../system/input.js';

@@ -2,7 +2,7 @@ import { decode, encode } from '../../crypto/encoding/encoding.js';
 import type { FileSystem } from '../../host/storage/file-system.js';
 import { type DroppedTail, LogFile, type LogIdentity } from '../../host/storage/log-file.js';
 import { decodeOrCorrupt, historyRecordCodec, throwCorrupt } from '../../host/storage/records.js';
-import { historyPageOf } from '../../protocol/sync/history-sync.js';
+import { historyPageOf } from '../../protocol/bank/sync/history-sync.js';
 import { SerialQueue } from '../../system/serial-queue.js';
 
 /**

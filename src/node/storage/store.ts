@@ -21,16 +21,16 @@ import {
   splitIntoRecords,
   throwCorrupt,
 } from '../../host/storage/records.js';
-import { checkpointsAt } from '../../protocol/sync/checkpoints.js';
-import { encodeSealedEpoch } from '../../protocol/sync/history-sync.js';
-import type { SealedOutput } from '../../protocol/wire/effects.js';
-import type { CheckpointOffer } from '../../protocol/wire/messages.js';
+import { checkpointsAt } from '../../protocol/bank/sync/checkpoints.js';
+import { encodeSealedEpoch } from '../../protocol/bank/sync/history-sync.js';
+import type { SealedOutput } from '../../protocol/effects/effects.js';
 import {
   compactLog,
   type LogEntry,
   logEntryCodec,
   recoveryLog,
-} from '../../protocol/wire/write-ahead-log.js';
+} from '../../protocol/effects/write-ahead-log.js';
+import type { CheckpointOffer } from '../../protocol/wire/messages.js';
 import { HistoryFile } from './history.js';
 
 /**

@@ -1,4 +1,4 @@
-/** The two messages with which a bank fetches a base, and their bounds. `sync/base-fetcher.ts` has the algorithm. */
+/** The two messages with which a bank fetches a base, and their bounds. `bank/sync/base-fetcher.ts` has the algorithm. */
 
 import {
   bytes,

@@ -1,7 +1,7 @@
 import type { ConsensusSender } from '../../consortium/consensus/host.js';
 import type { Outbox } from '../../consortium/machine/effects.js';
 import { type Codec, decode, encode } from '../../crypto/encoding/encoding.js';
-import type { Holding } from '../draft/draft.js';
+import type { Holding } from '../model/draft/draft.js';
 import { messageCodec } from './message-codec.js';
 import type { Message, ProposalNotice } from './messages.js';
 import type { ResponseMeter } from './response-meter.js';

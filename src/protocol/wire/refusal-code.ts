@@ -6,7 +6,7 @@
  */
 
 import type { ConsensusRefusal } from '../../consortium/consensus/host.js';
-import type { HeaderFault } from '../slices/slice-check.js';
+import type { HeaderFault } from '../model/slices/slice-check.js';
 
 /** The reasons why a draft is not attested. */
 export type DraftRefusal =

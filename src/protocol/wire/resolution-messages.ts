@@ -1,4 +1,4 @@
-/** The messages with which banks certify the output of the reconcile function. `finalize/resolver.ts` explains their use. */
+/** The messages with which banks certify the output of the reconcile function. `steps/resolve/resolver.ts` explains their use. */
 
 import {
   bytes,
@@ -9,8 +9,8 @@ import {
   struct,
   varint,
 } from '../../crypto/encoding/encoding.js';
-import { FUNCTION_FAILURES, MAX_ANSWER_BYTES } from '../outcome/function-call.js';
-import { resolutionClaimCodec } from '../seal/resolution.js';
+import { FUNCTION_FAILURES, MAX_ANSWER_BYTES } from '../model/outcome/function-call.js';
+import { resolutionClaimCodec } from '../model/seal/resolution.js';
 
 /** An executor's vote for a resolution, or its reason for having no output, or both if it signs the output of others. */
 export type ResolutionVoteMessage = Decoded<typeof resolutionVoteCodec>;

@@ -5,7 +5,7 @@ import { DAY_MS, parseTimestamp, timeParts } from '../../data/schema/date.js';
 import type { Field } from '../../data/schema/field.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
-import type { Break, BreakSide } from '../../protocol/outcome/breaks.js';
+import type { Break, BreakSide } from '../../protocol/model/outcome/breaks.js';
 import { NOTATIONS, splitCurrency } from '../../sources/inference/notation.js';
 import { withoutScale } from '../../sources/table/stored-value.js';
 import { hasDayAndMonthSwapped } from './transformations.js';

@@ -3,7 +3,7 @@ import type { Dataset } from '../../data/records/dataset.js';
 import { compareDigests } from '../../data/records/key-order.js';
 import { DIGEST } from '../../data/records/record-store.js';
 import { decodeRecord } from '../../data/schema/record.js';
-import type { HeldKeys } from '../../protocol/outcome/similar-keys.js';
+import type { HeldKeys } from '../../protocol/model/outcome/similar-keys.js';
 
 /**
  * Lists the keys that some but not all of the datasets hold, by merging them in key-digest order. A record is

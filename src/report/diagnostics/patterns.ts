@@ -1,7 +1,7 @@
 import { getOrInsert } from '../../data/maps.js';
 import { compareValues } from '../../data/resolve/field-claims.js';
 import type { Schema } from '../../data/schema/schema.js';
-import type { Break } from '../../protocol/outcome/breaks.js';
+import type { Break } from '../../protocol/model/outcome/breaks.js';
 import { TRANSFORMATIONS } from './transformations.js';
 
 /** A systematic error that explains many breaks of one bank in one field. It contains no keys or values. */

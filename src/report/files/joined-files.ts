@@ -2,7 +2,7 @@
 
 import { utf8 } from '../../crypto/encoding/bytes.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { storedRows } from '../../protocol/outcome/result.js';
+import { storedRows } from '../../protocol/model/outcome/result.js';
 import { type KeyedText, sortTexts } from '../../system/external-sort.js';
 import { breakSortKey, keySortKey } from '../model/break-order.js';
 import { nameOutcome } from '../model/outcome-details.js';

@@ -3,8 +3,8 @@ import type { Field } from '../../data/schema/field.js';
 import { formatKey } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { formatValue } from '../../data/schema/value.js';
-import type { Break, BreakSide } from '../../protocol/outcome/breaks.js';
-import type { OutcomeRow } from '../../protocol/outcome/outcome.js';
+import type { Break, BreakSide } from '../../protocol/model/outcome/breaks.js';
+import type { OutcomeRow } from '../../protocol/model/outcome/outcome.js';
 
 /** A group of banks that hold the same version of a key, or the same value of a field. */
 export interface NamedSide {

@@ -2,7 +2,7 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Field } from '../../data/schema/field.js';
 import { formatValue } from '../../data/schema/value.js';
-import type { SealedOutput } from '../../protocol/wire/effects.js';
+import type { SealedOutput } from '../../protocol/effects/effects.js';
 import type { ProofStatus } from '../../protocol/wire/proofs.js';
 import type { ProofCost } from '../../virtual/epoch-record.js';
 

@@ -2,7 +2,7 @@ import { getOrInsert } from '../../data/maps.js';
 import { REDACTED, redactKey, redactValue } from '../../data/schema/redaction.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
-import { unquotedReason } from '../../protocol/outcome/breaks.js';
+import { unquotedReason } from '../../protocol/model/outcome/breaks.js';
 import type { NamedBreak, NamedRecord } from './named-break.js';
 
 /**

@@ -4,9 +4,9 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { functionLabel } from '../../consortium/manifest/parameters.js';
 import { getOrInsert } from '../../data/maps.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
-import { FAILURE_WORDS } from '../../protocol/outcome/function-call.js';
-import type { ResolutionSummary } from '../../protocol/seal/seal.js';
-import type { SealedOutput } from '../../protocol/wire/effects.js';
+import type { SealedOutput } from '../../protocol/effects/effects.js';
+import { FAILURE_WORDS } from '../../protocol/model/outcome/function-call.js';
+import type { ResolutionSummary } from '../../protocol/model/seal/seal.js';
 
 /**
  * Says whether a seal has a certified output, and who signed it.

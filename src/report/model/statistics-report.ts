@@ -3,10 +3,10 @@ import { FIGURES, type OpenedStatistics, statisticsFields } from '../../data/rec
 import { divideHalfEven } from '../../data/resolve/order-statistics.js';
 import { redactValue } from '../../data/schema/redaction.js';
 import { formatValue } from '../../data/schema/value.js';
-import { minSummedBanks } from '../../protocol/draft/draft.js';
-import { AS_DECLARED } from '../../protocol/outcome/named-statistics.js';
-import type { Outcome } from '../../protocol/outcome/outcome.js';
-import type { Seal } from '../../protocol/seal/seal.js';
+import { minSummedBanks } from '../../protocol/model/draft/draft.js';
+import { AS_DECLARED } from '../../protocol/model/outcome/named-statistics.js';
+import type { Outcome } from '../../protocol/model/outcome/outcome.js';
+import type { Seal } from '../../protocol/model/seal/seal.js';
 import type { StatisticsReport } from './report.js';
 
 /** The parts of a manifest that the figures of an epoch depend on. */

@@ -10,21 +10,21 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { utf8 } from '../../crypto/encoding/bytes.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { formatValue, parseValue, type Value } from '../../data/schema/value.js';
-import { holdersOf, rowFinder } from '../../protocol/outcome/explanations.js';
+import { holdersOf, rowFinder } from '../../protocol/model/outcome/explanations.js';
 import {
   HolderCounts,
   type NotCompared,
   notComparedIn,
   spellingEntries,
   withoutCommonKeys,
-} from '../../protocol/outcome/not-compared.js';
+} from '../../protocol/model/outcome/not-compared.js';
 import {
   findSimilarKeys,
   foldedKey,
   type HeldKey,
   type SimilarKeys,
-} from '../../protocol/outcome/similar-keys.js';
-import type { Seal } from '../../protocol/seal/seal.js';
+} from '../../protocol/model/outcome/similar-keys.js';
+import type { Seal } from '../../protocol/model/seal/seal.js';
 import { type KeyedText, sortTexts } from '../../system/external-sort.js';
 import { BreakTally } from './break-tally.js';
 import { type Differences, differencesOf, sumOfDifferences, sumOfTallies } from './differences.js';

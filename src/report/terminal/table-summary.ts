@@ -1,7 +1,7 @@
 // The summary of a partitioned table that `partitions run` and `export` print. It is made of the parts of that of `reconcile`.
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { resolutionOf } from '../../protocol/seal/seal.js';
+import { resolutionOf } from '../../protocol/model/seal/seal.js';
 import type { KeyCounts } from '../model/report.js';
 import type { SealedPartition, TableFindings } from '../model/whole-table.js';
 import { toleranceInWords } from '../text/bank-words.js';

@@ -2,8 +2,8 @@
 // sealed, and do not count the work on drafts that failed.
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { countRows } from '../../protocol/outcome/result.js';
-import type { Seal } from '../../protocol/seal/seal.js';
+import { countRows } from '../../protocol/model/outcome/result.js';
+import type { Seal } from '../../protocol/model/seal/seal.js';
 import type { FinishedDryRun } from '../model/dry-run-report.js';
 import type { Report } from '../model/report.js';
 import type { Fact } from './facts.js';

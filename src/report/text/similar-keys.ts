@@ -1,4 +1,4 @@
-import type { SimilarKeys } from '../../protocol/outcome/similar-keys.js';
+import type { SimilarKeys } from '../../protocol/model/outcome/similar-keys.js';
 import { fewNames } from './findings.js';
 import { counted } from './numbers.js';
 

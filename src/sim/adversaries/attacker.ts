@@ -1,6 +1,6 @@
 import type { Dataset } from '../../data/records/dataset.js';
-import type { Bank } from '../../protocol/bank.js';
-import type { Effects, Input } from '../../protocol/wire/effects.js';
+import type { Bank } from '../../protocol/bank/bank.js';
+import type { Effects, Input } from '../../protocol/effects/effects.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import { createMessageReader } from '../network/message-reader.js';
 import { type AdversarialSend, type Adversary, type AttackContext, checkedSends } from './adversary.js';

@@ -1,7 +1,7 @@
 import { getOrInsert } from '../../data/maps.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
-import { settledBound } from '../../protocol/conflict/key-class.js';
+import { settledBound } from '../../protocol/model/conflict/key-class.js';
 import type { Random } from '../../virtual/random.js';
 import { misstateField, restateField } from './falsify.js';
 

@@ -1,7 +1,7 @@
 import { changesAgainstBase } from '../../data/base/claims.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import type { MachineInput } from '../../protocol/machine/effects.js';
-import type { Effects, Input } from '../../protocol/wire/effects.js';
+import type { MachineInput } from '../../protocol/bank/machine/effects.js';
+import type { Effects, Input } from '../../protocol/effects/effects.js';
 import { BankProcess, type BankProcessOptions } from '../../virtual/bank-process.js';
 import { NO_EFFECTS, type NodeEffects } from '../../virtual/world.js';
 import type { AdversarialSend, Adversary, ByzantineCore } from '../adversaries/adversary.js';

@@ -6,8 +6,13 @@ import { decodeScalar } from '../../crypto/oprf/ristretto.js';
 import type { OprfElementCache } from '../../data/oprf/element-cache.js';
 import { Dataset } from '../../data/records/dataset.js';
 import { DIGEST } from '../../data/records/record-store.js';
-import { isFromClient, OPRF_BATCH_SIZE, OPRF_WINDOW, signOprfMessage } from '../../protocol/oprf/messages.js';
-import { OPRF_TIMER_PREFIX, type OprfOutput, RETRY_TIMER } from '../../protocol/oprf/participant.js';
+import {
+  isFromClient,
+  OPRF_BATCH_SIZE,
+  OPRF_WINDOW,
+  signOprfMessage,
+} from '../../protocol/bank/oprf/messages.js';
+import { OPRF_TIMER_PREFIX, type OprfOutput, RETRY_TIMER } from '../../protocol/bank/oprf/participant.js';
 import type { Consortium } from '../../virtual/consortium.js';
 import { healedAtMs } from '../../virtual/network.js';
 import type { Random } from '../../virtual/random.js';

@@ -1,6 +1,6 @@
 import { type ChainState, parentOf } from '../../consortium/manifest/chain.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import type { Seal } from '../../protocol/seal/seal.js';
+import type { Seal } from '../../protocol/model/seal/seal.js';
 import type { Alarm, CheckerFacts } from './facts.js';
 
 /**

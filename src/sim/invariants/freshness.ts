@@ -1,5 +1,5 @@
-import { isSignedCommitment } from '../../protocol/commitment/commitment.js';
-import type { SealedOutput } from '../../protocol/wire/effects.js';
+import type { SealedOutput } from '../../protocol/effects/effects.js';
+import { isSignedCommitment } from '../../protocol/model/commitment/commitment.js';
 import type { Message } from '../../protocol/wire/messages.js';
 import { GuaranteeChecker } from './facts.js';
 

@@ -16,7 +16,7 @@ import {
   type OprfRequest,
   oprfCost,
   oprfMessageCodec,
-} from '../../protocol/oprf/messages.js';
+} from '../../protocol/bank/oprf/messages.js';
 import type { Suspicion } from '../../virtual/epoch-record.js';
 import type { Alarm } from './facts.js';
 

@@ -1,6 +1,6 @@
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { getOrInsert } from '../../data/maps.js';
-import { decodeSymbols, MAX_SKETCH_SYMBOLS } from '../../protocol/sketch/sketch-symbols.js';
+import { decodeSymbols, MAX_SKETCH_SYMBOLS } from '../../protocol/model/sketch/sketch-symbols.js';
 import type { Message, MessageOf } from '../../protocol/wire/messages.js';
 import { GuaranteeChecker } from './facts.js';
 

@@ -3,8 +3,8 @@ import { type Dataset, type Entry, entryOf } from '../../data/records/dataset.js
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Field } from '../../data/schema/field.js';
 import type { Schema } from '../../data/schema/schema.js';
-import type { ReconcileRequest } from '../../protocol/outcome/request.js';
-import type { Output } from '../../protocol/wire/effects.js';
+import type { Output } from '../../protocol/effects/effects.js';
+import type { ReconcileRequest } from '../../protocol/model/outcome/request.js';
 import type { Alarm, CheckerFacts } from './facts.js';
 
 /**

@@ -5,15 +5,15 @@
 
 import { bucketCapacity, DAY_MS, guessBound } from '../../../src/consortium/manifest/oprf-terms.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
-import { OprfClient } from '../../../src/protocol/oprf/client.js';
-import type { OprfEffect, OprfJob, OprfJobResult } from '../../../src/protocol/oprf/effects.js';
+import { OprfClient } from '../../../src/protocol/bank/oprf/client.js';
+import type { OprfEffect, OprfJob, OprfJobResult } from '../../../src/protocol/bank/oprf/effects.js';
 import {
   isOprfRequest,
   OPRF_BATCH_SIZE,
   oprfCost,
   signOprfMessage,
-} from '../../../src/protocol/oprf/messages.js';
-import { OprfServer } from '../../../src/protocol/oprf/server.js';
+} from '../../../src/protocol/bank/oprf/messages.js';
+import { OprfServer } from '../../../src/protocol/bank/oprf/server.js';
 import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
 import { type Consortium, createConsortium } from '../../../src/virtual/consortium.js';
 import { Random } from '../../../src/virtual/random.js';

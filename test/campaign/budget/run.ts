@@ -6,7 +6,7 @@
  */
 
 import { bucketCapacity } from '../../../src/consortium/manifest/oprf-terms.js';
-import { OPRF_BATCH_SIZE, oprfCost } from '../../../src/protocol/oprf/messages.js';
+import { OPRF_BATCH_SIZE, oprfCost } from '../../../src/protocol/bank/oprf/messages.js';
 import { Random } from '../../../src/virtual/random.js';
 import type { Campaign, Verdict } from '../campaign.js';
 import { BudgetConsortium } from './consortium.js';

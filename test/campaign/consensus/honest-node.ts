@@ -17,17 +17,21 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { BankSecrets } from '../../../src/crypto/keys/keys.js';
-import type { EpochConsensus } from '../../../src/protocol/draft/attestations.js';
-import { proposalStatement } from '../../../src/protocol/draft/draft.js';
-import { type StatementDetector, statementDetector } from '../../../src/protocol/evidence/evidence.js';
-import type { Evidence } from '../../../src/protocol/evidence/format.js';
-import { ProposalTracker } from '../../../src/protocol/proposal/proposal-tracker.js';
+import type { Effects, Output } from '../../../src/protocol/effects/effects.js';
+import {
+  type LogEntry,
+  logEntryCodec,
+  WriteAheadLog,
+} from '../../../src/protocol/effects/write-ahead-log.js';
+import type { EpochConsensus } from '../../../src/protocol/model/draft/attestations.js';
+import { proposalStatement } from '../../../src/protocol/model/draft/draft.js';
+import { type StatementDetector, statementDetector } from '../../../src/protocol/model/evidence/evidence.js';
+import type { Evidence } from '../../../src/protocol/model/evidence/format.js';
+import { ProposalTracker } from '../../../src/protocol/steps/agree/proposal-tracker.js';
 import { EarlyMessages } from '../../../src/protocol/wire/early-messages.js';
-import type { Effects, Output } from '../../../src/protocol/wire/effects.js';
 import { consensusSender, MessageSender } from '../../../src/protocol/wire/message-sender.js';
 import type { EpochMessage, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { addressOf, type EpochPosition, routeOf } from '../../../src/protocol/wire/routing.js';
-import { type LogEntry, logEntryCodec, WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
 
 export interface EngineOptions {
   readonly manifest: Manifest;

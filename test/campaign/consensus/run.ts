@@ -1,7 +1,7 @@
 import type { OutgoingMessage } from '../../../src/consortium/machine/effects.js';
 import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { MessageInput, TimerInput } from '../../../src/host/host.js';
-import type { Effects } from '../../../src/protocol/wire/effects.js';
+import type { Effects } from '../../../src/protocol/effects/effects.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { EquivocationChecker } from '../../../src/sim/invariants/equivocation.js';

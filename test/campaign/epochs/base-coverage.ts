@@ -2,7 +2,7 @@
 
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Base } from '../../../src/data/base/base.js';
-import type { Output, SealedOutput } from '../../../src/protocol/wire/effects.js';
+import type { Output, SealedOutput } from '../../../src/protocol/effects/effects.js';
 
 /** The share of the runs with a history in which each situation must occur. */
 export const MIN_BASE_COVERAGE = {

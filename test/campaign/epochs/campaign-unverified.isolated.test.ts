@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
-import * as sealChecks from '../../../src/protocol/seal/seal.js';
+import * as sealChecks from '../../../src/protocol/model/seal/seal.js';
 import { calm } from './calm-scenario.js';
 import { EpochCampaign } from './run.js';
 import type { Scenario } from './scenario.js';

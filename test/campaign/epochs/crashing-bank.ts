@@ -1,5 +1,5 @@
 import { decode } from '../../../src/crypto/encoding/encoding.js';
-import { lastLostEpoch, logEntryCodec, recoveryLog } from '../../../src/protocol/wire/write-ahead-log.js';
+import { lastLostEpoch, logEntryCodec, recoveryLog } from '../../../src/protocol/effects/write-ahead-log.js';
 import { BankProcess, type BankProcessOptions, type ProcessStep } from '../../../src/virtual/bank-process.js';
 import type { CrashPoint } from '../../../src/virtual/process.js';
 import { SimulatedStore } from '../../../src/virtual/simulated-store.js';

@@ -1,4 +1,4 @@
-import { OPRF_BATCH_SIZE } from '../../../src/protocol/oprf/messages.js';
+import { OPRF_BATCH_SIZE } from '../../../src/protocol/bank/oprf/messages.js';
 import { OPRF_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
 import { Random } from '../../../src/virtual/random.js';
 import { drawCrashes, drawReconfiguration } from './recovery.js';

@@ -3,7 +3,7 @@ import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
-import { WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
+import { WriteAheadLog } from '../../../src/protocol/effects/write-ahead-log.js';
 import { guaranteeOf } from '../shrink.js';
 import { calm } from './calm-scenario.js';
 import { drawScenario, drawWithoutRuns } from './draw-scenario.js';

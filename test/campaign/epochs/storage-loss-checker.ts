@@ -1,4 +1,4 @@
-import type { Output } from '../../../src/protocol/wire/effects.js';
+import type { Output } from '../../../src/protocol/effects/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { signaturesIn } from '../../../src/sim/invariants/equivocation.js';
 import { InvariantChecker } from '../../../src/sim/invariants/invariant-checker.js';

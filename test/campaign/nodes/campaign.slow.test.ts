@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { OprfClient } from '../../../src/protocol/oprf/client.js';
+import { OprfClient } from '../../../src/protocol/bank/oprf/client.js';
 import { sweep } from '../../sweep.js';
 import { loadCryptography } from './cryptography.js';
 import { withFunction } from './reconcile-function.js';

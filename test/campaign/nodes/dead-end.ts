@@ -5,7 +5,7 @@
  */
 
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
-import { Bank } from '../../../src/protocol/bank.js';
+import { Bank } from '../../../src/protocol/bank/bank.js';
 import type { Cluster } from '../../../src/testing/cluster.js';
 import type { DiskDirectory } from '../../../src/testing/disk.js';
 import { Random } from '../../../src/virtual/random.js';

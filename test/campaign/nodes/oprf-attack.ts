@@ -3,7 +3,7 @@
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decodeScalar } from '../../../src/crypto/oprf/ristretto.js';
 import { decodeFrame, encodeFrame } from '../../../src/host/transport/channels.js';
-import { batchId, type OprfMessageBody, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
+import { batchId, type OprfMessageBody, signOprfMessage } from '../../../src/protocol/bank/oprf/messages.js';
 import type { OprfAttack, OprfAttackContext, OprfSend } from '../../../src/sim/adversaries/adversary.js';
 import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
 import type { Cluster, SimulatedNode } from '../../../src/testing/cluster.js';

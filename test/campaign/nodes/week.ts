@@ -10,7 +10,7 @@ import type { RunningBank } from '../../../src/node/bank/running-bank.js';
 import type { EpochResult } from '../../../src/node/bank/types.js';
 import type { LogFields } from '../../../src/node/service/logger.js';
 import { sealedEpochs } from '../../../src/node/storage/result-folders.js';
-import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
+import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/bank/barrier/status.js';
 import { rmSync } from '../../../src/system/files.js';
 import { Cluster, type SimulatedNode } from '../../../src/testing/cluster.js';
 import type { DiskDirectory } from '../../../src/testing/disk.js';

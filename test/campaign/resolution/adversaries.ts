@@ -1,9 +1,9 @@
 /** Strategies against the resolution that only the tests have. */
 
 import { encode } from '../../../src/crypto/encoding/encoding.js';
-import { resolutionStatement } from '../../../src/protocol/seal/resolution.js';
-import type { Seal } from '../../../src/protocol/seal/seal.js';
-import { sealedEpochCodec } from '../../../src/protocol/seal/sealed-epoch.js';
+import { resolutionStatement } from '../../../src/protocol/model/seal/resolution.js';
+import type { Seal } from '../../../src/protocol/model/seal/seal.js';
+import { sealedEpochCodec } from '../../../src/protocol/model/seal/sealed-epoch.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { type AttackContext, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { honestBanks, rewriteMessages } from '../../../src/sim/adversaries/toolkit/attack-steps.js';

@@ -16,7 +16,7 @@ import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
 import { blind } from '../../../src/crypto/oprf/threshold.js';
 import { oprfOutputOf } from '../../../src/crypto/oprf/voprf.js';
 import type { ManifestDocument } from '../../../src/protocol/index.js';
-import { oprfTranscriptCodec } from '../../../src/protocol/oprf/transcript.js';
+import { oprfTranscriptCodec } from '../../../src/protocol/model/oprf/transcript.js';
 import { bytesOf, consortiumOf, signManifest, solo, suite } from '../signing.js';
 
 const amended = (consortium: typeof solo, changes: Partial<ManifestBody>) => ({

@@ -1,8 +1,8 @@
 // Puts seals together and signs them, without running an epoch.
 
 import { type ChainState, genesisChain, leaderOf } from '../../../src/consortium/manifest/chain.js';
-import { seedVrfInput } from '../../../src/protocol/draft/new-view.js';
-import { executorsOf, type Seal } from '../../../src/protocol/seal/seal.js';
+import { seedVrfInput } from '../../../src/protocol/model/draft/new-view.js';
+import { executorsOf, type Seal } from '../../../src/protocol/model/seal/seal.js';
 import type { Consortium } from '../../../src/virtual/consortium.js';
 import { bytesOf, range, signSeal, suite, valueOfSeal } from '../signing.js';
 import { infinity } from './describe.js';

@@ -2,7 +2,7 @@
 
 import { genesisChain } from '../../../src/consortium/manifest/chain.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import type { Seal } from '../../../src/protocol/seal/seal.js';
+import type { Seal } from '../../../src/protocol/model/seal/seal.js';
 import type { Consortium } from '../../../src/virtual/consortium.js';
 import { basic, bytesOf, consortiumOf, four, pair, range, solo, ten, three } from '../signing.js';
 import {

@@ -15,7 +15,11 @@ import { Outbox } from '../../../src/consortium/machine/effects.js';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import type { Slot } from '../../../src/consortium/signing/slot.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
-import { type LogEntry, logEntryCodec, WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
+import {
+  type LogEntry,
+  logEntryCodec,
+  WriteAheadLog,
+} from '../../../src/protocol/effects/write-ahead-log.js';
 import { withVoteRoute } from '../../campaign/epochs/routes.js';
 import { consortium } from '../../protocol/fixtures/network.js';
 

@@ -14,8 +14,12 @@ import { compareSlots, type Slot } from '../../../src/consortium/signing/slot.js
 import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
-import { proposalStatement } from '../../../src/protocol/draft/draft.js';
-import { type LogEntry, logEntryCodec, WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
+import {
+  type LogEntry,
+  logEntryCodec,
+  WriteAheadLog,
+} from '../../../src/protocol/effects/write-ahead-log.js';
+import { proposalStatement } from '../../../src/protocol/model/draft/draft.js';
 import { consortium, type Fixture } from '../../protocol/fixtures/network.js';
 
 const EPOCH = 5;

@@ -16,7 +16,7 @@ import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { partition } from '../../../src/data/schema/partition.js';
-import { oprfCost } from '../../../src/protocol/oprf/messages.js';
+import { oprfCost } from '../../../src/protocol/bank/oprf/messages.js';
 import { createConsortium } from '../../../src/virtual/consortium.js';
 import { Random } from '../../../src/virtual/random.js';
 import { dryRunSecrets } from '../../../src/virtual/secrets.js';

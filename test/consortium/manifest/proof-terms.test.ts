@@ -6,7 +6,7 @@ import { developmentKey } from '../../../src/crypto/proofs/development-key.js';
 import { totalsWithheldByProofs } from '../../../src/report/model/proofs-report.js';
 import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 import { LEDGER } from '../../protocol/fixtures/network.js';
-import { otherKey, proving } from '../../protocol/statistics/proving-fixture.js';
+import { otherKey, proving } from '../../protocol/steps/shared/column-totals/proving-fixture.js';
 
 const real = {
   key: otherKey(),

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { MAX_BANKS } from '../../../src/consortium/manifest/manifest.js';
 import { statementCodec } from '../../../src/consortium/signing/statement.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import { resultStatement } from '../../../src/protocol/seal/seal.js';
+import { resultStatement } from '../../../src/protocol/model/seal/seal.js';
 
 test('a result statement fits the maximum number of banks, each with a hundred million unopened keys', () => {
   const result = resultStatement(Number.MAX_SAFE_INTEGER, {

@@ -7,7 +7,7 @@ import {
   shareTransport,
 } from '../../../src/host/transport/channels.js';
 import type { Transport } from '../../../src/host/transport/transport.js';
-import type { Output } from '../../../src/protocol/wire/effects.js';
+import type { Output } from '../../../src/protocol/effects/effects.js';
 import { CalledNode } from '../../node/called-node.js';
 import { consortium, type Fixture } from '../../protocol/fixtures/network.js';
 import { Disk } from '../storage/disk.js';

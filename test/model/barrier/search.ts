@@ -7,10 +7,10 @@
  */
 
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
-import type { BarrierOptions, BarrierOutput } from '../../../src/protocol/barrier/effects.js';
-import type { BarrierStatus } from '../../../src/protocol/barrier/status.js';
-import { requestedRun } from '../../../src/protocol/barrier/time.js';
-import { DAY, EPOCH, NOON, signatureOf, statusOf, successorId } from '../../protocol/barrier/driver.js';
+import type { BarrierOptions, BarrierOutput } from '../../../src/protocol/bank/barrier/effects.js';
+import type { BarrierStatus } from '../../../src/protocol/bank/barrier/status.js';
+import { requestedRun } from '../../../src/protocol/bank/barrier/time.js';
+import { DAY, EPOCH, NOON, signatureOf, statusOf, successorId } from '../../protocol/bank/barrier/driver.js';
 import { BankMachine, type BankState, type Event, type Outcome, type Transition } from './bank-machine.js';
 
 export interface BarrierBounds {

@@ -7,8 +7,8 @@
  * `checkBaseRows` covers the rule by which absent banks count as holders of the base's version.
  */
 
-import { planDisclosures } from '../../../src/protocol/conflict/disclosure.js';
-import { classify } from '../../../src/protocol/conflict/key-class.js';
+import { planDisclosures } from '../../../src/protocol/model/conflict/disclosure.js';
+import { classify } from '../../../src/protocol/model/conflict/key-class.js';
 import { breadthFirst, type Search } from './breadth-first.js';
 
 const FAULTS = 1;

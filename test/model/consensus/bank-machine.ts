@@ -13,7 +13,11 @@ import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode, nullable } from '../../../src/crypto/encoding/encoding.js';
 import { BankSecrets } from '../../../src/crypto/keys/keys.js';
-import { type LogEntry, logEntryCodec, WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
+import {
+  type LogEntry,
+  logEntryCodec,
+  WriteAheadLog,
+} from '../../../src/protocol/effects/write-ahead-log.js';
 import { type Space, VALUES } from './bounds.js';
 import type { Call, Justification } from './call.js';
 import type { Removal } from './removals.js';

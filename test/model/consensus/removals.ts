@@ -1,4 +1,4 @@
-import type { LogEntry } from '../../../src/protocol/wire/write-ahead-log.js';
+import type { LogEntry } from '../../../src/protocol/effects/write-ahead-log.js';
 import type { Call } from './call.js';
 
 /** The property that is checked: at most one value is decided, or only attested contents are prepared. */

@@ -7,8 +7,8 @@
  */
 
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
-import { RESOLVER_TIMERS, type Resolver } from '../../../src/protocol/finalize/resolver.js';
-import type { LogEntry } from '../../../src/protocol/wire/write-ahead-log.js';
+import type { LogEntry } from '../../../src/protocol/effects/write-ahead-log.js';
+import { RESOLVER_TIMERS, type Resolver } from '../../../src/protocol/steps/resolve/resolver.js';
 import { Executor, FAILED, type SealedEpoch } from './executor.js';
 
 const [LIMIT_TIMER, DEADLINE_TIMER, POLL_TIMER] = RESOLVER_TIMERS as [string, string, string];

@@ -6,16 +6,20 @@ import { statementDigest } from '../../../src/consortium/signing/statement.js';
 import { concatBytes, equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
-import type { EpochContext } from '../../../src/protocol/context.js';
-import { Resolver } from '../../../src/protocol/finalize/resolver.js';
-import { inputOf, resultOf } from '../../../src/protocol/outcome/function-call.js';
-import { reconcileOutcome } from '../../../src/protocol/outcome/outcome.js';
-import type { ReconcileRequest } from '../../../src/protocol/outcome/request.js';
-import { answerSalt, callOf, resolveOutcome } from '../../../src/protocol/outcome/resolution.js';
-import { type ResolutionClaim, resolutionStatement } from '../../../src/protocol/seal/resolution.js';
-import type { Output } from '../../../src/protocol/wire/effects.js';
+import type { Output } from '../../../src/protocol/effects/effects.js';
+import {
+  type LogEntry,
+  logEntryCodec,
+  WriteAheadLog,
+} from '../../../src/protocol/effects/write-ahead-log.js';
+import { inputOf, resultOf } from '../../../src/protocol/model/outcome/function-call.js';
+import { reconcileOutcome } from '../../../src/protocol/model/outcome/outcome.js';
+import type { ReconcileRequest } from '../../../src/protocol/model/outcome/request.js';
+import { answerSalt, callOf, resolveOutcome } from '../../../src/protocol/model/outcome/resolution.js';
+import { type ResolutionClaim, resolutionStatement } from '../../../src/protocol/model/seal/resolution.js';
+import { Resolver } from '../../../src/protocol/steps/resolve/resolver.js';
+import type { EpochContext } from '../../../src/protocol/steps/shared/context.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
-import { type LogEntry, logEntryCodec, WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { calm } from '../../campaign/epochs/calm-scenario.js';
 import { networkOf } from '../../campaign/epochs/draw-scenario.js';

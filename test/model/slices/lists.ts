@@ -4,7 +4,7 @@ import {
   agreedUnanimously,
   type DispersalTerms,
   type Holding,
-} from '../../../src/protocol/draft/draft.js';
+} from '../../../src/protocol/model/draft/draft.js';
 import { sameHoldings } from '../../protocol/fixtures/holdings.js';
 
 /** One attester's list of slices: for each dealer, the root of the header that it holds, or null. */

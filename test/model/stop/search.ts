@@ -11,9 +11,9 @@ import type { CheckedProposal } from '../../../src/consortium/consensus/host.js'
 import { Outbox } from '../../../src/consortium/machine/effects.js';
 import type { Slot } from '../../../src/consortium/signing/slot.js';
 import type { Statement } from '../../../src/consortium/signing/statement.js';
-import type { EpochContext } from '../../../src/protocol/context.js';
-import { View, type ViewParts } from '../../../src/protocol/proposal/view.js';
-import { WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
+import { WriteAheadLog } from '../../../src/protocol/effects/write-ahead-log.js';
+import type { EpochContext } from '../../../src/protocol/steps/shared/context.js';
+import { View, type ViewParts } from '../../../src/protocol/steps/view.js';
 import { breadthFirst, type Search } from '../base/breadth-first.js';
 import { BankMachine, type BankState } from '../consensus/bank-machine.js';
 import { type Bounds, Space } from '../consensus/bounds.js';

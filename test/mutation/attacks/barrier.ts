@@ -1,8 +1,8 @@
 // Attacks on the start barrier and the reconfiguration handshake. One real barrier hears what three other banks claim.
 
-import { MAX_RECONFIGURATION_BYTES } from '../../../src/protocol/barrier/handshake.js';
-import type { BarrierStatus } from '../../../src/protocol/barrier/status.js';
-import { CutSchedule, requestedRun, Schedule } from '../../../src/protocol/barrier/time.js';
+import { MAX_RECONFIGURATION_BYTES } from '../../../src/protocol/bank/barrier/handshake.js';
+import type { BarrierStatus } from '../../../src/protocol/bank/barrier/status.js';
+import { CutSchedule, requestedRun, Schedule } from '../../../src/protocol/bank/barrier/time.js';
 import {
   DAY,
   DELTA,
@@ -12,7 +12,7 @@ import {
   signatureOf,
   statusOf,
   successorId,
-} from '../../protocol/barrier/driver.js';
+} from '../../protocol/bank/barrier/driver.js';
 import type { Attacks } from './attack.js';
 import { LINEAR_START } from './linear-start.js';
 

@@ -10,9 +10,9 @@ import {
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { refusalOf } from '../../../src/crypto/encoding/error.js';
 import { successorTerms } from '../../../src/node/setup/membership.js';
-import { Bank } from '../../../src/protocol/bank.js';
-import { sealDocument } from '../../../src/protocol/seal/documents.js';
-import { followReconfiguration } from '../../../src/protocol/seal/reconfiguration-document.js';
+import { Bank } from '../../../src/protocol/bank/bank.js';
+import { sealDocument } from '../../../src/protocol/model/seal/documents.js';
+import { followReconfiguration } from '../../../src/protocol/model/seal/reconfiguration-document.js';
 import { searchSuccessors } from '../../model/base/successors.js';
 import { consortium, Net } from '../../protocol/fixtures/network.js';
 import type { Attacks } from './attack.js';

@@ -1,8 +1,8 @@
 // Attacks of a Byzantine relay, bank 3, which tries to make the others begin without an honest bank.
 
-import { requestedRun } from '../../../src/protocol/barrier/time.js';
-import { DELTA, NOON, statusOf } from '../../protocol/barrier/driver.js';
-import { ENTRY, READY, RelayDriver, signedBy, WISH } from '../../protocol/barrier/relay-driver.js';
+import { requestedRun } from '../../../src/protocol/bank/barrier/time.js';
+import { DELTA, NOON, statusOf } from '../../protocol/bank/barrier/driver.js';
+import { ENTRY, READY, RelayDriver, signedBy, WISH } from '../../protocol/bank/barrier/relay-driver.js';
 import type { Attacks } from './attack.js';
 
 const violation = (isViolated: boolean, text: string): string[] => (isViolated ? [text] : []);

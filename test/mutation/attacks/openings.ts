@@ -5,8 +5,12 @@ import { numberToBytesBE } from '@noble/curves/utils.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../src/crypto/encoding/error.js';
 import { commit, ORDER } from '../../../src/crypto/sharing/pedersen.js';
-import { scalarsCodec } from '../../../src/protocol/draft/draft.js';
-import { addOpenings, isValidOpening, isValidOpeningSum } from '../../../src/protocol/statistics/openings.js';
+import { scalarsCodec } from '../../../src/protocol/model/draft/draft.js';
+import {
+  addOpenings,
+  isValidOpening,
+  isValidOpeningSum,
+} from '../../../src/protocol/steps/shared/column-totals/openings.js';
 import { consortium, Net, others, type Packet } from '../../protocol/fixtures/network.js';
 import type { Attacks } from './attack.js';
 

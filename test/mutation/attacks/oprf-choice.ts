@@ -3,16 +3,16 @@
 // Signatures and group arithmetic are stand-ins: `combine` names exactly the lying servers of its quorum.
 
 import { decode } from '../../../src/crypto/encoding/encoding.js';
-import { OprfClient } from '../../../src/protocol/oprf/client.js';
-import type { OprfEffect, OprfJob, OprfJobResult } from '../../../src/protocol/oprf/effects.js';
+import { OprfClient } from '../../../src/protocol/bank/oprf/client.js';
+import type { OprfEffect, OprfJob, OprfJobResult } from '../../../src/protocol/bank/oprf/effects.js';
 import {
   batchOf,
   inquiryId,
   type OprfMessageBody,
   oprfMessageCodec,
   signOprfMessage,
-} from '../../../src/protocol/oprf/messages.js';
-import type { OprfParty } from '../../../src/protocol/oprf/oprf.js';
+} from '../../../src/protocol/bank/oprf/messages.js';
+import type { OprfParty } from '../../../src/protocol/model/oprf/oprf.js';
 import type { Check, NetworkAttack, OprfNetwork } from './oprf-network.js';
 
 /** The behaviours of a server. An `evasive` one acknowledges progress reports, but ignores requests. */

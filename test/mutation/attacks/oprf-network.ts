@@ -12,13 +12,17 @@ import { encodeScalar, ORDER, scalarFromUniform, unpack } from '../../../src/cry
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { oprfElementOf, oprfOutputOf } from '../../../src/crypto/oprf/voprf.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
-import { OprfClient } from '../../../src/protocol/oprf/client.js';
-import type { OprfEffect } from '../../../src/protocol/oprf/effects.js';
-import { runOprfJob } from '../../../src/protocol/oprf/effects.js';
-import type { OprfMessageBody, OprfRequest } from '../../../src/protocol/oprf/messages.js';
-import { isOprfRequest, oprfMessageCodec, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
-import type { OprfServerOptions } from '../../../src/protocol/oprf/server.js';
-import { OprfServer } from '../../../src/protocol/oprf/server.js';
+import { OprfClient } from '../../../src/protocol/bank/oprf/client.js';
+import type { OprfEffect } from '../../../src/protocol/bank/oprf/effects.js';
+import { runOprfJob } from '../../../src/protocol/bank/oprf/effects.js';
+import type { OprfMessageBody, OprfRequest } from '../../../src/protocol/bank/oprf/messages.js';
+import {
+  isOprfRequest,
+  oprfMessageCodec,
+  signOprfMessage,
+} from '../../../src/protocol/bank/oprf/messages.js';
+import type { OprfServerOptions } from '../../../src/protocol/bank/oprf/server.js';
+import { OprfServer } from '../../../src/protocol/bank/oprf/server.js';
 import { createConsortium } from '../../../src/virtual/consortium.js';
 import { Random } from '../../../src/virtual/random.js';
 

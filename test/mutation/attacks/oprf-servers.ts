@@ -1,6 +1,6 @@
 import { DAY_MS } from '../../../src/consortium/manifest/oprf-terms.js';
 import { decodeScalar, encodeScalar, GENERATOR, Scalars } from '../../../src/crypto/oprf/ristretto.js';
-import type { OprfAnswer } from '../../../src/protocol/oprf/messages.js';
+import type { OprfAnswer } from '../../../src/protocol/bank/oprf/messages.js';
 import type { NetworkAttack, NetworkTerms } from './oprf-network.js';
 import { noon, split } from './oprf-network.js';
 

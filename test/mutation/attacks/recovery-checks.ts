@@ -9,8 +9,8 @@ import {
   storeForwarded,
 } from '../../../src/node/service/reconfiguration.js';
 import { confirmRecovery, expectPreparable, type RecoveringNode } from '../../../src/node/setup/recovery.js';
-import { readSeal, sealDocument } from '../../../src/protocol/seal/documents.js';
-import { reconfigurationDocument } from '../../../src/protocol/seal/reconfiguration-document.js';
+import { readSeal, sealDocument } from '../../../src/protocol/model/seal/documents.js';
+import { reconfigurationDocument } from '../../../src/protocol/model/seal/reconfiguration-document.js';
 import { directoryAt } from '../../../src/testing/disk.js';
 import { loseFiles } from '../../campaign/nodes/files.js';
 import { auditLedger } from '../../campaign/nodes/recovery-checker.js';

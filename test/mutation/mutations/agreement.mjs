@@ -20,7 +20,7 @@ export const agreement = [
   {
     name: 'vote-not-persisted',
     fault: 'signs without writing to the log',
-    file: 'protocol/wire/write-ahead-log.ts',
+    file: 'protocol/effects/write-ahead-log.ts',
     find: "this.options.outbox.persist(encode(this.#codec, { type: 'signed', statement }));\n      this.#remember(statement);",
     replace: 'this.#remember(statement);',
     campaign: 'consensus',
@@ -158,7 +158,7 @@ export const agreement = [
         replace: 'const signing = signers.flatMap((signer) => keys[signer] ?? []);',
       },
       {
-        file: 'protocol/proposal/draft-fetcher.ts',
+        file: 'protocol/steps/agree/draft-fetcher.ts',
         find: '.filter((bank) => bank !== self);',
         replace: '.filter((bank) => bank !== self && manifest.banks[bank]);',
       },
@@ -251,7 +251,7 @@ export const agreement = [
   {
     name: 'seal-unverified',
     fault: 'accepts a seal without verifying it',
-    file: 'protocol/finalize/finalizer.ts',
+    file: 'protocol/steps/resolve/finalizer.ts',
     find: '&& unlessRefused(() => checkSeal(manifest, seal, suite)) !== null',
     replace: '',
     campaign: 'epochs',
@@ -261,7 +261,7 @@ export const agreement = [
   {
     name: 'demoted-by-deciding-slot',
     fault: 'demotes the leaders of all views below the deciding one, instead of below the drafting one',
-    file: 'protocol/seal/sealed-epoch.ts',
+    file: 'protocol/model/seal/sealed-epoch.ts',
     find: 'const { view } = seal.header.slot;',
     replace: 'const { view } = seal.commit.slot;',
     campaign: 'epochs',

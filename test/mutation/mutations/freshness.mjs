@@ -19,7 +19,7 @@ export const freshness = [
   {
     name: 'other-run-draft-accepted',
     fault: 'works on a fresh draft of another run',
-    file: 'protocol/proposal/view.ts',
+    file: 'protocol/steps/view.ts',
     find: "if (!this.#isOwnRun(draft.header)) return 'other-run';",
     replace: '',
     campaign: 'runs',
@@ -29,7 +29,7 @@ export const freshness = [
   {
     name: 'mixed-runs-attested',
     fault: 'attests a draft whose commitments are of several runs',
-    file: 'protocol/context.ts',
+    file: 'protocol/steps/shared/context.ts',
     find: 'runOf(commitment) !== own.run',
     replace: 'runOf(commitment) < 0',
     campaign: 'runs',
@@ -39,7 +39,7 @@ export const freshness = [
   {
     name: 'sketch-of-any-run',
     fault: 'does not bind the digest of its records to the run',
-    file: 'protocol/commitment/data-tree.ts',
+    file: 'protocol/model/commitment/data-tree.ts',
     find: ', ...runParts(this.run)',
     replace: '',
     campaign: 'runs',
@@ -49,7 +49,7 @@ export const freshness = [
   {
     name: 'partitions-of-two-cuts',
     fault: 'combines the seals of partitions of different cuts',
-    file: 'protocol/seal/partitions.ts',
+    file: 'protocol/model/seal/partitions.ts',
     find: 'if (cut !== cuts[0])',
     replace: 'if (false)',
     campaign: 'runs',
@@ -59,7 +59,7 @@ export const freshness = [
   {
     name: 'barrier-one-bank-names-run',
     fault: 'joins a run that f banks name',
-    file: 'protocol/barrier/status.ts',
+    file: 'protocol/bank/barrier/status.ts',
     find: 'count > this.thresholds.faults',
     replace: 'count > 0',
     campaign: 'barrier',
@@ -69,7 +69,7 @@ export const freshness = [
   {
     name: 'barrier-keeps-old-export',
     fault: 'keeps records beyond their age limit',
-    file: 'protocol/barrier/epoch-gate.ts',
+    file: 'protocol/bank/barrier/epoch-gate.ts',
     find: 'isTooOld(read, now) || ',
     replace: '',
     campaign: 'barrier',
@@ -79,7 +79,7 @@ export const freshness = [
   {
     name: 'barrier-resumes-without-records',
     fault: 'resumes a run whose records it has lost',
-    file: 'protocol/barrier/epoch-gate.ts',
+    file: 'protocol/bank/barrier/epoch-gate.ts',
     find: 'stored?.epoch !== epoch || stored.run !== begun.run',
     replace: 'false',
     campaign: 'barrier',

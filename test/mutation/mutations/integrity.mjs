@@ -11,7 +11,7 @@ export const integrity = [
   {
     name: 'restart-forgets-signatures',
     fault: 'restarts without its record of signed statements',
-    file: 'protocol/bank.ts',
+    file: 'protocol/bank/bank.ts',
     find: 'this.#wal.restore(entry);',
     replace: '',
     campaign: 'restart',
@@ -41,7 +41,7 @@ export const integrity = [
   {
     name: 'evidence-unverified',
     fault: 'accepts an accusation without verifying its evidence',
-    file: 'protocol/evidence-pool.ts',
+    file: 'protocol/bank/evidence-pool.ts',
     find: 'checkEvidence(manifest, evidence, suite);',
     replace: 'void checkEvidence;',
     campaign: 'epochs',
@@ -51,7 +51,7 @@ export const integrity = [
   {
     name: 'accusation-by-foreign-commitment',
     fault: 'leaves the commitment out of what a dealer signs',
-    file: 'protocol/slices/slice-header.ts',
+    file: 'protocol/model/slices/slice-header.ts',
     find: 'encode(slicesHeaderCodec, header)',
     replace: 'encode(slicesHeaderCodec, { ...header, commitment: NO_CLAIMS })',
     campaign: 'epochs',
@@ -71,7 +71,7 @@ export const integrity = [
   {
     name: 'accusation-by-unsigned-share',
     fault: 'accepts evidence with a share of statistics that the dealer did not sign',
-    file: 'protocol/evidence/slice-evidence.ts',
+    file: 'protocol/model/evidence/slice-evidence.ts',
     find: "if (!signed(statement, signature)) return 'signature';",
     replace: '',
     campaign: 'dispersal',
@@ -81,7 +81,7 @@ export const integrity = [
   {
     name: 'share-signature-unchecked',
     fault: 'accuses a dealer of a wrong share without checking its signature',
-    file: 'protocol/dispersal/slice-store.ts',
+    file: 'protocol/steps/escrow/slice-store.ts',
     find: "return 'envelope-unsigned';",
     replace: ';',
     campaign: 'dispersal',
@@ -91,7 +91,7 @@ export const integrity = [
   {
     name: 'blinding-ignores-records',
     fault: 'signs the same commitment for other records if there are no statistics',
-    file: 'protocol/commitment/own-data.ts',
+    file: 'protocol/model/commitment/own-data.ts',
     find: "this.#derive('blinding',",
     replace: "keyedHash('blinding', new Uint8Array(32),",
     campaign: 'dispersal',
@@ -101,7 +101,7 @@ export const integrity = [
   {
     name: 'proof-judged-by-another-seed',
     fault: 'checks the VRF proof of a new-view message against a seed other than the signed one',
-    file: 'protocol/evidence/proof-evidence.ts',
+    file: 'protocol/model/evidence/proof-evidence.ts',
     find: 'seedVrfInput(manifest, stated, slot.view)',
     replace: 'seedVrfInput(manifest, { seed: new Uint8Array(32) }, slot.view)',
     campaign: 'epochs',
@@ -111,12 +111,12 @@ export const integrity = [
   {
     name: 'second-commitment-accepted',
     fault: "accepts a bank's second commitment like its first, and records neither",
-    file: 'protocol/context.ts',
+    file: 'protocol/steps/shared/context.ts',
     find: 'verifyAndObserve(context, commitment.bank,',
     replace: 'isSignedBy(context.manifest, context.suite, commitment.bank,',
     furtherEdits: [
       {
-        file: 'protocol/proposal/draft-store.ts',
+        file: 'protocol/steps/agree/draft-store.ts',
         find: 'context.observe(commitment.bank, commitmentStatement(commitment), commitment.signature, true);',
         replace: 'void [context, commitment, commitmentStatement];',
       },
@@ -128,7 +128,7 @@ export const integrity = [
   {
     name: 'epochs-in-conflict',
     fault: 'treats statements of two epochs as an equivocation',
-    file: 'protocol/evidence/evidence.ts',
+    file: 'protocol/model/evidence/evidence.ts',
     find: 'a.type !== b.type || a.epoch !== b.epoch ||',
     replace: 'a.type !== b.type ||',
     campaign: 'epochs',
@@ -138,7 +138,7 @@ export const integrity = [
   {
     name: 'one-signature-of-two',
     fault: 'checks only one of the two signatures of an equivocation',
-    file: 'protocol/evidence/evidence.ts',
+    file: 'protocol/model/evidence/evidence.ts',
     find: 'isSigned(first) && isSigned(second)',
     replace: 'isSigned(first)',
     campaign: 'epochs',
@@ -148,7 +148,7 @@ export const integrity = [
   {
     name: 'release-under-other-header',
     fault: "releases a dealer's slice even if its header is not the agreed one",
-    file: 'protocol/dispersal/slice-reconstructor.ts',
+    file: 'protocol/steps/resolve/slice-reconstructor.ts',
     find: ' && equalBytes(mine.accepted.root, agreed.root)',
     replace: '',
     campaign: 'epochs',
@@ -158,7 +158,7 @@ export const integrity = [
   {
     name: 'two-runs-equivocate',
     fault: 'takes commitments of two runs for equivocation',
-    file: 'protocol/evidence/evidence.ts',
+    file: 'protocol/model/evidence/evidence.ts',
     find: 'if (runOfStatement(a) !== runOfStatement(b)) return false;',
     replace: '',
     campaign: 'runs',

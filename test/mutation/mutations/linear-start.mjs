@@ -9,7 +9,7 @@ export const linearStart = [
   {
     name: 'aggregate-not-verified',
     fault: 'believes the relay that all banks have taken a step',
-    file: 'protocol/barrier/relay.ts',
+    file: 'protocol/bank/barrier/relay.ts',
     find: '!signature || !relay.keys.verify(bytes, signature)',
     replace: '!signature',
     campaign: 'barrier',
@@ -19,7 +19,7 @@ export const linearStart = [
   {
     name: 'aggregate-awaited-forever',
     fault: 'does not broadcast if it is denied an aggregate',
-    file: 'protocol/barrier/relay.ts',
+    file: 'protocol/bank/barrier/relay.ts',
     find: 'reported.isUnanimous || now.elapsed < reported.deadline',
     replace: 'true',
     campaign: 'barrier',
@@ -29,7 +29,7 @@ export const linearStart = [
   {
     name: 'broadcast-not-answered',
     fault: 'keeps reporting to the relay although another bank broadcasts',
-    file: 'protocol/barrier/start-barrier.ts',
+    file: 'protocol/bank/barrier/start-barrier.ts',
     find: 'this.relay.onBroadcast(from, status, this.epoch);',
     replace: '',
     campaign: 'barrier',
@@ -39,7 +39,7 @@ export const linearStart = [
   {
     name: 'delayed-read-not-awaited',
     fault: 'waits only 2Δ longer for a bank whose read the relay has delayed',
-    file: 'protocol/barrier/epoch-gate.ts',
+    file: 'protocol/bank/barrier/epoch-gate.ts',
     find: 'WITHHELD_WISH_DELTAS = 3',
     replace: 'WITHHELD_WISH_DELTAS = 2',
     campaign: 'barrier',
@@ -49,7 +49,7 @@ export const linearStart = [
   {
     name: 'signed-wish-taken-back',
     fault: 'takes back a wish that it has signed',
-    file: 'protocol/barrier/epoch-gate.ts',
+    file: 'protocol/bank/barrier/epoch-gate.ts',
     find: 'this.ownWish ||= this.signedWish;',
     replace: '{}',
     campaign: 'barrier',
@@ -59,7 +59,7 @@ export const linearStart = [
   {
     name: 'signed-wish-forgotten',
     fault: 'forgets a signed wish in a restart',
-    file: 'protocol/barrier/epoch-gate.ts',
+    file: 'protocol/bank/barrier/epoch-gate.ts',
     find: 'this.signedWish = saved.signedWish;',
     replace: '',
     campaign: 'barrier',
@@ -69,7 +69,7 @@ export const linearStart = [
   {
     name: 'read-in-silence',
     fault: 'reads without the aggregate of the wish, and does not broadcast',
-    file: 'protocol/barrier/relay.ts',
+    file: 'protocol/bank/barrier/relay.ts',
     find: 'isReadingAlone || ',
     replace: '',
     campaign: 'barrier',
@@ -79,7 +79,7 @@ export const linearStart = [
   {
     name: 'signed-ready-taken-back',
     fault: 'reads a changed export while the others may have begun',
-    file: 'protocol/barrier/start-barrier.ts',
+    file: 'protocol/bank/barrier/start-barrier.ts',
     find: ' && !keepsRecords',
     replace: '',
     campaign: 'barrier',
@@ -89,7 +89,7 @@ export const linearStart = [
   {
     name: 'early-bank-withdraws',
     fault: 'withdraws from a run that the others still wait to begin',
-    file: 'protocol/barrier/epoch-gate.ts',
+    file: 'protocol/bank/barrier/epoch-gate.ts',
     find: 'age - this.leadMs >',
     replace: 'age >',
     campaign: 'barrier',
@@ -99,7 +99,7 @@ export const linearStart = [
   {
     name: 'partial-draft-without-go',
     fault: 'does not broadcast its status when a draft leaves a bank out',
-    file: 'protocol/proposal/inclusion.ts',
+    file: 'protocol/steps/compare/inclusion.ts',
     find: "if (omitted.length > 0) outbox.output({ type: 'partial-draft', epoch });",
     replace: '',
     campaign: 'barrier-nodes',

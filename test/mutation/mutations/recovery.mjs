@@ -9,7 +9,7 @@ export const recovery = [
   {
     name: 'checkpoint-of-f-banks',
     fault: 'resumes at a checkpoint that only f banks report',
-    file: 'protocol/sync/checkpoints.ts',
+    file: 'protocol/bank/sync/checkpoints.ts',
     find: 'count > faults',
     replace: 'count >= faults',
     campaign: 'epochs',
@@ -19,7 +19,7 @@ export const recovery = [
   {
     name: 'sealed-epochs-unverified',
     fault: 'adopts epochs that it missed without checking their seals',
-    file: 'protocol/seal/sealed-epoch.ts',
+    file: 'protocol/model/seal/sealed-epoch.ts',
     find: 'checkSeal(manifest, seal, suite);',
     replace: 'void checkSeal;',
     campaign: 'epochs',
@@ -30,7 +30,7 @@ export const recovery = [
   {
     name: 'lost-log-ignored',
     fault: 'keeps signing after it has lost its log',
-    file: 'protocol/wire/write-ahead-log.ts',
+    file: 'protocol/effects/write-ahead-log.ts',
     find: 'return this.#hasAmnesia ? Number.MAX_SAFE_INTEGER : Math.max(0, this.#abstainsThrough + 1 - epoch);',
     replace: 'return 0 * epoch;',
     campaign: 'epochs',
@@ -60,7 +60,7 @@ export const recovery = [
   {
     name: 'reconfiguration-ignored',
     fault: 'continues under a manifest after signing its successor',
-    file: 'protocol/wire/write-ahead-log.ts',
+    file: 'protocol/effects/write-ahead-log.ts',
     find: 'this.abstains(epoch) || (this.#reconfigurationEpoch !== null && epoch >= this.#reconfigurationEpoch)',
     replace: 'this.abstains(epoch)',
     campaign: 'epochs',
@@ -70,7 +70,7 @@ export const recovery = [
   {
     name: 'handshake-consent-revocable',
     fault: 'lets its operator change the consent after it has signed',
-    file: 'protocol/barrier/start-barrier.ts',
+    file: 'protocol/bank/barrier/start-barrier.ts',
     find: 'if (handshake?.isFinal) return;',
     replace: '',
     campaign: 'barrier',
@@ -80,7 +80,7 @@ export const recovery = [
   {
     name: 'handshake-signature-forgotten',
     fault: 'does not persist its signature',
-    file: 'protocol/barrier/start-barrier.ts',
+    file: 'protocol/bank/barrier/start-barrier.ts',
     find: 'this.handshake?.signed ?? null',
     replace: 'null',
     campaign: 'barrier',
@@ -110,7 +110,7 @@ export const recovery = [
   {
     name: 'older-bases-served',
     fault: 'serves the bases of earlier manifests',
-    file: 'protocol/sync/base-server.ts',
+    file: 'protocol/bank/sync/base-server.ts',
     find: 'getForPeer(root)',
     replace: 'get(root)',
     campaign: 'inheritance',
@@ -120,7 +120,7 @@ export const recovery = [
   {
     name: 'base-served-without-limit',
     fault: 'does not count the bytes of the base that a peer has drawn',
-    file: 'protocol/sync/base-server.ts',
+    file: 'protocol/bank/sync/base-server.ts',
     find: 'this.#charged.set(to, charged + size);',
     replace: '',
     campaign: 'base',
@@ -130,7 +130,7 @@ export const recovery = [
   {
     name: 'lost-base-inherited',
     fault: 'signs for a successor that keeps a table which it lacks',
-    file: 'protocol/bank.ts',
+    file: 'protocol/bank/bank.ts',
     find: '!this.base && keepsTable(manifest.body, successor.body)',
     replace: 'false',
     campaign: 'inheritance',
@@ -160,7 +160,7 @@ export const recovery = [
   {
     name: 'restart-forgets-lock',
     fault: 'restarts with its signatures, but without its certificates',
-    file: 'protocol/bank.ts',
+    file: 'protocol/bank/bank.ts',
     find: 'for (const entry of this.#log) safety.restore(entry);',
     replace: '',
     campaign: 'restart',

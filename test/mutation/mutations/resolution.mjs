@@ -1,7 +1,7 @@
 // @ts-check
 
 const SEARCH = /** @type {const} */ ({
-  file: 'protocol/finalize/resolver.ts',
+  file: 'protocol/steps/resolve/resolver.ts',
   campaign: 'resolution',
   attack: 'anything happens',
 });
@@ -52,7 +52,7 @@ export const resolution = [
   {
     name: 'receipt-under-stripped-seal',
     fault: 'accepts a partial row under a seal that lacks its resolution',
-    file: 'protocol/seal/receipts/claim.ts',
+    file: 'protocol/model/seal/receipts/claim.ts',
     find: 'expectFinalClaim(manifest, seal, claim);',
     replace: '',
     campaign: 'resolution',
@@ -62,7 +62,7 @@ export const resolution = [
   {
     name: 'resolution-signers-not-counted',
     fault: 'accepts a seal whose resolution has fewer signers than a quorum',
-    file: 'protocol/seal/seal.ts',
+    file: 'protocol/model/seal/seal.ts',
     find: 'signers.length < manifest.sealQuorum',
     replace: 'seal.executors.length < manifest.sealQuorum',
     campaign: 'resolution',
@@ -72,7 +72,7 @@ export const resolution = [
   {
     name: 'resolution-of-any-root',
     fault: 'signs a resolution without the root of its seal',
-    file: 'protocol/seal/resolution.ts',
+    file: 'protocol/model/seal/resolution.ts',
     find: 'concatBytes(sealedRoot,',
     replace: 'concatBytes(',
     campaign: 'resolution',
@@ -82,7 +82,7 @@ export const resolution = [
   {
     name: 'resolution-skipped-for-history',
     fault: "leaves its epoch for a peer's bare seal while the function runs",
-    file: 'protocol/sync/epoch-sync.ts',
+    file: 'protocol/bank/sync/epoch-sync.ts',
     find: 'this.host.isResolving()',
     replace: 'false',
     campaign: 'resolution',

@@ -10,7 +10,7 @@ export const stop = [
   {
     name: 'stop-wanted-without-quorum',
     fault: 'wants to stop although fewer banks than a quorum consent (rule 1)',
-    file: 'protocol/barrier/status.ts',
+    file: 'protocol/bank/barrier/status.ts',
     find: '.length >= this.thresholds.quorum',
     replace: '.length >= this.thresholds.quorum - 1',
     campaign: 'barrier',
@@ -20,7 +20,7 @@ export const stop = [
   {
     name: 'stop-pauses-views',
     fault: 'pauses its view timers although it wants to stop (rule 2)',
-    file: 'protocol/epoch.ts',
+    file: 'protocol/steps/epoch.ts',
     find: 'this.safety.lock !== null || this.context.wantsStop()',
     replace: 'this.safety.lock !== null',
     campaign: 'stop',
@@ -30,7 +30,7 @@ export const stop = [
   {
     name: 'run-0-offered',
     fault: 'offers the empty claims with which it has joined for a stop (rule 3)',
-    file: 'protocol/bank.ts',
+    file: 'protocol/bank/bank.ts',
     find: 'if (this.#withdrawn.epoch !== epoch) this.#withdrawn = { epoch, run: 0 };',
     replace: 'void epoch;',
     campaign: 'stop',
@@ -40,7 +40,7 @@ export const stop = [
   {
     name: 'stop-lock-ignored',
     fault: 'does not propose STOP again after the consents are withdrawn (rule 4)',
-    file: 'protocol/proposal/view.ts',
+    file: 'protocol/steps/view.ts',
     find: 'locked ? equalBytes(locked.value, STOP) : context.wantsStop()',
     replace: '!locked && context.wantsStop()',
     campaign: 'stop',
@@ -50,7 +50,7 @@ export const stop = [
   {
     name: 'stop-voted-without-consents',
     fault: 'votes for any proposal to stop (rule 5)',
-    file: 'protocol/proposal/view.ts',
+    file: 'protocol/steps/view.ts',
     find: 'validated: context.wantsStop()',
     replace: 'validated: true',
     campaign: 'stop',
@@ -60,7 +60,7 @@ export const stop = [
   {
     name: 'stop-on-one-claim',
     fault: 'stops because f banks say that they have (rule 6)',
-    file: 'protocol/barrier/start-barrier.ts',
+    file: 'protocol/bank/barrier/start-barrier.ts',
     find: '(each) => each.hasStopped).length > thresholds.faults',
     replace: '(each) => each.hasStopped).length >= thresholds.faults',
     campaign: 'barrier',
@@ -70,7 +70,7 @@ export const stop = [
   {
     name: 'successor-signed-after-result',
     fault: 'signs a successor for an epoch whose result it has signed (rule 7)',
-    file: 'protocol/wire/write-ahead-log.ts',
+    file: 'protocol/effects/write-ahead-log.ts',
     find: "return !this.signed({ type: 'result', epoch, slot: null });",
     replace: 'return true;',
     campaign: 'stop',
@@ -80,7 +80,7 @@ export const stop = [
   {
     name: 'go-despite-stop',
     fault: 'says go first although it wants to stop (rule 8)',
-    file: 'protocol/barrier/epoch-gate.ts',
+    file: 'protocol/bank/barrier/epoch-gate.ts',
     find: 'isWaitOver && !isWithheld',
     replace: 'isWaitOver',
     campaign: 'barrier',

@@ -1,12 +1,12 @@
 import { ballotStatement } from '../../../src/consortium/consensus/certificate.js';
 import { compareSlots } from '../../../src/consortium/signing/slot.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
-import { draftDigest, proposalStatement } from '../../../src/protocol/draft/draft.js';
-import { newViewStatement } from '../../../src/protocol/draft/new-view.js';
-import type { Evidence } from '../../../src/protocol/evidence/format.js';
-import type { SignedStatement } from '../../../src/protocol/evidence/signed-statement.js';
-import { resultStatement } from '../../../src/protocol/seal/seal.js';
+import { draftDigest, proposalStatement } from '../../../src/protocol/model/draft/draft.js';
+import { newViewStatement } from '../../../src/protocol/model/draft/new-view.js';
+import type { Evidence } from '../../../src/protocol/model/evidence/format.js';
+import type { SignedStatement } from '../../../src/protocol/model/evidence/signed-statement.js';
+import { resultStatement } from '../../../src/protocol/model/seal/seal.js';
+import { headerOf } from '../../../src/protocol/steps/escrow/slice-store.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { sketchRequestStatement, sketchStatement } from '../../../src/protocol/wire/statements.js';
 import { type AttackContext, defineAdversary } from '../../../src/sim/adversaries/adversary.js';

@@ -1,7 +1,7 @@
 import { fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset, entryOf } from '../../../src/data/records/dataset.js';
-import { Sketch } from '../../../src/protocol/sketch/sketch.js';
-import { SketchItems } from '../../../src/protocol/sketch/sketch-items.js';
+import { Sketch } from '../../../src/protocol/model/sketch/sketch.js';
+import { SketchItems } from '../../../src/protocol/model/sketch/sketch-items.js';
 import { fetchStatement } from '../../../src/protocol/wire/statements.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { otherBanks } from '../../../src/sim/adversaries/toolkit/attack-steps.js';

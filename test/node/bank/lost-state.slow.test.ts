@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { Epoch } from '../../../src/protocol/epoch.js';
+import { Epoch } from '../../../src/protocol/steps/epoch.js';
 import { findEntry, setEntry } from '../../../src/testing/disk.js';
 import { BANKS, BASES, TableCluster } from './table-cluster.js';
 

@@ -3,7 +3,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { PROTOCOL_VERSION } from '../../../src/consortium/manifest/protocol-version.js';
 import { RunningBank } from '../../../src/node/bank/running-bank.js';
-import { StartBarrier } from '../../../src/protocol/barrier/start-barrier.js';
+import { StartBarrier } from '../../../src/protocol/bank/barrier/start-barrier.js';
 import { withProtocol } from '../../formats/releases.js';
 import { ServedCluster } from './served-cluster.js';
 import { BANKS } from './table-cluster.js';

@@ -5,8 +5,8 @@ import {
   type BarrierStatus,
   decodeBarrierStatus,
   encodeBarrierStatus,
-} from '../../../src/protocol/barrier/status.js';
-import { View } from '../../../src/protocol/proposal/view.js';
+} from '../../../src/protocol/bank/barrier/status.js';
+import { View } from '../../../src/protocol/steps/view.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { rmSync } from '../../../src/system/files.js';

@@ -4,7 +4,7 @@ import { changesAgainstBase } from '../../../src/data/base/claims.js';
 import { FedTable, type FedTableOptions } from '../../../src/node/feeds/fed-table.js';
 import type { Feed } from '../../../src/node/feeds/feed.js';
 import { ProgramFeed, type TableChange } from '../../../src/node/feeds/program-feed.js';
-import { requestedRun } from '../../../src/protocol/barrier/time.js';
+import { requestedRun } from '../../../src/protocol/bank/barrier/time.js';
 import { datasetOf, schema, sealed, type Table, tableOf } from './tables.js';
 
 const NOON = Date.UTC(2030, 0, 1, 12);

@@ -4,8 +4,8 @@ import { Monitor, type NodeStatus } from '../../../src/node/operator/monitor.js'
 import type { Panel } from '../../../src/node/operator/panel.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
 import { epochsPanel } from '../../../src/node/reconciliation/epochs-panel.js';
-import type { Evidence } from '../../../src/protocol/evidence/format.js';
-import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
+import type { SealedOutput } from '../../../src/protocol/effects/effects.js';
+import type { Evidence } from '../../../src/protocol/model/evidence/format.js';
 import { wholeTableFiles } from '../../../src/report/files/tree-file.js';
 import { replaceDirectory } from '../../../src/system/output.js';
 import { Folder } from '../../cli/folder.js';

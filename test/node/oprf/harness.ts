@@ -9,7 +9,7 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import type { ProcessIdentity } from '../../../src/host/storage/processes.js';
 import { decodeFrame } from '../../../src/host/transport/channels.js';
 import type { NodeOprfEvent, OprfOptions } from '../../../src/node/oprf/types.js';
-import type { Output } from '../../../src/protocol/wire/effects.js';
+import type { Output } from '../../../src/protocol/effects/effects.js';
 import { type Consortium, createConsortium, drawKeys } from '../../../src/virtual/consortium.js';
 import { Random } from '../../../src/virtual/random.js';
 import { Disk } from '../../host/storage/disk.js';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
 import { OprfJobPool } from '../../../src/node/oprf/job-pool.js';
-import { runOprfJob } from '../../../src/protocol/oprf/effects.js';
+import { runOprfJob } from '../../../src/protocol/bank/oprf/effects.js';
 import { build } from '../../cli/built.js';
 import { ATTACKS, attack } from './attacks.js';
 

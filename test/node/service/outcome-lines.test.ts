@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { OutcomeLines, reportedOutcomeOf } from '../../../src/node/reconciliation/outcome-lines.js';
-import { reconcileOutcome } from '../../../src/protocol/outcome/outcome.js';
-import { account, rowsWith, VOTE } from '../../protocol/outcome/outcome-fixture.js';
-import { requestOf } from '../../protocol/outcome/reconcile-fixture.js';
+import { reconcileOutcome } from '../../../src/protocol/model/outcome/outcome.js';
+import { account, rowsWith, VOTE } from '../../protocol/model/outcome/outcome-fixture.js';
+import { requestOf } from '../../protocol/model/outcome/reconcile-fixture.js';
 
 // Key 2 is disputed in two fields, 3 is settled against a hidden record, and 8 and 9 each have one holder.
 const tables = [

@@ -6,7 +6,7 @@ import { withStateFile } from '../../../src/host/storage/state-file.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
 import { NodeService } from '../../../src/node/service/service.js';
-import { Bank } from '../../../src/protocol/bank.js';
+import { Bank } from '../../../src/protocol/bank/bank.js';
 import { BANKS, MANIFEST, until, World } from './world.js';
 
 const DAY = 86_400_000;

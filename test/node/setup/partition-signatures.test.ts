@@ -3,7 +3,7 @@ import { manifestDigest } from '../../../src/consortium/manifest/manifest.js';
 import { signatureDocument } from '../../../src/consortium/setup/setup-documents.js';
 import { partition } from '../../../src/data/schema/partition.js';
 import { exchangePartitions } from '../../../src/node/setup/partitions.js';
-import { partitionBodies } from '../../../src/protocol/seal/partitions.js';
+import { partitionBodies } from '../../../src/protocol/model/seal/partitions.js';
 import { founded, KEYS, MANIFEST, until, World } from '../service/world.js';
 
 const first = founded(KEYS.slice(0, 2), partition(MANIFEST.schema, 2)[0]!);

@@ -4,7 +4,7 @@ import { MAX_QUEUED_BYTES, MESSAGE_COST } from '../../../src/host/inbox.js';
 import type { FileSystem } from '../../../src/host/storage/file-system.js';
 import { decodeFrame, encodeFrame } from '../../../src/host/transport/channels.js';
 import { BankStore } from '../../../src/node/storage/store.js';
-import type { Output, SealedOutput } from '../../../src/protocol/wire/effects.js';
+import type { Output, SealedOutput } from '../../../src/protocol/effects/effects.js';
 import { Disk } from '../../host/storage/disk.js';
 import { consortium, type Fixture, Net, type Packet } from '../../protocol/fixtures/network.js';
 import { CalledNode } from '../called-node.js';

@@ -3,9 +3,9 @@ import { type ChainState, genesisChain } from '../../../src/consortium/manifest/
 import { type Codec, decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { BankStore, type StoreOptions } from '../../../src/node/storage/store.js';
-import { encodeSealedEpoch } from '../../../src/protocol/sync/history-sync.js';
-import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
-import { type LogEntry, logEntryCodec } from '../../../src/protocol/wire/write-ahead-log.js';
+import { encodeSealedEpoch } from '../../../src/protocol/bank/sync/history-sync.js';
+import type { SealedOutput } from '../../../src/protocol/effects/effects.js';
+import { type LogEntry, logEntryCodec } from '../../../src/protocol/effects/write-ahead-log.js';
 import { Disk, systemError } from '../../host/storage/disk.js';
 import { consortium, type Fixture, Net } from '../../protocol/fixtures/network.js';
 

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { ballotStatement } from '../../../src/consortium/consensus/certificate.js';
 import { lastSlotIndex } from '../../../src/consortium/signing/slot.js';
-import { acknowledgementStatement } from '../../../src/protocol/draft/attestations.js';
+import { acknowledgementStatement } from '../../../src/protocol/model/draft/attestations.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import {
   DELTA,

@@ -7,7 +7,7 @@ import {
   type DraftProposal,
   draftDigest,
   proposalStatement,
-} from '../../../src/protocol/draft/draft.js';
+} from '../../../src/protocol/model/draft/draft.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { sketchRequestStatement, wantStatement } from '../../../src/protocol/wire/statements.js';
 import { NOTHING_DEALT } from '../fixtures/holdings.js';

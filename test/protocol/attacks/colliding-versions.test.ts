@@ -2,7 +2,7 @@
 
 import { afterEach, expect, it, vi } from 'vitest';
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
-import { SketchKey } from '../../../src/protocol/sketch/sketch-key.js';
+import { SketchKey } from '../../../src/protocol/model/sketch/sketch-key.js';
 import { consortium, Net, others, sampleDataset } from '../fixtures/network.js';
 
 const datasetOf = (amount: number) => sampleDataset({ 0: amount }, 1);

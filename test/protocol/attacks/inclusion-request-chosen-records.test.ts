@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { SketchItems } from '../../../src/protocol/sketch/sketch-items.js';
-import { ITEM_LANES } from '../../../src/protocol/sketch/sketch-key.js';
-import { Cursors } from '../../../src/protocol/sketch/sketch-mapping.js';
-import { MIN_SYMBOL_LENGTH } from '../../../src/protocol/sketch/sketch-symbols.js';
+import { SketchItems } from '../../../src/protocol/model/sketch/sketch-items.js';
+import { ITEM_LANES } from '../../../src/protocol/model/sketch/sketch-key.js';
+import { Cursors } from '../../../src/protocol/model/sketch/sketch-mapping.js';
+import { MIN_SYMBOL_LENGTH } from '../../../src/protocol/model/sketch/sketch-symbols.js';
 import { draftOf, openView, testBankOf } from '../fixtures/drafting.js';
 import { consortium, LEDGER, Net, others, sampleDataset } from '../fixtures/network.js';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { draftDigest, proposalStatement } from '../../../src/protocol/draft/draft.js';
+import { draftDigest, proposalStatement } from '../../../src/protocol/model/draft/draft.js';
 import { dealingConsortium, Net, others } from '../fixtures/network.js';
 
 it.each(['none', 'on'] as const)(

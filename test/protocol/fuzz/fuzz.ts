@@ -1,8 +1,8 @@
 import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { Bank } from '../../../src/protocol/bank.js';
-import type { Effects, Input } from '../../../src/protocol/wire/effects.js';
+import { Bank } from '../../../src/protocol/bank/bank.js';
+import type { Effects, Input } from '../../../src/protocol/effects/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { memoisedSuite } from '../../../src/virtual/memoised-suite.js';
 import { Random } from '../../../src/virtual/random.js';

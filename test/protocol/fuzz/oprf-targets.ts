@@ -16,15 +16,15 @@ import { equalBytes, joinBytes } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { OprfClient } from '../../../src/protocol/oprf/client.js';
-import { type OprfEffect, runOprfJob } from '../../../src/protocol/oprf/effects.js';
+import { OprfClient } from '../../../src/protocol/bank/oprf/client.js';
+import { type OprfEffect, runOprfJob } from '../../../src/protocol/bank/oprf/effects.js';
 import {
   type OprfMessageBody,
   oprfMessageCodec,
   signOprfMessage,
-} from '../../../src/protocol/oprf/messages.js';
-import { OprfServer } from '../../../src/protocol/oprf/server.js';
-import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
+} from '../../../src/protocol/bank/oprf/messages.js';
+import { OprfServer } from '../../../src/protocol/bank/oprf/server.js';
+import { verifyOprfTranscript } from '../../../src/protocol/model/oprf/transcript.js';
 import { dryRunSecrets } from '../../../src/virtual/secrets.js';
 import { bytewise, CHEAP, coded, SIGNED, type Target } from './target.js';
 

@@ -2,11 +2,11 @@ import { describe, expect, it } from 'vitest';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { parseValue, type Value } from '../../../src/data/schema/value.js';
-import { isOpened } from '../../../src/protocol/conflict/key-class.js';
-import { reconcileOutcome } from '../../../src/protocol/outcome/outcome.js';
+import { isOpened } from '../../../src/protocol/model/conflict/key-class.js';
+import { reconcileOutcome } from '../../../src/protocol/model/outcome/outcome.js';
 import { breakPatterns } from '../../../src/report/diagnostics/patterns.js';
 import { TRANSFORMATIONS } from '../../../src/report/diagnostics/transformations.js';
-import { requestOf } from '../../protocol/outcome/reconcile-fixture.js';
+import { requestOf } from '../../protocol/model/outcome/reconcile-fixture.js';
 
 const schemaOf = (x: object) =>
   parseSchema({

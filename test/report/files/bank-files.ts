@@ -1,8 +1,8 @@
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
-import { sealedOutcome } from '../../../src/protocol/finalize/sealed-outcome.js';
-import { type Result, storedChanges } from '../../../src/protocol/outcome/result.js';
-import { sealDocument } from '../../../src/protocol/seal/documents.js';
-import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
+import type { SealedOutput } from '../../../src/protocol/effects/effects.js';
+import { type Result, storedChanges } from '../../../src/protocol/model/outcome/result.js';
+import { sealDocument } from '../../../src/protocol/model/seal/documents.js';
+import { sealedOutcome } from '../../../src/protocol/steps/resolve/sealed-outcome.js';
 import { changesCsv, tableStyleOf } from '../../../src/report/files/table-csv.js';
 import { outcomeFiles } from '../../../src/report/outcome-files.js';
 import { jsonText } from '../../../src/system/json-file.js';

@@ -1,7 +1,7 @@
 // The differential test against an unpartitioned run is test/cli/commands/whole-table.isolated.slow.test.ts.
 import { expect, it } from 'vitest';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
-import type { NotCompared } from '../../../src/protocol/outcome/not-compared.js';
+import type { NotCompared } from '../../../src/protocol/model/outcome/not-compared.js';
 import type { ReportedOutcome } from '../../../src/report/model/outcome-details.js';
 import { type SealedPartition, tableFindings } from '../../../src/report/model/whole-table.js';
 import { notComparedInWords } from '../../../src/report/text/not-compared.js';
@@ -20,7 +20,13 @@ function partitionWithout(leftOut: readonly number[], uncomparedInputs: readonly
   const inputs = [...manifest.banks.keys()].filter((bank) => !leftOut.includes(bank));
   const sealed = { manifest, seal: { header: { inputs }, totals: { unanimous: 1 } } };
   const list = { rows: [], removed: [], undecidedIds: [], undecidedRows: [] };
-  const outcome = { base: { summary: { rows: 1 }, suspended: [] }, list, breaks: [], explanations: [], uncomparedInputs };
+  const outcome = {
+    base: { summary: { rows: 1 }, suspended: [] },
+    list,
+    breaks: [],
+    explanations: [],
+    uncomparedInputs,
+  };
   return { ...sealed, outcome } as unknown as SealedPartition & { outcome: ReportedOutcome };
 }
 

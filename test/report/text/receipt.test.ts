@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { loadManifest, loadSuite } from '../../../src/protocol/index.js';
-import { configurationInForce } from '../../../src/protocol/seal/reconfiguration-document.js';
+import { configurationInForce } from '../../../src/protocol/model/seal/reconfiguration-document.js';
 import { describeReceipt } from '../../../src/report/text/receipt.js';
 import { RELEASES } from '../../formats/releases.js';
 

@@ -7,16 +7,16 @@ import { loadBls } from '../../../src/crypto/bls/load.js';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { commitmentStatement } from '../../../src/protocol/commitment/commitment.js';
-import { conflictTableCodec } from '../../../src/protocol/conflict/conflict.js';
+import { commitmentStatement } from '../../../src/protocol/model/commitment/commitment.js';
+import { conflictTableCodec } from '../../../src/protocol/model/conflict/conflict.js';
 import {
   classRule,
   draftDigest,
   matchesHeader,
   proposalStatement,
-} from '../../../src/protocol/draft/draft.js';
-import { verifySignedStatement } from '../../../src/protocol/evidence/signed-statement.js';
-import { resultStatement } from '../../../src/protocol/seal/seal.js';
+} from '../../../src/protocol/model/draft/draft.js';
+import { verifySignedStatement } from '../../../src/protocol/model/evidence/signed-statement.js';
+import { resultStatement } from '../../../src/protocol/model/seal/seal.js';
 import type { Message, MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
 import { sketchStatement } from '../../../src/protocol/wire/statements.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';

@@ -1,7 +1,7 @@
 import { genesisChain, leaderOf } from '../../../src/consortium/manifest/chain.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
-import type { Bank } from '../../../src/protocol/bank.js';
+import type { Bank } from '../../../src/protocol/bank/bank.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import type { MessageOf, MessageType } from '../../../src/protocol/wire/messages.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Seal } from '../../../src/protocol/seal/seal.js';
+import type { Seal } from '../../../src/protocol/model/seal/seal.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { grindSchedule } from '../../../src/sim/adversaries/strategies/leader-election.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { commitmentStatement } from '../../../src/protocol/commitment/commitment.js';
+import { commitmentStatement } from '../../../src/protocol/model/commitment/commitment.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 

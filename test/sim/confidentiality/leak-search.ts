@@ -4,8 +4,8 @@ import { unlessRefused } from '../../../src/crypto/encoding/error.js';
 import { OPRF_ELEMENT_LENGTH } from '../../../src/data/oprf/wire-record.js';
 import type { Dataset, Entry } from '../../../src/data/records/dataset.js';
 import { integerCodec } from '../../../src/data/schema/integer.js';
-import { MAX_CLAIMS } from '../../../src/protocol/slices/slice-header.js';
-import { decodePadded } from '../../../src/protocol/slices/slice-payload.js';
+import { MAX_CLAIMS } from '../../../src/protocol/model/slices/slice-header.js';
+import { decodePadded } from '../../../src/protocol/model/slices/slice-payload.js';
 import { messageCodec, messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 
 /** A byte string that reveals something about a record to anyone who finds it. */

@@ -11,7 +11,7 @@ import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { reconcile } from '../../../src/index.js';
-import { keyIdUnder } from '../../../src/protocol/sketch/sketch-key.js';
+import { keyIdUnder } from '../../../src/protocol/model/sketch/sketch-key.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { adversaries, type BuiltInName } from '../../../src/sim/adversaries/adversaries.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';

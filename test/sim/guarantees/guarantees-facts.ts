@@ -1,8 +1,8 @@
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { entryOf } from '../../../src/data/records/dataset.js';
-import { encodeConflictTable } from '../../../src/protocol/conflict/conflict.js';
-import { dealerVersions } from '../../../src/protocol/draft/decoded-draft.js';
-import { classRule } from '../../../src/protocol/draft/draft.js';
+import { encodeConflictTable } from '../../../src/protocol/model/conflict/conflict.js';
+import { dealerVersions } from '../../../src/protocol/model/draft/decoded-draft.js';
+import { classRule } from '../../../src/protocol/model/draft/draft.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { decodeDraft, ownData } from '../../../src/sim/adversaries/toolkit/drafts.js';
 import type { Attacker, ObservedSimulation } from './observed-simulation.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { checkEvidence } from '../../../src/protocol/evidence/evidence.js';
-import { evidenceName } from '../../../src/protocol/evidence/format.js';
+import { checkEvidence } from '../../../src/protocol/model/evidence/evidence.js';
+import { evidenceName } from '../../../src/protocol/model/evidence/format.js';
 import { bankStates } from '../../../src/report/model/bank-state.js';
 import type { BankState } from '../../../src/report/model/report.js';
 import { PROVABLE, sealedBy } from './guarantees-facts.js';

@@ -3,7 +3,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { Value } from '../../../src/data/schema/value.js';
-import { sortedRows } from '../../../src/protocol/outcome/result.js';
+import { sortedRows } from '../../../src/protocol/model/outcome/result.js';
 import type { TrueKey } from '../../../src/sim/invariants/ground-truth.js';
 import { checkRows } from '../../../src/sim/invariants/result.js';
 import { run } from '../simulate/disputed-fixture.js';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { type Break, type Outcome, reconcileOutcome } from '../../../src/protocol/outcome/outcome.js';
-import { sortedRows } from '../../../src/protocol/outcome/result.js';
+import { type Break, type Outcome, reconcileOutcome } from '../../../src/protocol/model/outcome/outcome.js';
+import { sortedRows } from '../../../src/protocol/model/outcome/result.js';
 import { checkBreaks } from '../../../src/sim/invariants/breaks.js';
 import { GroundTruth } from '../../../src/sim/invariants/ground-truth.js';
 import { FACTS, requestOf } from './checker-fixture.js';

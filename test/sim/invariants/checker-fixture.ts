@@ -7,12 +7,12 @@ import type { Dataset, Entry } from '../../../src/data/records/dataset.js';
 import { mayAbstain } from '../../../src/data/schema/field.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import type { Value } from '../../../src/data/schema/value.js';
-import { buildConflictTable } from '../../../src/protocol/conflict/conflict.js';
-import { planDisclosures } from '../../../src/protocol/conflict/disclosure.js';
-import { authoritiesOf } from '../../../src/protocol/conflict/key-class.js';
-import { reconcileOutcome } from '../../../src/protocol/outcome/outcome.js';
-import type { ReconcileRequest } from '../../../src/protocol/outcome/request.js';
-import type { Output } from '../../../src/protocol/wire/effects.js';
+import type { Output } from '../../../src/protocol/effects/effects.js';
+import { buildConflictTable } from '../../../src/protocol/model/conflict/conflict.js';
+import { planDisclosures } from '../../../src/protocol/model/conflict/disclosure.js';
+import { authoritiesOf } from '../../../src/protocol/model/conflict/key-class.js';
+import { reconcileOutcome } from '../../../src/protocol/model/outcome/outcome.js';
+import type { ReconcileRequest } from '../../../src/protocol/model/outcome/request.js';
 import type { CheckerFacts } from '../../../src/sim/invariants/facts.js';
 import { InvariantChecker } from '../../../src/sim/invariants/invariant-checker.js';
 

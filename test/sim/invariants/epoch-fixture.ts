@@ -1,7 +1,7 @@
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset, type Entry } from '../../../src/data/records/dataset.js';
-import type { Output } from '../../../src/protocol/wire/effects.js';
+import type { Output } from '../../../src/protocol/effects/effects.js';
 import type { CheckerFacts } from '../../../src/sim/invariants/facts.js';
 import { InvariantChecker } from '../../../src/sim/invariants/invariant-checker.js';
 import { HEADER } from './checker-fixture.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { SealedOutput } from '../../../src/protocol/wire/effects.js';
+import type { SealedOutput } from '../../../src/protocol/effects/effects.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import type { CheckerFacts } from '../../../src/sim/invariants/facts.js';
 import { FreshnessChecker } from '../../../src/sim/invariants/freshness.js';

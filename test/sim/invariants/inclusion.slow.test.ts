@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { genesisChain } from '../../../src/consortium/manifest/chain.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
-import { sortedRows } from '../../../src/protocol/outcome/result.js';
+import { sortedRows } from '../../../src/protocol/model/outcome/result.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import {
   CUSTOMER,

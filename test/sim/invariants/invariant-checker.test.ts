@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Output } from '../../../src/protocol/wire/effects.js';
+import type { Output } from '../../../src/protocol/effects/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { InvariantChecker } from '../../../src/sim/invariants/invariant-checker.js';
 import { agreed, DATASETS, entry, FACTS, guarantees, judge, sealed, TRUTH, view } from './epoch-fixture.js';

@@ -4,7 +4,7 @@ import { AT } from '../../../src/data/base/leaf.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { encodePadded } from '../../../src/protocol/slices/slice-payload.js';
+import { encodePadded } from '../../../src/protocol/model/slices/slice-payload.js';
 import { STEP_HEIGHT } from '../../../src/protocol/wire/base-messages.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { PrivacyChecker } from '../../../src/sim/invariants/privacy.js';

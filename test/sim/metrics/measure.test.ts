@@ -3,7 +3,7 @@ import { DEFAULT_PARAMETERS } from '../../../src/consortium/manifest/parameters.
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { Value } from '../../../src/data/schema/value.js';
-import type { OutcomeRow } from '../../../src/protocol/outcome/outcome.js';
+import type { OutcomeRow } from '../../../src/protocol/model/outcome/outcome.js';
 import { accuracyOf, type MeasureContext, measureEpoch } from '../../../src/sim/metrics/measure.js';
 import type { EpochRecord } from '../../../src/virtual/epoch-record.js';
 

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { keyDigest } from '../../../src/data/schema/record.js';
-import type { ReconcileRequest } from '../../../src/protocol/outcome/request.js';
-import { sortedRows } from '../../../src/protocol/outcome/result.js';
+import type { ReconcileRequest } from '../../../src/protocol/model/outcome/request.js';
+import { sortedRows } from '../../../src/protocol/model/outcome/result.js';
 import {
   AMOUNT,
   CUSTOMER,

@@ -4,7 +4,7 @@ import { runInNewContext } from 'node:vm';
 import { describe, expect, expectTypeOf, it } from 'vitest';
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { verifySeal } from '../../../src/protocol/seal/verify-seal.js';
+import { verifySeal } from '../../../src/protocol/model/seal/verify-seal.js';
 import type { MessageType } from '../../../src/protocol/wire/messages.js';
 import { reconcile } from '../../../src/reconcile.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';

@@ -9,9 +9,9 @@ import * as quorum from '../../../src/consortium/manifest/quorum.js';
 import * as suite from '../../../src/consortium/signing/suite.js';
 import * as bls from '../../../src/crypto/bls/load.js';
 import * as data from '../../../src/index.js';
-import * as bank from '../../../src/protocol/bank.js';
-import * as documents from '../../../src/protocol/seal/documents.js';
-import * as seal from '../../../src/protocol/seal/seal.js';
+import * as bank from '../../../src/protocol/bank/bank.js';
+import * as documents from '../../../src/protocol/model/seal/documents.js';
+import * as seal from '../../../src/protocol/model/seal/seal.js';
 import { JOBS } from '../../../tools/bench/epochs/jobs.js';
 
 const sim = {

@@ -1,8 +1,8 @@
 import { genesisChain, leaderOf } from '../../../src/consortium/manifest/chain.js';
 import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { sortedRows } from '../../../src/protocol/outcome/result.js';
-import type { Output } from '../../../src/protocol/wire/effects.js';
+import type { Output } from '../../../src/protocol/effects/effects.js';
+import { sortedRows } from '../../../src/protocol/model/outcome/result.js';
 import { stepOf } from '../../../src/report/html/phases.js';
 import { counted, grouped, groupedText, percent } from '../../../src/report/text/numbers.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';

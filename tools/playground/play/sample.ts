@@ -2,7 +2,7 @@ import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { formatKey } from '../../../src/data/schema/record.js';
 import { formatValue } from '../../../src/data/schema/value.js';
-import type { OutcomeRow } from '../../../src/protocol/outcome/outcome.js';
+import type { OutcomeRow } from '../../../src/protocol/model/outcome/outcome.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
 
 /** The number of cells that the page follows through a run. */

@@ -6,7 +6,7 @@
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import type { Base, BaseRow } from '../../../data/base/base.js';
 import { type Claims, plainKeyDigestAt } from '../../../data/base/claims.js';
-import { commitmentStatement } from '../../../protocol/commitment/commitment.js';
+import { commitmentStatement } from '../../../protocol/model/commitment/commitment.js';
 import { STEP_HEIGHT } from '../../../protocol/wire/base-messages.js';
 import type { MessageOf, MessageType } from '../../../protocol/wire/messages.js';
 import { type AttackContext, type ClaimsContext, defineAdversary } from '../adversary.js';

@@ -8,7 +8,7 @@ import {
   timeoutStatement,
 } from '../../../consortium/consensus/certificate.js';
 import { leaderOf } from '../../../consortium/manifest/chain.js';
-import type { Effects, Input } from '../../../protocol/wire/effects.js';
+import type { Effects, Input } from '../../../protocol/effects/effects.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import type { Message, MessageType } from '../../../protocol/wire/messages.js';
 import {

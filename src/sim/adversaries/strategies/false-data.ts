@@ -5,7 +5,7 @@
 import { concatBytes, utf8 } from '../../../crypto/encoding/bytes.js';
 import { Dataset, type Entry } from '../../../data/records/dataset.js';
 import type { Value } from '../../../data/schema/value.js';
-import { commitmentStatement } from '../../../protocol/commitment/commitment.js';
+import { commitmentStatement } from '../../../protocol/model/commitment/commitment.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import { sketchStatement } from '../../../protocol/wire/statements.js';
 import { Random } from '../../../virtual/random.js';

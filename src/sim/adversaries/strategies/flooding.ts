@@ -4,7 +4,7 @@
 
 import { leaderOf } from '../../../consortium/manifest/chain.js';
 import { lastSlotIndex } from '../../../consortium/signing/slot.js';
-import { maxFragment } from '../../../protocol/slices/slice-header.js';
+import { maxFragment } from '../../../protocol/model/slices/slice-header.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
 import { count, remember } from '../toolkit/attack-steps.js';

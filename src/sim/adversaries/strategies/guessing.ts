@@ -15,7 +15,7 @@ import {
   isOprfRequest,
   OPRF_BATCH_SIZE,
   type OprfMessageBody,
-} from '../../../protocol/oprf/messages.js';
+} from '../../../protocol/bank/oprf/messages.js';
 import { falsifyRecord, restateField } from '../../datasets/falsify.js';
 import { defineAdversary, type OprfAttack, type OprfAttackContext, type OprfSend } from '../adversary.js';
 import { remember } from '../toolkit/attack-steps.js';

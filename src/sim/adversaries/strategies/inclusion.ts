@@ -3,7 +3,7 @@
  */
 
 import { lastSlotIndex } from '../../../consortium/signing/slot.js';
-import { ownOpening } from '../../../protocol/statistics/openings.js';
+import { ownOpening } from '../../../protocol/steps/shared/column-totals/openings.js';
 import type { Message, MessageOf, MessageType } from '../../../protocol/wire/messages.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
 import { honestBanks, isLeader, remember, signMessage, withhold } from '../toolkit/attack-steps.js';

@@ -4,8 +4,8 @@
 
 import { ORDER } from '../../../crypto/groups/scalar-codec.js';
 import { addAll, commit } from '../../../crypto/sharing/pedersen.js';
-import type { OpeningScalars } from '../../../protocol/commitment/commitment.js';
-import type { DraftProposal } from '../../../protocol/draft/draft.js';
+import type { OpeningScalars } from '../../../protocol/model/commitment/commitment.js';
+import type { DraftProposal } from '../../../protocol/model/draft/draft.js';
 import type { Message } from '../../../protocol/wire/messages.js';
 import { type AttackContext, defineAdversary } from '../adversary.js';
 import type { Attack } from '../toolkit/attack-steps.js';

@@ -18,7 +18,7 @@ import {
   type OprfProgress,
   type OprfRequest,
   oprfMessageCodec,
-} from '../../../protocol/oprf/messages.js';
+} from '../../../protocol/bank/oprf/messages.js';
 import { oprfBodyOf } from '../../network/message-reader.js';
 import { defineAdversary, type OprfAttack, type OprfAttackContext, type OprfSend } from '../adversary.js';
 import { alterMessages } from '../toolkit/attack-steps.js';

@@ -4,7 +4,7 @@ import { equalBytes } from '../../../crypto/encoding/bytes.js';
 import { refusalOf } from '../../../crypto/encoding/error.js';
 import { hash } from '../../../crypto/hashes/hash.js';
 import { checkValue } from '../../../data/schema/value.js';
-import { type ResolutionClaim, resolutionStatement } from '../../../protocol/seal/resolution.js';
+import { type ResolutionClaim, resolutionStatement } from '../../../protocol/model/seal/resolution.js';
 import { type AttackContext, defineAdversary } from '../adversary.js';
 import { flipBit, honestBanks, rewriteMessages } from '../toolkit/attack-steps.js';
 

@@ -4,8 +4,8 @@
 
 import { joinBytes } from '../../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../../crypto/encoding/encoding.js';
-import type { SealedEpoch } from '../../../protocol/seal/sealed-epoch.js';
-import { MIN_SYMBOL_LENGTH } from '../../../protocol/sketch/sketch-symbols.js';
+import type { SealedEpoch } from '../../../protocol/model/seal/sealed-epoch.js';
+import { MIN_SYMBOL_LENGTH } from '../../../protocol/model/sketch/sketch-symbols.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
 import { PAGE_EPOCHS } from '../../../protocol/wire/statements.js';
 import { type AttackContext, defineAdversary } from '../adversary.js';

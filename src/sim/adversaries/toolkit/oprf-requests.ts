@@ -1,4 +1,4 @@
-import type { OprfRequest } from '../../../protocol/oprf/messages.js';
+import type { OprfRequest } from '../../../protocol/bank/oprf/messages.js';
 import type { OprfAttackContext, OprfSend } from '../adversary.js';
 import { count } from './attack-steps.js';
 

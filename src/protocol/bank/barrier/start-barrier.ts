@@ -1,0 +1,365 @@
+/**
+ * The start barrier, by which banks synchronise the beginning of an epoch and select its run. It is our own
+ * construction; docs/reference/protocol.md, "The start barrier", specifies it.
+ *
+ * Each bank repeats its whole status (`status.ts`) instead of sending each message once. `epoch-gate.ts` takes
+ * a bank into one epoch, and `handshake.ts` into a successor manifest. This file connects them. The choice between
+ * the two is made by the epoch's consensus; the numbered stop rules are those of "Stopping" in the same document.
+ * In a large consortium, `relay.ts` replaces the broadcasts of a calm epoch.
+ */
+
+import { Outbox, type StepEffects } from '../../../consortium/machine/effects.js';
+import { equalBytes } from '../../../crypto/encoding/bytes.js';
+import { decode, encode } from '../../../crypto/encoding/encoding.js';
+import {
+  type BarrierEntry,
+  type BarrierInput,
+  type BarrierOptions,
+  type BarrierOutput,
+  type BarrierTick,
+  type BegunRun,
+  barrierEntryCodec,
+  type Relay,
+} from './effects.js';
+import { EpochGate } from './epoch-gate.js';
+import { FORWARD_INTERVAL_MS, ReconfigurationForwarder, ReconfigurationHandshake } from './handshake.js';
+import { StatusRelay } from './relay.js';
+import { StallDetector } from './stall.js';
+import { type BarrierStatus, decodeBarrierStatus, encodeBarrierStatus, StatusBoard } from './status.js';
+import type { Instant } from './time.js';
+
+/** The id of the only timer. The host answers it with a `tick` input, and also ticks soon after any other input. */
+const TICK_TIMER = 'tick';
+/**
+ * The interval at which an unchanged status is resent. A status is also resent whenever a link reports a
+ * possible loss, so this is a last resort.
+ */
+export const REPEAT_MS = 60_000;
+/** The delay before the first resend after a link comes up. The first pause of a bank that forwards is shorter. */
+const FIRST_REPEAT_MS = FORWARD_INTERVAL_MS + 1000;
+
+/**
+ * One bank's start barrier under one manifest, as a deterministic state machine without clock, network or
+ * disk. f banks can neither start an epoch nor hold it up, and ready honest banks begin within two message
+ * delays of each other. A status replaces the one before it, so links that reorder messages would delay the start.
+ *
+ * The host carries out the effects of a step in this order: a `store` output, `persist`, `send`, and the other
+ * outputs. Only a `tick` persists or sends.
+ */
+export class StartBarrier {
+  readonly board: StatusBoard;
+  readonly stalls: StallDetector;
+  private readonly outbox = new Outbox<BarrierOutput>();
+  private readonly forwarder = new ReconfigurationForwarder();
+  private readonly relay: StatusRelay;
+  private readonly saved: BarrierEntry | null;
+  private gate!: EpochGate;
+  private hasStopped = false;
+  private pending: Uint8Array | null = null;
+  private losses: BarrierStatus['losses'];
+  private handshake: ReconfigurationHandshake | null = null;
+  private served: number;
+  /** The last entry that was persisted, or the one with which the epoch was entered. */
+  private persisted!: Uint8Array;
+  /** The last status that was sent. */
+  private announced: Uint8Array | null = null;
+  private repeatAt = 0;
+  private catchUpAt: number | null = null;
+  /** The time until which other banks may need this one to finish the last epoch that it began. */
+  private neededUntil = Number.NEGATIVE_INFINITY;
+
+  /** @throws an encoding error if `saved` is damaged */
+  constructor(private options: BarrierOptions) {
+    this.board = new StatusBoard(options.thresholds);
+    this.stalls = new StallDetector(options, this.board);
+    this.relay = new StatusRelay(options, this.board, this.outbox);
+    this.saved = options.saved ? decode(barrierEntryCodec, options.saved) : null;
+    this.served = options.served;
+    this.#enter(options.firstEpoch);
+  }
+
+  /** The first epoch that this bank does not know to be sealed. */
+  get epoch(): number {
+    return this.gate.epoch;
+  }
+
+  /** This bank's status. Its run is 0 until the bank has selected one, even if it announces one in advance. */
+  get status(): BarrierStatus {
+    const { epoch, wish, stage, run } = this.gate;
+    const { served, pending, hasStopped, handshake } = this;
+    return {
+      epoch,
+      wish,
+      stage: stage.name,
+      run,
+      served,
+      pending,
+      hasStopped,
+      consent: handshake?.consent ?? null,
+      losses: this.losses,
+    };
+  }
+
+  /** Whether the bank begins no more runs of its epoch, because a successor manifest is to take over. */
+  get isStopped(): boolean {
+    return this.hasStopped;
+  }
+
+  /** Whether the manifest has sealed an epoch. Until then, no successor can replace it. */
+  get isReplaceable(): boolean {
+    return this.epoch > this.options.firstEpoch;
+  }
+
+  /** Whether the bank proposes and votes to stop before its epoch (stop rule 1). */
+  get wantsStop(): boolean {
+    const { board, epoch } = this;
+    // A stopped bank stays in the consensus, so that it can tell the others the decision.
+    if (this.hasStopped) return true;
+    const isSealed = board.epoch > epoch;
+    return this.isReplaceable && !isSealed && board.hasQuorumOfConsents();
+  }
+
+  /** Whether the wish to stop has held up a due epoch for longer than a stop takes (stop rule 8). */
+  get isStopOverdue(): boolean {
+    return this.gate.isStopOverdue && !this.hasStopped;
+  }
+
+  /** Whether at least one honest bank asks for the epoch, so that the export is read. */
+  get isWanted(): boolean {
+    return this.gate.run > 0;
+  }
+
+  /** Whether the bank holds records with which it has not yet begun a run. */
+  get hasRecords(): boolean {
+    return this.gate.read.name === 'held';
+  }
+
+  /** The last run of its epoch that the bank began, in this process or an earlier one. */
+  get begun(): BegunRun | null {
+    return this.gate.begun;
+  }
+
+  /** The wall clock time at which the read for the next run began, or null if no such read is running or held. */
+  get readAt(): number | null {
+    const { read } = this.gate;
+    if (read.name === 'held') return read.readAt;
+    return 'since' in read ? read.since.wall : null;
+  }
+
+  /** Whether the bank is too far behind to take part in its epoch. */
+  get isCatchingUp(): boolean {
+    return this.board.epoch > this.epoch + 1;
+  }
+
+  /** Returns whether the bank should not stop yet, because others rely on it in this epoch or the last. */
+  isNeeded(now: Instant): boolean {
+    if (this.gate.stage.name === 'go' && !this.isStopped) return true;
+    const isBehind = (bank: number) => (this.board.statuses.get(bank)?.epoch ?? 0) < this.epoch;
+    return now.elapsed <= this.neededUntil && this.board.present.some(isBehind);
+  }
+
+  /** Returns whether the bank may close its links under this manifest, if it has stored a reconfiguration. */
+  mayLeave(now: Instant): boolean {
+    return this.forwarder.hasSuccessor || !this.handshake?.isLingering(now.elapsed);
+  }
+
+  /** Handles one input and returns its effects. Nothing that a peer sends makes it throw. */
+  step(input: BarrierInput, now: Instant): StepEffects<BarrierOutput> {
+    const { gate, handshake, forwarder, outbox } = this;
+    switch (input.type) {
+      case 'tick':
+        outbox.timer(TICK_TIMER, this.options.pollMs);
+        this.#onTick(input, now);
+        break;
+      case 'message':
+        this.#onMessage(input.from, input.bytes, now);
+        break;
+      case 'resend':
+        this.repeatAt = 0;
+        this.relay.onTrouble();
+        break;
+      case 'trouble':
+        this.relay.onTrouble();
+        break;
+      case 'records':
+      case 'unreadable':
+        gate.onRead(input.type === 'records' ? input : null, now);
+        break;
+      case 'read-abandoned':
+        gate.onReadAbandoned();
+        break;
+      case 'agreed':
+        if (input.epoch === gate.epoch) gate.isAgreed = true;
+        break;
+      case 'stop-decided':
+        this.hasStopped ||= input.epoch === gate.epoch;
+        break;
+      case 'sealed':
+        if (input.next > gate.epoch) this.#onSealed(input.next, input.run, now);
+        break;
+      case 'signed':
+        if (input.epoch === gate.epoch) handshake?.onSigned(input.signature, now.elapsed);
+        break;
+      case 'assembled':
+        if (input.epoch === gate.epoch) handshake?.onAssembled();
+        break;
+      case 'forwarded':
+        forwarder.onForwarded(input.from, input.bytes, outbox);
+        break;
+      case 'forwarded-checked':
+        forwarder.onChecked(input.isValid, now.elapsed);
+        break;
+      case 'left-behind':
+        forwarder.onLeftBehind(input.from, outbox, now.elapsed);
+        break;
+    }
+    return outbox.take();
+  }
+
+  #onMessage(from: number, bytes: Uint8Array, now: Instant): void {
+    const status = decodeBarrierStatus(bytes);
+    if (!status) this.outbox.output({ type: 'refused', from, code: 'START_BARRIER_MALFORMED' });
+    else if (status.signature) this.relay.onSigned(from, status, status.signature);
+    else {
+      this.relay.onBroadcast(from, status, this.epoch);
+      this.board.statuses.set(from, status);
+      this.stalls.onClock(from, status.sentAt, now);
+    }
+  }
+
+  #onTick(tick: BarrierTick, now: Instant): void {
+    const { board, gate, outbox } = this;
+    const { self, schedule, thresholds } = this.options;
+    const publish = () => board.statuses.set(self, this.status);
+    board.setPresent([self, ...tick.linked]);
+    this.pending = tick.consent;
+    this.losses = tick.losses;
+    publish();
+    // Stop rule 6: one of f + 1 banks that announce a stop is honest. A stopped bank begins no run.
+    this.hasStopped ||= board.banksWith(gate.epoch, (each) => each.hasStopped).length > thresholds.faults;
+    this.#catchUp(now.elapsed);
+    schedule.due(now.wall, board.served(gate.epoch));
+    const due = schedule.due(now.wall, this.served);
+    const isEarly = now.wall <= schedule.closedUntil;
+    const mayEnter =
+      tick.mayEnter && !isEarly && !this.isStopped && !this.forwarder.hasSuccessor && !this.isCatchingUp;
+    // Rule 6 of the linear start: a bank that read again while the others begin would be left out, so it asks them first.
+    const keepsRecords = tick.isExportChanged && this.relay.mayOthersHaveBegun(gate.epoch, now);
+    if (keepsRecords) this.relay.onTrouble();
+    const isExportChanged = tick.isExportChanged && !keepsRecords;
+    gate.advance({ ...tick, mayEnter, isExportChanged }, now, due, this.wantsStop, publish);
+    if (!this.hasStopped) gate.beginIfOpen(now);
+    this.#updateHandshake(tick.consent);
+    publish();
+    this.handshake?.advance(board, outbox, now.elapsed);
+    this.forwarder.advance(board.statuses.size === thresholds.size, outbox, now.elapsed);
+    board.isRelayed = tick.relay ? this.#report(tick.relay, now) : false;
+    if (!board.isRelayed) this.#announce(tick.linked, now);
+    this.#persist();
+    // A bank that may not enter announces no wish, although its schedule, its operator or its peers call for one.
+    const isDue = due > 0 || tick.isRequested || gate.wish > 0 || board.wishedRun(gate.epoch) > 0;
+    const isUnderWay = gate.isAgreed || (gate.isOffering && !tick.isStartHeld);
+    if (isDue) this.stalls.onWaiting(gate.epoch, isUnderWay, outbox, now);
+    else this.stalls.clear();
+    this.stalls.onSchedule(gate.epoch, due, outbox, now);
+  }
+
+  /**
+   * Asks for missed seals once a bank has been ahead for Δ, in which a seal may arrive by itself. One bank's claim
+   * suffices, because the only bank with the seal may have crashed before it sent it. In a started epoch, the bank
+   * waits `lingerMs` longer unless an honest bank is ahead, so that a false claim does not disturb that epoch.
+   */
+  #catchUp(now: number): void {
+    const { delta, thresholds, lingerMs } = this.options;
+    const { board, epoch, gate } = this;
+    const isBehind = board.epoch > epoch || board.support(epoch, () => false) > 0;
+    const patience = gate.isStarted && board.epoch <= epoch ? lingerMs : 0;
+    if (!isBehind) this.catchUpAt = null;
+    else if (this.catchUpAt === null) this.catchUpAt = now + delta;
+    else if (now >= this.catchUpAt + patience) {
+      // Leaves time for f banks to time out, because a new catch-up would start over with the first bank.
+      this.catchUpAt = now + 4 * delta * (thresholds.faults + 1);
+      this.outbox.output({ type: 'catch-up' });
+    }
+  }
+
+  /** Offers to sign for the operator's successor, if the banks have stopped. */
+  #updateHandshake(successor: Uint8Array | null): void {
+    const { handshake, options, epoch } = this;
+    if (handshake?.isFinal) return;
+    if (!successor || !this.hasStopped) this.handshake = null;
+    else if (!handshake || !equalBytes(handshake.successor, successor))
+      this.handshake = new ReconfigurationHandshake(options, epoch, successor);
+  }
+
+  #onSealed(next: number, run: number, now: Instant): void {
+    const { epoch, begun, lastGo } = this.gate;
+    // If an earlier run was sealed, the records that this bank read later are still owed an epoch.
+    const since = next === epoch + 1 && begun?.run === run ? begun.readAt : null;
+    if (since !== null) this.options.schedule.clearDue(since);
+    if (begun) this.neededUntil = now.elapsed + this.options.lingerMs;
+    if (run > 0) this.served = run;
+    this.outbox.output({ type: 'served', run: this.served, since });
+    // A restored bank may pass an earlier epoch than its saved one. That epoch's records replace the stored ones.
+    if (lastGo > 0) this.options = { ...this.options, stored: undefined };
+    this.stalls.clear();
+    this.#enter(next);
+  }
+
+  #enter(epoch: number): void {
+    const saved = this.saved?.epoch === epoch ? this.saved : null;
+    const { signed = null } = saved ?? {};
+    this.gate = new EpochGate(this.options, this.board, this.outbox, epoch, saved);
+    this.hasStopped = saved?.hasStopped ?? false;
+    this.handshake =
+      signed && new ReconfigurationHandshake(this.options, epoch, signed.successor, signed.signature);
+    this.persisted = this.#entry();
+  }
+
+  #entry(): Uint8Array {
+    const { epoch, lastGo, signedWish, begun } = this.gate;
+    const { hasStopped } = this;
+    const signed = this.handshake?.signed ?? null;
+    return encode(barrierEntryCodec, { epoch, lastGo, signedWish, hasStopped, begun, signed });
+  }
+
+  #persist(): void {
+    const entry = this.#entry();
+    if (equalBytes(entry, this.persisted)) return;
+    this.persisted = entry;
+    this.outbox.persist(entry);
+  }
+
+  /** Passes the status to the relay. Returns false if it must be broadcast instead. */
+  #report(relay: Relay, now: Instant): boolean {
+    const { gate, stalls } = this;
+    // Rule 4 of the linear start: a warning needs fresh statuses, which take 2Δ to fetch.
+    const soon = { ...now, elapsed: now.elapsed + 2 * this.options.delta };
+    if (!gate.isStarted && (stalls.isBehind || stalls.current(soon))) this.relay.onTrouble();
+    const route = this.relay.advance(this.#statusToAnnounce(), relay, now);
+    // Rule 1: the wish is persisted before its signature is sent, even if the bank broadcasts in the same tick.
+    gate.signedWish = this.relay.signedWish(gate.epoch) || gate.signedWish;
+    if (route === 'broadcast') return false;
+    this.announced = null;
+    if (route === 'unanimous') this.outbox.timer(TICK_TIMER, 0);
+    return true;
+  }
+
+  /** Sends the status to the linked banks only, because a queued status would be stale on arrival. */
+  #announce(linked: readonly number[], now: Instant): void {
+    const status = this.#statusToAnnounce();
+    const news = encodeBarrierStatus(status, 0);
+    if (this.announced && equalBytes(news, this.announced) && now.elapsed < this.repeatAt) return;
+    this.announced = news;
+    this.repeatAt = now.elapsed + (this.repeatAt === 0 ? FIRST_REPEAT_MS : REPEAT_MS);
+    const bytes = encodeBarrierStatus(status, now.wall);
+    for (const to of linked) this.outbox.send(to, bytes);
+  }
+
+  /** Returns the status for the other banks. A bank usually goes on to select its wish, and saves a status by saying so now. */
+  #statusToAnnounce(): BarrierStatus {
+    const { status } = this;
+    const isUnselected = status.stage === 'waiting' && status.run === 0;
+    return isUnselected ? { ...status, run: status.wish } : status;
+  }
+}

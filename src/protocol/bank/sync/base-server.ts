@@ -1,0 +1,178 @@
+import { HASH_LENGTH } from '../../../crypto/merkle/layers.js';
+import type { Base, BaseStore } from '../../../data/base/base.js';
+import { digestAt } from '../../../data/base/leaf.js';
+import type { BankContext } from '../../steps/shared/context.js';
+import {
+  type BaseRequestMessage,
+  bytesOfChildren,
+  FAN_OUT,
+  PART_BYTES,
+  STEP_HEIGHT,
+  subtreeCount,
+  topHeight,
+} from '../../wire/base-messages.js';
+import type { RefusalCode } from '../../wire/refusal-code.js';
+import type { ResponseMeter } from '../../wire/response-meter.js';
+
+/** The timer that ends the interval over which parts are paced. */
+export const BASE_SERVE_TIMER = 'base-serve';
+/** The timer that renews the allowances in an epoch that is due and does not get sealed. */
+export const BASE_RENEW_TIMER = 'base-renew';
+
+/** A peer's allowance in an epoch, as a multiple of the bytes of the base's leaves. Hashes are charged to it too. */
+const TABLES_PER_EPOCH = 3;
+/** The first wait for a renewal in Δ, for each of the f + 1 views that an epoch may need. */
+const RENEWAL_DELTAS = 32;
+/** The wait for a renewal doubles at most this often. */
+const MAX_DOUBLINGS = 7;
+/** The bytes of parts after which a peer must wait for the next interval. */
+const BYTES_PER_INTERVAL = 8 * PART_BYTES;
+/** An interval lasts Δ, but at most this long, so that a generous Δ does not slow a fetch down. */
+const MAX_INTERVAL_MS = 1000;
+/** The most times in a row that pruning is postponed, so that a Byzantine peer cannot prevent it for good. */
+export const MAX_POSTPONEMENTS = 256;
+
+/**
+ * Serves the bases in this bank's store to a peer's `BaseFetcher`. A base holds only rows of results, to which every
+ * bank of the manifest is entitled. Of the bases of earlier manifests it serves only the inherited one, because a
+ * bank that has joined is not entitled to the table's past.
+ *
+ * Two limits protect against amplification. Each peer gets at most {@link TABLES_PER_EPOCH} whole tables between two
+ * seals. They are paced at {@link BYTES_PER_INTERVAL}, so that serving a large table does not hold up the epoch.
+ *
+ * An honest peer can use up its allowance too, through lost replies or restarts, and the next seal may depend on that
+ * peer. The allowances are therefore also renewed if a request is refused while the epoch is due, and the epoch is
+ * still unsealed 32(f + 1)Δ later. That wait doubles with each renewal. Neither time nor requests alone renew anything.
+ */
+export class BaseServer {
+  #epoch = -1;
+  #isEpochDue = false;
+  /** The bytes charged to each peer's allowance. */
+  readonly #charged = new Map<number, number>();
+  /** The number of renewals in this epoch. */
+  #renewals = 0;
+  #isRenewalPending = false;
+  /** The bytes sent to each peer in the current interval. */
+  readonly #sent = new Map<number, number>();
+  /** The latest request of each peer that must wait for the next interval. */
+  readonly #deferred = new Map<number, BaseRequestMessage>();
+  /** Whether a part was sent since the host last asked to prune. */
+  #hasServed = false;
+  #postponements = 0;
+
+  constructor(
+    private readonly context: Pick<BankContext, 'manifest' | 'sender' | 'outbox'>,
+    private readonly bases: BaseStore,
+    private readonly meter?: ResponseMeter,
+  ) {}
+
+  /**
+   * Names the first unsealed epoch. A new one renews the allowances.
+   * @param isDue whether the bank has begun that epoch, or its host has waited in vain to begin it
+   */
+  onEpoch(epoch: number, isDue: boolean): void {
+    if (epoch !== this.#epoch) {
+      if (this.#isRenewalPending) this.context.outbox.timer(BASE_RENEW_TIMER, null);
+      this.onRenewalTimer();
+      this.#epoch = epoch;
+      this.#isEpochDue = false;
+      this.#renewals = 0;
+    }
+    this.#isEpochDue ||= isDue;
+  }
+
+  /** Whether {@link onEpoch} has reported the first unsealed epoch as due. */
+  get isEpochDue(): boolean {
+    return this.#isEpochDue;
+  }
+
+  /** Renews the allowances. */
+  onRenewalTimer(): void {
+    this.#charged.clear();
+    this.#isRenewalPending = false;
+  }
+
+  /**
+   * Answers a request now or within Δ, unless the peer's allowance is used up. Refuses a request that names no
+   * subtree, or one that the base cannot have.
+   */
+  onRequest(from: number, request: BaseRequestMessage): RefusalCode | null {
+    const { root, height, subtrees } = request;
+    const [first] = subtrees;
+    if (first === undefined) return 'base-request-invalid';
+    const base = this.bases.getForPeer(root);
+    if (!base) {
+      this.context.sender.respond(from, { type: 'base-part', root, height, first, children: [] });
+      return null;
+    }
+    const { leaves } = base.summary;
+    if (height === 0 || height % STEP_HEIGHT !== 0 || height > topHeight(leaves))
+      return 'base-request-invalid';
+    if (subtrees.some((index) => index >= subtreeCount(leaves, height))) return 'base-request-invalid';
+    if ((this.#sent.get(from) ?? 0) >= BYTES_PER_INTERVAL) this.#deferred.set(from, request);
+    else this.#serve(from, base, request);
+    return null;
+  }
+
+  /** Begins the next interval, and answers the requests that waited for it. */
+  onTimer(): void {
+    const deferred = [...this.#deferred];
+    this.#sent.clear();
+    this.#deferred.clear();
+    for (const [from, request] of deferred) this.onRequest(from, request);
+  }
+
+  /**
+   * Returns whether the store may be pruned now; the bank asks once in an epoch. It may not if a peer has fetched
+   * parts since the last call, because a large table takes more epochs to fetch than a host keeps.
+   */
+  permitsPruning(): boolean {
+    const isPostponed = this.#hasServed && this.#postponements < MAX_POSTPONEMENTS;
+    this.#hasServed = false;
+    this.#postponements = isPostponed ? this.#postponements + 1 : 0;
+    return !isPostponed;
+  }
+
+  #serve(to: number, base: Base, { root, height, subtrees }: BaseRequestMessage): void {
+    const { manifest, sender, outbox } = this.context;
+    const charged = this.#charged.get(to) ?? 0;
+    const left = TABLES_PER_EPOCH * base.leafBytes - charged;
+    const children: Uint8Array[][] = [];
+    let size = 0;
+    for (const index of subtrees) {
+      if (size >= PART_BYTES || size > left) break;
+      children.push(childrenOf(base, height, index));
+      size += bytesOfChildren(children.at(-1)!);
+    }
+    // A part that does not fit is charged all the same, so that a peer cannot have the table read again and again.
+    this.#charged.set(to, charged + size);
+    if (size > left) {
+      this.meter?.onExceeded(to);
+      this.#scheduleRenewal();
+      return;
+    }
+    if (this.#sent.size === 0)
+      outbox.timer(BASE_SERVE_TIMER, Math.min(manifest.parameters.delta, MAX_INTERVAL_MS));
+    this.#sent.set(to, (this.#sent.get(to) ?? 0) + size);
+    this.#hasServed = true;
+    sender.respond(to, { type: 'base-part', root, height, first: subtrees[0]!, children });
+    if (height === STEP_HEIGHT)
+      outbox.output({ type: 'base-served', to, root, leaves: children.flat().length });
+  }
+
+  #scheduleRenewal(): void {
+    if (!this.#isEpochDue || this.#isRenewalPending) return;
+    const { manifest, outbox } = this.context;
+    const firstWait = RENEWAL_DELTAS * (manifest.faults + 1) * manifest.parameters.delta;
+    this.#isRenewalPending = true;
+    outbox.timer(BASE_RENEW_TIMER, firstWait * 2 ** Math.min(this.#renewals++, MAX_DOUBLINGS));
+  }
+}
+
+function childrenOf(base: Base, height: number, index: number): Uint8Array[] {
+  if (height === STEP_HEIGHT) return base.encodedLeaves(FAN_OUT * index, FAN_OUT);
+  const hashes = base.subtreeHashes(height - STEP_HEIGHT, FAN_OUT * index, FAN_OUT);
+  return Array.from({ length: hashes.length / HASH_LENGTH }, (_, slot) =>
+    digestAt(hashes, HASH_LENGTH * slot),
+  );
+}

@@ -1,0 +1,153 @@
+import type { BaseRow } from '../../../data/base/base.js';
+import type { Claims } from '../../../data/base/claims.js';
+import { getOrInsert } from '../../../data/maps.js';
+import type { WireRecordFormat } from '../../../data/oprf/wire-record.js';
+import type { Entry } from '../../../data/records/dataset.js';
+import type { OpenedStatistics } from '../../../data/records/statistics.js';
+import type { Schema } from '../../../data/schema/schema.js';
+import type { ConflictRow, ConflictTable } from '../conflict/conflict.js';
+import type { ClosedReason } from '../conflict/disclosure.js';
+
+/**
+ * The agreed inputs of an epoch, from which {@link reconcileOutcome} computes the result. It contains records, so it is
+ * as confidential as the datasets.
+ *
+ * @category Hosting a bank
+ * @experimental
+ */
+export interface ReconcileRequest {
+  /** The schema of the records, including the rules that resolve conflicts. */
+  readonly schema: Schema;
+  /** The fault tolerance f. */
+  readonly faults: number;
+  /** The names of the banks whose records are reconciled. */
+  readonly banks: readonly string[];
+  /** @internal Whether the manifest names a reconcile function, to which the result then leaves its disputed keys. */
+  readonly hasFunction?: boolean;
+  /** @internal The claims that all inputs share. `common.base` is the base of the epoch. */
+  readonly common: Claims;
+  /**
+   * @internal The base's row for each row of the table whose key the base has. `versions` has the base's record,
+   * without OPRF elements, exactly where an epoch against the empty base would have had that version.
+   */
+  readonly baseRows: ReadonlyMap<ConflictRow, BaseRow>;
+  /** @internal The agreed conflict table. */
+  readonly table: ConflictTable;
+  /**
+   * @internal The rows that stay closed, each with the reason. They are undecided for every bank, even if they are settled.
+   */
+  readonly closed: ReadonlyMap<ConflictRow, ClosedReason>;
+  /**
+   * @internal The opened versions of each row, at index `version − 1`, with null for a version that was not opened to
+   * all. The winner of every settled row that is not closed is present. Every bank has the same versions.
+   */
+  readonly versions: ReadonlyMap<ConflictRow, readonly (Entry | null)[]>;
+  /**
+   * @internal For each input, the number of its versions that were due to be opened but that no bank could open. Every
+   * bank has the same counts. It is omitted if they were not counted.
+   */
+  readonly unopened?: readonly number[];
+  /** @internal The opened column statistics, or null if none were opened. Every bank has the same statistics. */
+  readonly statistics: OpenedStatistics | null;
+  /**
+   * @internal This bank's own records for the rows of the table. They identify the keys of its breaks and do not affect
+   * the result.
+   */
+  readonly local: ReadonlyMap<ConflictRow, Entry>;
+  /**
+   * @internal This bank's index in `banks`, or null if it is not an input or no longer has the records to which it
+   * committed. It is used to show the bank's own side of a break.
+   */
+  readonly self?: number | null;
+  /**
+   * @internal The record of each input in each row, or null if it is unknown. Only a dry run has this, because it has
+   * all datasets. The records appear in breaks and do not affect the result.
+   */
+  readonly revealed?: ReadonlyMap<ConflictRow, readonly (Entry | null)[]>;
+  /**
+   * @internal The salt of the result root, 32 bytes, which is the same at every bank. It prevents testing guesses
+   * against the root alone.
+   */
+  readonly salt: Uint8Array;
+  /**
+   * @internal The SipHash key of the table's key ids, 16 bytes. The result root binds it, so that a receipt can link a
+   * key to its id.
+   */
+  readonly idKey: Uint8Array;
+}
+
+/** A request without the claims that all inputs share, which refer to the bank's whole dataset. */
+export type ContestedRequest = Omit<ReconcileRequest, 'common'> & {
+  readonly common: { readonly base: { readonly format: WireRecordFormat } };
+};
+
+/**
+ * Returns the record that an input holds in a row, if this bank knows it: the version was opened to all, this
+ * bank holds the same version, or a dry run reveals it. Returns null if the record is hidden or the input
+ * lacks the key.
+ *
+ * Different banks know different records, so the result may be used only for reporting, never for deciding.
+ */
+export function knownRecord(request: ContestedRequest, row: ConflictRow, input: number): Entry | null {
+  const version = row.column[input] ?? 0;
+  if (version === 0) return null;
+  const open = request.closed.has(row) ? null : request.versions.get(row)?.[version - 1];
+  if (open) return open;
+  const revealed = request.revealed?.get(row)?.[input];
+  if (revealed) return revealed;
+  const isOwn = request.self !== undefined && request.self !== null && row.column[request.self] === version;
+  return isOwn ? (request.local.get(row) ?? null) : null;
+}
+
+/**
+ * Returns a record from which the row's key can be read: any that {@link knownRecord} finds, or else this
+ * bank's own. Returns null if there is none.
+ */
+export function anyRecord(request: ContestedRequest, row: ConflictRow): Entry | null {
+  for (const input of row.column.keys()) {
+    const entry = knownRecord(request, row, input);
+    if (entry) return entry;
+  }
+  return request.local.get(row) ?? null;
+}
+
+/** Returns the names of the inputs whose version in a row (0 for absence) passes `test`. */
+export function banksWithVersion(
+  request: ContestedRequest,
+  row: ConflictRow,
+  test: (version: number) => boolean,
+): readonly string[] {
+  const inputs: number[] = [];
+  for (let input = 0; input < row.column.length; input++) if (test(row.column[input]!)) inputs.push(input);
+  return namesOf(request, inputs);
+}
+
+/** The number of bits in a small integer, which a map hashes fastest. */
+const BITMAP_INPUTS = 30;
+const nameLists = new WeakMap<readonly string[], Map<number, readonly string[]>>();
+
+/** Returns the names of ascending inputs. Most keys repeat a few lists, so equal lists share an array. */
+export function namesOf({ banks }: ContestedRequest, inputs: readonly number[]): readonly string[] {
+  const create = () => inputs.map((input) => banks[input]!);
+  let bitmap = 0;
+  for (const input of inputs) {
+    if (input >= BITMAP_INPUTS) return create();
+    bitmap |= 1 << input;
+  }
+  const lists = getOrInsert(nameLists, banks, () => new Map());
+  return getOrInsert(lists, bitmap, create);
+}
+
+/** The most values that {@link intern} remembers. Banks that differ at random give few equal ones. */
+const MAX_INTERNED = 1024;
+const interned = new WeakMap<readonly string[], Map<string, unknown>>();
+
+/**
+ * Returns an earlier value of this request with the same JSON, or else `value` itself. If one column is wrong throughout,
+ * all keys have the same votes and reasons, and so share one copy of them.
+ */
+export function intern<T>({ banks }: ContestedRequest, value: T): T {
+  const known = getOrInsert(interned, banks, () => new Map());
+  if (known.size === MAX_INTERNED) known.clear();
+  return getOrInsert(known, JSON.stringify(value), () => value) as T;
+}

@@ -1,0 +1,500 @@
+/**
+ * Finalization: everything between the commit certificate and the end of an epoch. It is our own
+ * construction.
+ *
+ * 1. The bank collects the data behind the decided draft: the disputed versions (`SliceReconstructor`), the
+ * winning versions of settled keys (`RecordExchange`) and, if the draft excludes it, the common records
+ * (`CommonRecordsSync`).
+ * 2. Its host computes the result from that data.
+ * 3. The executors sign the result, and q equal votes form the seal (`SealBuilder`).
+ * 4. If the seal leaves keys to a reconcile function, they certify its output (`Resolver`).
+ */
+
+import type { QuorumCertificate } from '../../../consortium/consensus/certificate.js';
+import { CONSENSUS_TIMERS } from '../../../consortium/consensus/pacemaker.js';
+import type { ChainState } from '../../../consortium/manifest/chain.js';
+import { invariant } from '../../../consortium/signing/invariant.js';
+import { equalBytes } from '../../../crypto/encoding/bytes.js';
+import { unlessRefused } from '../../../crypto/encoding/error.js';
+import type { BaseSummary } from '../../../data/base/base.js';
+import type { Entry } from '../../../data/records/dataset.js';
+import type { LogEntry } from '../../effects/write-ahead-log.js';
+import type { ConflictRow } from '../../model/conflict/conflict.js';
+import { usesBaseVersion } from '../../model/conflict/disclosure.js';
+import { type DecodedDraft, decodeDraft } from '../../model/draft/decoded-draft.js';
+import type { AgreedSlices } from '../../model/draft/draft.js';
+import { oprfResultSalt, type ProposalContents, resultSalt } from '../../model/draft/draft.js';
+import { verifyDraftProofs } from '../../model/draft/new-view.js';
+import type { CallResult } from '../../model/outcome/function-call.js';
+import type { Outcome } from '../../model/outcome/outcome.js';
+import type { ReconcileRequest } from '../../model/outcome/request.js';
+import { checkSeal, needsResolution, resultStatement, type Seal } from '../../model/seal/seal.js';
+import { chainAfter, chainMismatch } from '../../model/seal/sealed-epoch.js';
+import { baseEntry } from '../../model/sketch/numbered-claims.js';
+import { idKeyOf } from '../../model/sketch/sketch-key.js';
+import type { MessageOf, SignedDispersal } from '../../wire/messages.js';
+import type { ProofStatus } from '../../wire/proofs.js';
+import type { RefusalCode } from '../../wire/refusal-code.js';
+import { WANT_TIMER } from '../agree/draft-fetcher.js';
+import { type SliceStore, sliceSize } from '../escrow/slice-store.js';
+import { areTotalsFeasible } from '../shared/column-totals/feasibility.js';
+import { totalsOfDraft } from '../shared/column-totals/openings.js';
+import { proofStatuses } from '../shared/column-totals/proof-check.js';
+import type { EpochContext } from '../shared/context.js';
+import { CATCH_UP_TIMER, CommonRecordsSync, HOLDER_TIMER } from './common-records-sync.js';
+import { FETCH_TIMER, RecordExchange } from './record-exchange.js';
+import { RESOLVER_TIMERS, Resolver } from './resolver.js';
+import { COLLECTOR_TIMER, requestSeal, SealBuilder } from './seal-builder.js';
+import { MISSING_TIMER, SliceReconstructor } from './slice-reconstructor.js';
+
+/** The messages that {@link Finalizer.handle} takes. */
+type FinalizerMessage = MessageOf<
+  'fetch' | 'records' | 'release' | 'release-request' | 'common-sketch-request' | 'common-sketch'
+>;
+
+/** The messages that {@link Finalizer.onResolution} takes. */
+type ResolutionMessage = MessageOf<'resolution-vote' | 'resolution-request' | 'resolution-output'>;
+
+/** The decided draft, with the components that collect its data. */
+interface Decided {
+  readonly decoded: DecodedDraft;
+  readonly agreed: AgreedSlices;
+  readonly exchange: RecordExchange;
+  readonly reconstructor: SliceReconstructor;
+  readonly catchUp: CommonRecordsSync;
+}
+
+type FinalRequest = ReconcileRequest & Required<Pick<ReconcileRequest, 'unopened'>>;
+
+/** The timers that may still run when an epoch ends. */
+const TIMERS = [
+  FETCH_TIMER,
+  MISSING_TIMER,
+  CATCH_UP_TIMER,
+  HOLDER_TIMER,
+  COLLECTOR_TIMER,
+  WANT_TIMER,
+  ...CONSENSUS_TIMERS,
+];
+
+/**
+ * The bytes charged for the memory of a buffered message and of each record in it, in addition to the
+ * records' own bytes.
+ */
+const BUFFER_OVERHEAD = 1 << 9;
+
+/** Takes one epoch of one bank from the decision to the sealed result. */
+export class Finalizer {
+  readonly #sealBuilder: SealBuilder;
+  /** Records and releases from banks that are ahead of this one. They cannot be checked until the decided draft arrives. */
+  readonly #earlyRecords: [from: number, message: MessageOf<'records' | 'release'>][] = [];
+  /** The bytes in `#earlyRecords`, by sender. */
+  readonly #earlyBytes = new Map<number, number>();
+  #decided: Decided | null = null;
+  /** The request from which the host computes the result, once all data is here. */
+  #request: FinalRequest | null = null;
+  #outcome: Outcome | null = null;
+  #seal: Seal | null = null;
+  #resolver: Resolver | null = null;
+  /** The latest resolution vote of each bank that had the seal before this one. */
+  readonly #earlyVotes = new Map<number, MessageOf<'resolution-vote'>>();
+  /** The entries about the reconcile function that this epoch logged before a restart. */
+  readonly logged: LogEntry[] = [];
+  #finished = false;
+  #proofs: readonly ProofStatus[] | null = null;
+  /**
+   * Executors whose vote had not arrived when this bank sent them its seal. Their next vote does not trigger
+   * another copy.
+   */
+  #lateVoters = new Set<number>();
+  /** The cached result of {@link Finalizer.next}, which is called at every step. */
+  #next: ChainState | null = null;
+
+  constructor(private readonly context: EpochContext) {
+    this.#sealBuilder = new SealBuilder(context);
+  }
+
+  /** The seal, once this bank has verified it. */
+  get seal(): Seal | null {
+    return this.#seal;
+  }
+
+  /** The phase of the epoch, given that it has a commit certificate. */
+  get phase(): 'decided' | 'finalizing' | 'finished' {
+    if (this.#finished) return 'finished';
+    return this.#decided ? 'finalizing' : 'decided';
+  }
+
+  /** True while the host has been asked for the result and has not returned it. */
+  get computing(): boolean {
+    return this.#request !== null && this.#outcome === null;
+  }
+
+  /** True while the bank waits for a certified output of the reconcile function, which takes a bounded time. */
+  get resolving(): boolean {
+    return this.#resolver?.isOver === false;
+  }
+
+  /** The base that this bank needs in order to sign a result that it cannot compute, or null. */
+  get awaitedBase(): BaseSummary | null {
+    return this.#seal || this.#request ? null : this.#sealBuilder.awaitedBase;
+  }
+
+  /** The state of the vote on the result, or null once there is a seal. */
+  get resultVotes(): SealBuilder['resultVotes'] | null {
+    return this.#seal ? null : this.#sealBuilder.resultVotes;
+  }
+
+  /** The decided draft, once it has arrived. */
+  get decoded(): DecodedDraft | undefined {
+    return this.#decided?.decoded;
+  }
+
+  /** True once the decided draft and the headers of all its agreed dispersals are known. */
+  get headersKnown(): boolean {
+    return this.#decided?.reconstructor.headersKnown ?? false;
+  }
+
+  /** The known headers of the agreed dispersals. */
+  get headers(): readonly SignedDispersal[] {
+    return this.#decided?.reconstructor.headers ?? [];
+  }
+
+  /**
+   * Starts collecting the data, once the value is decided and its draft has arrived.
+   * @param accepted the draft that this bank accepted last, which need not be decoded again if it is the decided one
+   * @returns the decoded draft, or null if finalization had already started
+   */
+  begin(
+    decision: QuorumCertificate,
+    { draft, agreed }: ProposalContents,
+    slices: SliceStore,
+    accepted: DecodedDraft | null,
+  ): DecodedDraft | null {
+    if (this.#decided) return null;
+    const newView = verifyDraftProofs(this.context, draft);
+    const decoded =
+      newView && (accepted?.draft === draft ? accepted : decodeDraft(this.context, draft, newView));
+    if (!decoded) return null; // Impossible for a value that a quorum attested to.
+    const held = slices.held(decoded.digest);
+    this.#decided = {
+      decoded,
+      agreed,
+      exchange: new RecordExchange(this.context, decision.value, decoded),
+      reconstructor: new SliceReconstructor(this.context, { decision, decoded, agreed, held }),
+      catchUp: new CommonRecordsSync(this.context, decision.value, decoded),
+    };
+    const { exchange, reconstructor, catchUp } = this.#decided;
+    reconstructor.begin(slices.reveal(decoded.digest));
+    for (const [from, message] of this.#earlyRecords.splice(0)) {
+      if (message.type === 'records') exchange.onRecords(message);
+      else reconstructor.onRelease(from, message);
+    }
+    exchange.begin();
+    catchUp.begin();
+    if (!this.#seal) this.#sealBuilder.begin(decision, { header: draft.header, agreed });
+    this.#advance();
+    return decoded;
+  }
+
+  /** Handles a timer of one of the components. */
+  onTimer(id: string): void {
+    if (id === COLLECTOR_TIMER) this.#sealBuilder.onTimer();
+    else if (id === FETCH_TIMER) this.#decided?.exchange.request();
+    else if (id === MISSING_TIMER) this.#decided?.reconstructor.onTimer();
+    else if (id === CATCH_UP_TIMER || id === HOLDER_TIMER) {
+      this.#decided?.catchUp.begin();
+      this.#advance();
+    } else if (RESOLVER_TIMERS.includes(id)) {
+      this.#resolver?.onTimer(id);
+      this.#finish();
+    }
+  }
+
+  /**
+   * Requests the seal from a bank that is already in the next epoch. The rate limiter spaces out repeated
+   * requests.
+   */
+  onPeerAhead(bank: number): void {
+    const { rateLimiter, chain } = this.context;
+    const cost = { to: bank, resource: `asked/${chain.epoch}`, burst: 1, isPolling: true };
+    if (!this.#seal && rateLimiter.take(cost)) requestSeal(this.context, bank);
+  }
+
+  /** Returns the bytes from a bank that are buffered because they cannot be checked yet. */
+  bufferedBytes(bank: number): number {
+    return this.#decided?.reconstructor.bufferedBytes(bank) ?? this.#earlyBytes.get(bank) ?? 0;
+  }
+
+  /**
+   * Buffers records or a release that arrive before the decided draft, if their sender has buffer space left. Dropped ones
+   * are fetched later.
+   */
+  bufferRecords(from: number, message: MessageOf<'records' | 'release'>): void {
+    const size = partSizes(message).reduce((sum, bytes) => sum + bytes + BUFFER_OVERHEAD, BUFFER_OVERHEAD);
+    if (size > this.context.bufferSpaceFor(from)) return;
+    this.#earlyRecords.push([from, message]);
+    this.#earlyBytes.set(from, (this.#earlyBytes.get(from) ?? 0) + size);
+  }
+
+  /** Handles a message about the data of the decided draft. Returns the reason for refusing it, or null. */
+  handle(from: number, message: FinalizerMessage): RefusalCode | null {
+    invariant(
+      this.#decided !== null,
+      'messages about data are routed here only once the decided draft is here',
+    );
+    const { exchange, reconstructor, catchUp } = this.#decided;
+    switch (message.type) {
+      case 'fetch':
+        // An input without the common records holds other records than the draft lists, and must not send them.
+        if (!catchUp.common) return null;
+        return exchange.onFetch(from, message);
+      case 'release-request':
+        reconstructor.onReleaseRequest(from, message);
+        return null;
+      case 'common-sketch-request':
+        return catchUp.onCommonSketchRequest(from, message);
+      case 'records':
+        exchange.onRecords(message);
+        catchUp.onRecords(message);
+        break;
+      case 'release':
+        reconstructor.onRelease(from, message);
+        break;
+      case 'common-sketch':
+        catchUp.onCommon(from, message);
+        break;
+    }
+    this.#advance();
+    return null;
+  }
+
+  /** Handles the headers of agreed dispersals that came with a copy of the draft. */
+  onHeaders(headers: readonly SignedDispersal[]): void {
+    this.#decided?.reconstructor.onHeaders(headers);
+    this.#advance();
+  }
+
+  /** Resumes after a base has arrived from other banks. */
+  onBaseFetched(): void {
+    this.#advance();
+  }
+
+  /** Handles the result that the host has computed. */
+  onReconciled(outcome: Outcome): void {
+    if (!this.#request || this.#outcome) return;
+    this.#outcome = outcome;
+    const { root, totals } = outcome;
+    if (!this.#seal)
+      this.#sealBuilder.vote({ root, base: outcome.base.summary, totals, unopened: this.#request.unopened });
+    this.#advance();
+  }
+
+  /** Handles the end of the host's call of the reconcile function. */
+  onFunctionAnswer(answer: CallResult['answer']): void {
+    if (!this.#finished) this.#resolver?.onAnswer(answer);
+  }
+
+  /** Handles a message about the output of the reconcile function. Its sender claims to have the seal. */
+  onResolution(from: number, message: ResolutionMessage): void {
+    if (!this.context.manifest.parameters.reconcileFunction) return;
+    this.onPeerAhead(from);
+    if (message.type === 'resolution-output') this.#resolver?.onOutput(message);
+    else if (message.type === 'resolution-request') {
+      if (this.#seal?.resolution && !message.digest) this.sendSeal(from);
+      else this.#resolver?.onRequest(from, message);
+    } else if (this.#resolver) this.#resolver.onVote(from, message);
+    else this.#earlyVotes.set(from, message);
+    this.#finish();
+  }
+
+  /** Handles an executor's vote for a result. If the seal is already known, it answers with the seal. */
+  onResult(from: number, message: MessageOf<'result'>): void {
+    if (this.#seal) {
+      if (!this.#lateVoters.delete(from)) this.sendSeal(from);
+      return;
+    }
+    const statement = resultStatement(this.context.chain.epoch, message);
+    this.context.observe(from, statement, message.signature, false);
+    this.#sealBuilder.onResult(from, message);
+    this.#advance();
+  }
+
+  /**
+   * Expands a compact seal into a full one, without verifying it. Returns null if this bank has not voted for
+   * a result.
+   */
+  completeSeal(message: MessageOf<'compact-seal'>): Seal | null {
+    return this.#sealBuilder.completeSeal(message);
+  }
+
+  /** Returns whether a seal is valid and belongs to this epoch of this chain. */
+  isValidSeal(seal: Seal): boolean {
+    const { manifest, suite, chain } = this.context;
+    return !chainMismatch(chain, seal) && unlessRefused(() => checkSeal(manifest, seal, suite)) !== null;
+  }
+
+  /** Stores a seal that passed {@link isValidSeal} or that this bank assembled. A later copy may add a resolution. */
+  adoptSeal(seal: Seal): void {
+    invariant(seal.header.epoch === this.context.chain.epoch, 'an epoch ends with its own seal');
+    this.#seal = seal;
+    this.context.outbox.timer(COLLECTOR_TIMER, null);
+    if (seal.resolution) this.#resolver?.onCertificate(seal.resolution);
+    this.#finish();
+  }
+
+  /**
+   * Sends the seal to a bank, if it is known. This is rate-limited, because a seal is much larger than a
+   * request for it.
+   */
+  sendSeal(to: number): void {
+    const { rateLimiter, sender, chain } = this.context;
+    if (this.#seal && rateLimiter.take({ to, resource: `seal/${chain.epoch}`, isPolling: true }))
+      sender.respond(to, { type: 'seal', seal: this.#seal });
+  }
+
+  /** Returns the chain state of the next epoch, or null until this epoch is finished. */
+  next(): ChainState | null {
+    if (!this.#finished || !this.#seal || !this.#decided) return null;
+    const { output } = this.#decided.decoded.newView;
+    this.#next ??= chainAfter(this.context, { seal: this.#seal }, output);
+    return this.#next;
+  }
+
+  /**
+   * Moves finalization on as far as the data allows: asks the host for the result, assembles the seal, ends
+   * the epoch.
+   */
+  #advance(): void {
+    const { outbox, chain } = this.context;
+    if (!this.#decided || this.#finished) return;
+    const request = this.#request ? null : this.#reconcileRequest(this.#decided);
+    if (request) {
+      this.#request = request;
+      outbox.output({ type: 'reconcile', epoch: chain.epoch, request });
+    }
+    // A bank without the data cannot compute the result, but it may sign one that q − f executors signed.
+    if (!this.#decided.catchUp.common) this.#sealBuilder.endorse();
+    const seal = this.#seal ? null : this.#sealBuilder.assemble();
+    if (seal) {
+      this.#sealBuilder.announce(seal);
+      this.#lateVoters = new Set(this.#sealBuilder.missingVoters);
+      this.adoptSeal(seal);
+    } else this.#finish();
+  }
+
+  /** Returns the host's input for computing the result, or null while some data is missing. */
+  #reconcileRequest({ agreed, decoded, exchange, reconstructor, catchUp }: Decided): FinalRequest | null {
+    const { common } = catchUp;
+    if (!common || !exchange.complete || !reconstructor.complete) return null;
+    const { manifest, own, self } = this.context;
+    const keyed = own.keyed(decoded.newView.sketchKey);
+    const column = decoded.draft.header.inputs.indexOf(self);
+    // After a restart or a loss, an input may hold other records than its column stands for. Their commitment differs.
+    const listed = decoded.draft.commitments[column]?.statistics;
+    const holdsColumn = listed && equalBytes(listed, own.statisticsCommitment(manifest.statistics));
+    const versions = new Map<ConflictRow, (Entry | null)[]>();
+    const local = new Map<ConflictRow, Entry>();
+    for (const row of decoded.table.rows) {
+      const records = reconstructor.versions(row).map((dealt, v) => dealt ?? exchange.record(row, v + 1));
+      if (usesBaseVersion(row, decoded.plan))
+        records[row.baseVersion! - 1] = baseEntry(manifest.schema, decoded.baseRows.get(row)!);
+      versions.set(row, records);
+      invariant(records.length === row.digests.length, 'there is one entry for every version of a row');
+      const mine = keyed.heldRecord(row.id);
+      if (mine) local.set(row, mine);
+    }
+    this.#proofs =
+      manifest.proofs && proofStatuses(manifest, decoded, versions, (bank) => reconstructor.namedRows(bank));
+    // The totals are dropped entirely. Opening a second sum without the unproven bank would reveal that
+    // bank's statistics.
+    const hasUnprovenSummand = this.#proofs?.some(
+      ({ bank, state }) => state !== 'proven' && agreed.summed.includes(bank),
+    );
+    const statistics =
+      manifest.totalsRoute === 'leader' ? totalsOfDraft(manifest, decoded.draft) : reconstructor.statistics();
+    const request = {
+      schema: manifest.schema,
+      faults: manifest.faults,
+      hasFunction: manifest.parameters.reconcileFunction !== undefined,
+      banks: decoded.draft.header.inputs.map((bank) => manifest.banks[bank]!.id),
+      common: common.claims,
+      baseRows: decoded.baseRows,
+      table: decoded.table,
+      closed: decoded.plan.closed,
+      versions,
+      unopened: unopenedBy(decoded, versions),
+      local,
+      self: holdsColumn ? column : null,
+      // The longer salt only stops members from guessing, which they can do anyway without an OPRF.
+      salt: manifest.oprf
+        ? oprfResultSalt(decoded.draft.saltProof, common.root, versions.values())
+        : resultSalt(decoded.draft.saltProof),
+      idKey: idKeyOf(decoded.newView.sketchKey),
+    };
+    const hasTotals =
+      statistics && !hasUnprovenSummand && areTotalsFeasible(statistics, common.claims, request);
+    return { ...request, statistics: hasTotals ? statistics : null };
+  }
+
+  /** Starts the resolution that a seal calls for, tells it what this bank has computed, and adds its certificate to the seal. */
+  #advanceResolution(seal: Seal, gaveUp: boolean): void {
+    this.#resolver ??= new Resolver(this.context, seal, this.logged);
+    for (const [from, message] of this.#earlyVotes) this.#resolver.onVote(from, message);
+    this.#earlyVotes.clear();
+    const outcome = this.#outcome;
+    if (outcome && equalBytes(outcome.root, seal.root))
+      this.#resolver.onComputed({ request: this.#request!, outcome });
+    else if (outcome || gaveUp) this.#resolver.fail('no-data');
+    const { certificate } = this.#resolver;
+    if (certificate) this.#seal = { ...seal, resolution: certificate };
+  }
+
+  /**
+   * Ends the epoch once the seal, the draft and the result are here, and any resolution is over. A bank that gave up on the data ends
+   * without a result.
+   */
+  #finish(): void {
+    if (this.#finished || !this.#seal || !this.#decided) return;
+    this.#decided.reconstructor.onSeal();
+    const { gaveUp } = this.#decided.catchUp;
+    if (needsResolution(this.context.manifest, this.#seal)) this.#advanceResolution(this.#seal, gaveUp);
+    if ((!this.#outcome && !gaveUp) || this.resolving) return;
+    const resolver = this.#resolver;
+    this.#finished = true;
+    const { outbox, wal, chain } = this.context;
+    for (const timer of [...TIMERS, ...(resolver ? RESOLVER_TIMERS : [])]) outbox.timer(timer, null);
+    wal.write({ type: 'sealed', epoch: chain.epoch });
+    outbox.output({
+      type: 'sealed',
+      epoch: chain.epoch,
+      seal: this.#seal,
+      outcome: resolver?.certificate ? resolver.resolved() : this.#outcome,
+      ...(resolver && { executorReports: resolver.reports }),
+      ...(this.#proofs && { proofs: this.#proofs }),
+      table: this.#decided.decoded.table,
+      draft: this.#decided.decoded.draft,
+      inputs: this.#decided.decoded.draft.header.inputs,
+    });
+  }
+}
+
+/** Returns the bytes of each part of a buffered message. */
+function partSizes(message: MessageOf<'records' | 'release'>): number[] {
+  if (message.type === 'records') return message.records.map(({ length }) => length);
+  const fragments = message.reveal?.fragments.map(({ fragment }) => fragment.length) ?? [];
+  const scalars = message.share?.map(() => 32) ?? [];
+  return [...fragments, ...scalars, ...message.slices.map(({ slice }) => sliceSize(slice))];
+}
+
+/** Counts, for each input, the versions that it should have opened and that no dealer opened. */
+function unopenedBy(
+  { draft, plan }: DecodedDraft,
+  versions: ReadonlyMap<ConflictRow, readonly (Entry | null)[]>,
+): number[] {
+  const counts = draft.header.inputs.map(() => 0);
+  for (const [row, dealers] of plan.dealers)
+    for (const [v, columns] of dealers.entries())
+      if (!versions.get(row)?.[v]) for (const column of columns) counts[column]!++;
+  return counts;
+}
