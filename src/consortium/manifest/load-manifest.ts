@@ -1,8 +1,3 @@
-/**
- * This folder has the calls of `concordat/protocol` that do one whole task: load a manifest, or check evidence. They load
- * the cryptographic backends themselves, so nothing in the core imports them.
- */
-
 import { readManifest } from './documents.js';
 import { loadSuite } from './load-suite.js';
 import type { Manifest } from './manifest.js';

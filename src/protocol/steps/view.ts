@@ -1,11 +1,11 @@
 /**
- * The proposal phase: from the start of a view to a value that consensus can decide. It is our own
- * construction; docs/reference/protocol.md specifies it.
+ * One view: from its new-view message to a value that consensus can decide. It is our own construction;
+ * docs/reference/protocol.md specifies it. This file passes each message of the view to its step.
  *
- * The leader finds each bank's differences from its own dataset by set reconciliation (`sketch-exchange.ts`),
- * and proposes a draft with the inputs and their conflict table (`proposer.ts`). Every input checks its own
- * column, disperses its disputed records and attests (`attester.ts`). Banks that the leader left out can
- * demand to be included (`inclusion.ts`). This file dispatches the messages of one view to those roles.
+ * 1. Compare: the leader finds each bank's differences from its own dataset, and lists them in a draft. Every
+ *    input checks its own column. A bank that the leader left out can demand to be included.
+ * 2. Escrow: the holders of disputed records deal them to all banks as slices.
+ * 3. Agree: each input attests the draft and the slices that it holds. Its `Attester` also says when to deal.
  *
  * A view's justification is the timeout certificate of the previous view. If it contains a prepare
  * certificate, the leader must repropose that value; otherwise it proposes a fresh (new) draft.

@@ -1,11 +1,12 @@
+import type { ChainState } from '../../../consortium/manifest/chain.js';
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
 import { computeOnce } from '../../../consortium/signing/compute-once.js';
+import type { Suite } from '../../../consortium/signing/suite.js';
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import { decode } from '../../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../crypto/encoding/error.js';
 import type { Base, BaseRow } from '../../../data/base/base.js';
 import { getOrInsert } from '../../../data/maps.js';
-import type { EpochContext } from '../../steps/shared/context.js';
 import { claimIn, isBaseRowId } from '../conflict/base-version.js';
 import {
   type ConflictRow,
@@ -44,8 +45,12 @@ export interface DecodedDraft {
  * @param newView the verified VRF proofs of the draft's view
  */
 export function decodeDraft(
-  context: Pick<EpochContext, 'manifest' | 'chain'> &
-    Partial<Pick<EpochContext, 'suite'>> & { readonly own: Pick<EpochContext['own'], 'base'> },
+  context: {
+    readonly manifest: Manifest;
+    readonly chain: ChainState;
+    readonly suite?: Suite;
+    readonly own: { readonly base: Base };
+  },
   draft: DraftProposal,
   newView: VerifiedNewView,
 ): DecodedDraft | null {

@@ -8,8 +8,9 @@
  * adding blinds instead of multiplying, and in verifying a batch with one check element, so that the servers'
  * DLEQ proofs are needed only for a single input. Each budget is a plain token bucket.
  *
- * Every bank runs an `OprfClient` and an `OprfServer`, and `dkg/` generates the key. This file has what
- * client and server share. The hash domains in this folder begin with `tag-`, which is part of the format.
+ * Every bank runs the client and the server of `bank/oprf/`, and `consortium/dkg/` generates the key. This
+ * file has what they share with the verifier of a transcript. The OPRF's hash domains begin with `tag-`,
+ * which is part of the format.
  */
 
 import type { Manifest } from '../../../consortium/manifest/manifest.js';

@@ -1,3 +1,8 @@
+/**
+ * Step 3, Agree, as every bank sees it. An input attests a draft once it holds the dealers' slices: it votes to
+ * prepare the hash of both. The rest of this file is the slow path, which `proposer.ts` lists.
+ */
+
 import { deltaIn } from '../../../consortium/consensus/pacemaker.js';
 import { leaderOf } from '../../../consortium/manifest/chain.js';
 import { compareSlots, type Slot } from '../../../consortium/signing/slot.js';

@@ -1,3 +1,15 @@
+/**
+ * Step 3, Agree, as the leader sees it. `attester.ts` is the other side, and `consortium/consensus/` has the
+ * votes and locks.
+ *
+ * If all inputs attest the same slices, their attestations are the prepare certificate, and the leader is done
+ * after its draft. The rest of this file is the slow path:
+ *
+ * - If the draft wrongly leaves a bank out, the leader drafts once more.
+ * - If attestations differ or are missing, the leader proposes whose slices count.
+ * - If that proposal ignores a bank's acknowledgement of its slices, the leader proposes again.
+ */
+
 import type { TimeoutCertificate } from '../../../consortium/consensus/certificate.js';
 import { attestationTimeout, deltaIn, REFUSAL_DELAYS } from '../../../consortium/consensus/pacemaker.js';
 import {

@@ -1,5 +1,5 @@
 /**
- * Dispersal: every dealer spreads its versions of disputed keys over all banks before consensus, so that they
+ * Step 2, Escrow: every dealer spreads its versions of disputed keys over all banks before consensus, so that they
  * can be opened afterwards even if the dealer stops, and not earlier.
  *
  * The scheme follows asynchronous verifiable information dispersal (AVID; Cachin and Tessaro, "Asynchronous
@@ -9,7 +9,7 @@
  * which slices they hold, and consensus fixes the list. The encoding is checked at reconstruction, by
  * encoding the payload again. A dealer first opens its payload itself, and the slices serve if it does not.
  *
- * This file deals. `slice-store.ts` receives and checks slices, and `slice-reconstructor.ts` releases and
+ * This file deals. `slice-store.ts` receives and checks slices, and `resolve/slice-reconstructor.ts` releases and
  * opens them.
  */
 

@@ -1,5 +1,5 @@
 /**
- * Finalization: everything between the commit certificate and the end of an epoch. It is our own
+ * Step 4, Resolve: everything between the commit certificate and the end of an epoch. It is our own
  * construction.
  *
  * 1. The bank collects the data behind the decided draft: the disputed versions (`SliceReconstructor`), the
