@@ -42,8 +42,9 @@ import { sketchRequestStatement } from '../wire/statements.js';
 import { Attester, INCLUSION_TIMER, SLICES_TIMER } from './agree/attester.js';
 import type { DraftStore } from './agree/draft-store.js';
 import type { ProposalTracker } from './agree/proposal-tracker.js';
-import { ATTEST_TIMER, COLLECT_TIMER, Proposer } from './agree/proposer.js';
+import { ATTEST_TIMER, Proposer } from './agree/proposer.js';
 import { checkDraft, restoreDraft } from './compare/draft-checks.js';
+import { COLLECT_TIMER } from './compare/leader.js';
 import { type LeaderSketchAudit, SketchResponder } from './compare/sketch-exchange.js';
 import type { SliceStore } from './escrow/slice-store.js';
 import { ownOpening } from './shared/column-totals/openings.js';
@@ -246,7 +247,7 @@ export class View {
 
   /** Handles an expired timer. Returns false if it is not one of the view's. */
   onTimer(id: string): boolean {
-    if (id === COLLECT_TIMER) this.#proposer?.onCollectTimer();
+    if (id === COLLECT_TIMER) this.#proposer?.compare.onTimer();
     else if (id === ATTEST_TIMER) this.#proposer?.onAttestTimer();
     else if (this.phase === 'active' && this.#attester.onTimer(id)) this.#proposer?.advance();
     else return false;
@@ -326,11 +327,11 @@ export class View {
       case 'commitment':
         if (role.kind !== 'leader') return null;
         if (!this.#isOwnRun(message.commitment)) return 'other-run';
-        return role.proposer.onCommitment(from, message);
+        return role.proposer.compare.onCommitment(from, message);
       case 'sketch-request':
         return role.kind === 'responder' ? this.#onSketchRequest(role.responder, from, message) : null;
       case 'sketch':
-        return role.kind === 'leader' ? role.proposer.onSketch(from, message) : null;
+        return role.kind === 'leader' ? role.proposer.compare.onSketch(from, message) : null;
       case 'draft':
         return isAbridged(message.draft.table)
           ? this.#onAbridged(state, from, message)

@@ -24,46 +24,22 @@ import { AttestationTally, type EpochConsensus, verifyAttestations } from '../..
 import {
   agreedValue,
   type DraftHeader,
-  differenceLimit,
   draftDigest,
   electorateOf,
   type ProposalContents,
   proposalStatement,
 } from '../../model/draft/draft.js';
-import {
-  newViewStatement,
-  saltVrfInput,
-  seedVrfInput,
-  type VerifiedNewView,
-  verifyViewProofs,
-} from '../../model/draft/new-view.js';
 import type { MessageOf } from '../../wire/messages.js';
-import type { RefusalCode } from '../../wire/refusal-code.js';
-import { sketchRequestStatement, sketchStatement } from '../../wire/statements.js';
-import { DraftBuilder, sendDraft } from '../compare/draft-builder.js';
-import {
-  MAX_PARTS,
-  makeSketchPart,
-  SketchCollector,
-  type SketchProgress,
-} from '../compare/sketch-exchange.js';
-import { isValidOpening, ownOpening } from '../shared/column-totals/openings.js';
-import { acceptCommitment, type EpochContext, verifyAndObserve } from '../shared/context.js';
+import { type BuiltDraft, sendDraft } from '../compare/draft-builder.js';
+import { CompareLeader } from '../compare/leader.js';
+import type { EpochContext } from '../shared/context.js';
 import type { Attester } from './attester.js';
 
-/** Fires when commitments or parts of sketches are overdue. */
-export const COLLECT_TIMER = 'collect';
 /**
  * Ends each of the leader's three waits in turn: for objections to a draft (refusals with inclusion
  * requests), for attestations, and for refusals of the agreed slices.
  */
 export const ATTEST_TIMER = 'attest';
-
-/**
- * The most times that the leader waits 2Δ for commitments and sketch parts, however late Byzantine banks send
- * theirs.
- */
-const MAX_COLLECT_WAITS = 4;
 
 /** The leader's last draft. */
 interface OwnDraft {
@@ -73,17 +49,6 @@ interface OwnDraft {
   readonly tally: AttestationTally;
   /** The banks that have refused it. */
   readonly refusing: Set<number>;
-}
-
-/** The leader waits for the banks' commitments and sketches. */
-interface Collecting {
-  readonly stage: 'collecting';
-  /** The banks whose opening has been checked. That costs a multiplication for each value, so each gets one attempt. */
-  readonly openingsChecked: Set<number>;
-  /** The number of times that the collection timer has fired. */
-  waits: number;
-  /** Whether the leader has stopped waiting for symbols, and drafts as soon as it has a quorum of sketches. */
-  isOverdue: boolean;
 }
 
 /** The leader has sent a draft. If all inputs attest the same slices, their attestations are its certificate. */
@@ -113,32 +78,30 @@ interface SlicesProposed {
  * The stage of the leader, with the state that exists only in that stage.
  *
  * ```text
- * collecting ──▶ drafted ──────────────────▶ slices-proposed
- *                ↺ banks were left out       ↺ an acknowledgement was missing
+ * no-draft ──▶ drafted ──────────────────▶ slices-proposed
+ *              ↺ banks were left out       ↺ an acknowledgement was missing
  * ```
  *
- * A view that must repropose a prepared value stays in `reproposing`. In every stage, the leader's work ends
+ * A view that must repropose a prepared value stays in `no-draft`. In every stage, the leader's work ends
  * when consensus has certified one of its proposals.
  */
-type ProposerState = { readonly stage: 'reproposing' } | Collecting | Drafted | SlicesProposed;
+type ProposerState = { readonly stage: 'no-draft' } | Drafted | SlicesProposed;
 
 /**
- * The leader's work in one view. It sends the new-view message, collects sketches, proposes a draft, drafts
- * once more if banks were wrongly left out, and proposes the agreed slices if the attestations do not form a
- * certificate.
+ * The leader's proposals in one view: the draft with which Compare ends, one more if banks were wrongly left
+ * out, and the agreed slices if the attestations do not form a certificate.
  *
  * Many Byzantine banks delay the leader no longer than one does: all banks that were left out object to the
  * same draft, a missing attestation is replaced by what that bank signed earlier, and no bank is awaited
  * twice.
  */
 export class Proposer {
-  readonly #newView: VerifiedNewView;
-  readonly #collector: SketchCollector;
-  readonly #builder: DraftBuilder;
+  /** The leader's part in Compare. It opens the view, and builds the drafts. */
+  readonly compare: CompareLeader;
   /** Δ in this view. */
   readonly #delta: number;
   #slot: Slot;
-  #state: ProposerState;
+  #state: ProposerState = { stage: 'no-draft' };
 
   /**
    * Broadcasts the new-view message.
@@ -149,85 +112,15 @@ export class Proposer {
     private readonly context: EpochContext,
     private readonly consensus: EpochConsensus,
     private readonly attester: Attester,
-    private readonly activeBanks: ReadonlySet<number>,
+    activeBanks: ReadonlySet<number>,
     view: number,
     justification: TimeoutCertificate | null,
     commitment: SignedCommitment | null,
   ) {
-    const { manifest, suite, chain, secrets, self, wal, sender, own } = context;
-    const prove = (input: Uint8Array) => secrets.use('vrf', (key) => suite.vrf.prove(key, input));
-    const proof = prove(seedVrfInput(manifest, chain, view));
-    const saltProof = prove(saltVrfInput(manifest, chain, view));
     this.#slot = { view, index: 0 };
-    this.#newView = verifyViewProofs(context, view, proof, saltProof)!;
-    this.#delta = deltaIn(manifest, context.backoffLevel());
-
-    this.#collector = new SketchCollector(
-      self,
-      own.keyed(this.#newView.sketchKey),
-      differenceLimit(manifest),
-    );
-    if (commitment) this.#collector.addOwn(commitment);
-    this.#builder = new DraftBuilder(context, this.#newView, this.#collector);
-    this.#builder.setOpening(self, ownOpening(context));
-
-    const newView = { epoch: chain.epoch, view, seed: chain.seed, proof, saltProof };
-    const signature = wal.sign(newViewStatement(newView));
-    sender.broadcast({ type: 'new-view', ...newView, justification, signature });
-
-    if (justification?.certificate) {
-      this.#state = { stage: 'reproposing' };
-    } else {
-      this.#state = { stage: 'collecting', openingsChecked: new Set(), waits: 0, isOverdue: false };
-      context.outbox.timer(COLLECT_TIMER, 2 * this.#delta);
-    }
-  }
-
-  /** Handles a bank's commitment with the first part of its sketch. */
-  onCommitment(from: number, message: MessageOf<'commitment'>): RefusalCode | null {
-    const { commitment, opening, sketch } = message;
-    if (commitment.bank !== from || sketch.part !== 0) return 'commitment-invalid';
-    if (!acceptCommitment(this.context, commitment)) return 'commitment-invalid';
-    if (!verifyAndObserve(this.context, from, sketchStatement(sketch), sketch.signature))
-      return 'commitment-invalid';
-
-    // A Byzantine bank can forward a different timeout certificate, and so make banks send commitments while
-    // the leader is reproposing. Ignore them: a new draft would take the slot of the reproposal.
-    const state = this.#state;
-    if (state.stage !== 'collecting') return null;
-    if (this.#collector.commitment(from) || state.openingsChecked.has(from)) return null;
-    state.openingsChecked.add(from);
-    if (!isValidOpening(this.context.manifest, commitment, opening)) return 'commitment-invalid';
-    this.#builder.setOpening(from, opening);
-    this.#onSketchProgress(state, from, this.#collector.add(from, commitment, sketch));
-    return null;
-  }
-
-  /** Handles a requested part of a sketch. */
-  onSketch(from: number, message: MessageOf<'sketch'>): RefusalCode | null {
-    // The equivocation detector remembers every signed part, so the number of parts must be bounded first.
-    if (message.part > MAX_PARTS) return 'sketch-invalid';
-    if (!verifyAndObserve(this.context, from, sketchStatement(message), message.signature))
-      return 'sketch-invalid';
-
-    const state = this.#state;
-    if (state.stage !== 'collecting') return null;
-    const progress = this.#collector.addMore(from, message.part, message.symbols);
-    if (progress) this.#onSketchProgress(state, from, progress);
-    return null;
-  }
-
-  /** Ends one wait for commitments or requested symbols. */
-  onCollectTimer(): void {
-    const state = this.#state;
-    if (state.stage !== 'collecting') return;
-    state.waits++;
-    if (state.waits < MAX_COLLECT_WAITS && this.#collector.wait()) {
-      this.context.outbox.timer(COLLECT_TIMER, 2 * this.#delta);
-    } else {
-      state.isOverdue = true;
-    }
-    this.#draftIfReady(state);
+    this.#delta = deltaIn(context.manifest, context.backoffLevel());
+    const onDraft = (built: BuiltDraft) => this.#propose(built);
+    this.compare = new CompareLeader(context, activeBanks, view, justification, commitment, onDraft);
   }
 
   /** Continues with the last draft after something that it waits for has arrived or timed out. */
@@ -241,8 +134,7 @@ export class Proposer {
     if (this.consensus.certified) return;
     const state = this.#state;
     switch (state.stage) {
-      case 'reproposing':
-      case 'collecting':
+      case 'no-draft':
         return;
       case 'drafted':
         // The sender may know a bank that the draft wrongly leaves out.
@@ -261,8 +153,7 @@ export class Proposer {
     if (this.consensus.certified) return;
     const state = this.#state;
     switch (state.stage) {
-      case 'reproposing':
-      case 'collecting':
+      case 'no-draft':
         return;
       case 'drafted':
         this.#endWait(state);
@@ -283,47 +174,10 @@ export class Proposer {
     this.context.sender.broadcast({ type: 'reproposal', slot, contents, signature });
   }
 
-  // Collecting
-
-  #onSketchProgress(state: Collecting, from: number, progress: SketchProgress): void {
-    const { chain, wal, sender, outbox, manifest } = this.context;
-    const { view } = this.#slot;
-    if (progress.state === 'need-symbols') {
-      const { part, estimate, surplus } = progress;
-      const request = { epoch: chain.epoch, view, part, estimate, surplus };
-      const signature = wal.sign(sketchRequestStatement(request));
-      sender.send(from, { type: 'sketch-request', ...request, signature });
-    }
-    if (progress.state === 'too-different') {
-      const found = { epoch: chain.epoch, view, bank: from, keys: progress.keys };
-      outbox.output({ type: 'too-different', ...found, limit: differenceLimit(manifest) });
-    }
-    this.#draftIfReady(state);
-  }
-
-  #draftIfReady({ waits, isOverdue }: Collecting): void {
-    const { manifest, chain, self, outbox, own } = this.context;
-    const decoded = this.#collector.decoded;
-    // Do not wait again for a bank that led an earlier view of this epoch and has sent nothing at all, not
-    // even a timeout.
-    const offline = chain.schedule
-      .slice(0, this.#slot.view)
-      .filter((bank) => bank !== self && !this.activeBanks.has(bank));
-    const awaitsCommitments = waits === 0 && this.#collector.answered + offline.length !== manifest.size;
-    const isComplete = !awaitsCommitments && this.#collector.settled;
-    if (!isComplete && !isOverdue) return;
-    if (decoded.length < manifest.quorum) return;
-    // A leader whose key ids collide could not attest its own draft. The next view has another sketch key.
-    if (own.keyed(this.#newView.sketchKey).colliding.length > 0) return;
-    outbox.timer(COLLECT_TIMER, null);
-    this.#draft(decoded);
-  }
-
   // Drafted
 
-  #draft(candidates: readonly number[]): void {
+  #propose({ draft, inclusionRequests, rows }: BuiltDraft): void {
     const { chain, wal, outbox, manifest, suite } = this.context;
-    const { draft, inclusionRequests, rows } = this.#builder.draft(this.#slot, candidates);
     const { header } = draft;
     const tally = new AttestationTally(manifest, suite, header);
     const ownDraft = { header, rows, tally, refusing: new Set<number>() };
@@ -331,7 +185,8 @@ export class Proposer {
 
     this.consensus.propose(this.#slot, tally);
     const signature = wal.sign(proposalStatement(chain.epoch, this.#slot, draftDigest(header)));
-    sendDraft(this.context, { type: 'draft', draft, inclusionRequests, signature }, rows, this.#newView);
+    const message = { type: 'draft', draft, inclusionRequests, signature } as const;
+    sendDraft(this.context, message, rows, this.compare.newView);
     outbox.timer(ATTEST_TIMER, attestationTimeout(this.#delta));
   }
 
@@ -375,9 +230,7 @@ export class Proposer {
     const leftOut = this.attester.inclusion.wronglyLeftOut();
     if (refusing.size === 0 || leftOut.length === 0) return false;
     if (this.#slot.index === LAST_DRAFT_INDEX || !this.#nextSlot()) return false;
-    for (const request of leftOut) this.#builder.include(request);
-    const included = leftOut.map(({ request }) => request.commitment.bank);
-    this.#draft([...header.inputs, ...included].sort((a, b) => a - b));
+    this.#propose(this.compare.redraft(this.#slot, header, leftOut));
     return true;
   }
 
@@ -391,11 +244,7 @@ export class Proposer {
     const acknowledgements = this.attester.acknowledgements.received(header);
     if (!this.attester.acknowledgements.isOver(header, header.includedByRequest)) return;
 
-    // The leader's own attestation may be missing, if it attested something else in this slot before a
-    // restart.
-    const own = () => makeSketchPart(this.context, this.#newView, 0, 0, 0);
-    const nonAttester = (bank: number) =>
-      this.#collector.nonAttester(bank, rows, header.inputs.indexOf(bank), own);
+    const nonAttester = (bank: number) => this.compare.nonAttester(bank, header, rows);
     const listsNonAttesters =
       state.stage === 'drafted' ? state.awaiting === 'quorum' : state.listsNonAttesters;
     const attestations = tally.bundle(acknowledgements, listsNonAttesters ? nonAttester : null);

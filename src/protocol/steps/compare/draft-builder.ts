@@ -26,8 +26,11 @@ import type { EpochContext } from '../shared/context.js';
 import { commonSketch, type ValidInclusionRequest } from './inclusion.js';
 import type { SketchCollector } from './sketch-exchange.js';
 
+/** An unsigned draft, with the rows of its conflict table. */
+export type BuiltDraft = Omit<DraftMessage, 'signature'> & { readonly rows: readonly ConflictRow[] };
+
 /**
- * Chooses the inputs and builds a draft from the sketches that the leader collected. `Proposer` decides
+ * Chooses the inputs and builds a draft from the sketches that the leader collected. `CompareLeader` decides
  * when.
  */
 export class DraftBuilder {
@@ -58,10 +61,7 @@ export class DraftBuilder {
    * Builds an unsigned draft of as many candidates as fit, and returns it with the rows of its conflict
    * table.
    */
-  draft(
-    slot: Slot,
-    candidates: readonly number[],
-  ): Omit<DraftMessage, 'signature'> & { readonly rows: readonly ConflictRow[] } {
+  draft(slot: Slot, candidates: readonly number[]): BuiltDraft {
     const { chain, own, manifest } = this.context;
     const { inputs, table, encodedTable } = this.#tableOf(candidates);
     const included = inputs.filter((bank) => this.#inclusionRequests.has(bank));
