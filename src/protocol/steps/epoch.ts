@@ -8,6 +8,7 @@
 
 import {
   ballotStatement,
+  type CommitCertificate,
   type QuorumCertificate,
   type TimeoutCertificate,
   timeoutStatement,
@@ -61,7 +62,7 @@ type EpochState =
     }
   | {
       readonly stage: 'closing';
-      readonly decision: QuorumCertificate;
+      readonly decision: CommitCertificate;
       /** The draft that this bank accepted last, which is usually the decided one. */
       readonly accepted: DecodedDraft | null;
     };
@@ -395,7 +396,7 @@ export class Epoch implements ConsensusApplication {
     if (notice) this.context.sender.broadcast({ type: 'proposal-notice', ...notice });
   }
 
-  decided(certificate: VerifiedCertificate): void {
+  decided(certificate: CommitCertificate): void {
     const { outbox, chain } = this.context;
     const { slot, value } = certificate;
     this.context.observeCertificate(certificate);

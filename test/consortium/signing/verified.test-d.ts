@@ -1,14 +1,18 @@
 import { it } from 'vitest';
 import {
   type Ballot,
+  isCommit,
   type QuorumCertificate,
   type TimeoutCertificate,
+  type VerifiedCertificate,
   verifyCertificate,
   verifyTimeoutCertificate,
 } from '../../../src/consortium/consensus/certificate.js';
 import type { ConsensusApplication, Timeout } from '../../../src/consortium/consensus/host.js';
 import type { TimeoutCollector } from '../../../src/consortium/consensus/pacemaker.js';
 import type { Safety } from '../../../src/consortium/consensus/safety.js';
+import type { AgreedSlices } from '../../../src/protocol/model/draft/draft.js';
+import type { SliceStore } from '../../../src/protocol/steps/escrow/slice-store.js';
 import type { Checkpoint } from '../../../src/replication/engine/engine.js';
 import type { LinearCheckpoints } from '../../../src/replication/linear/checkpoints.js';
 import type { LinearContext } from '../../../src/replication/linear/context.js';
@@ -40,10 +44,22 @@ it('consensus locks, commits and decides only on a verified certificate', () => 
   if (!verifyCertificate(context.voters, context, certificate)) return;
   safety.updateLock(certificate);
   safety.commit(certificate);
+  // @ts-expect-error: it may be a prepare certificate.
   application.decided(certificate);
+  if (isCommit(certificate)) application.decided(certificate);
   given<TimeoutCollector>().add(0, { ...given<Timeout>(), certificate });
   // @ts-expect-error: a changed copy is no longer verified.
   safety.commit({ ...certificate, epoch: 1 });
+});
+
+it('the key of the escrow is revealed only against a verified commit certificate', () => {
+  const [slices, digest, agreed] = given<[SliceStore, Uint8Array, AgreedSlices]>();
+  const verified = given<VerifiedCertificate>();
+  // @ts-expect-error: it may be a prepare certificate.
+  slices.reveal(verified, digest, agreed);
+  // @ts-expect-error: a changed copy is no longer verified.
+  slices.reveal({ ...verified, phase: 'commit' }, digest, agreed);
+  if (isCommit(verified)) slices.reveal(verified, digest, agreed);
 });
 
 it('consensus enters a view and votes in it only on a verified timeout certificate', () => {

@@ -1,10 +1,12 @@
+import type { CommitCertificate } from '../../../consortium/consensus/certificate.js';
+import { invariant } from '../../../consortium/signing/invariant.js';
 import { LAST_DRAFT_INDEX, lastSlotIndex, slotKey } from '../../../consortium/signing/slot.js';
-import { toHex } from '../../../crypto/encoding/bytes.js';
+import { equalBytes, toHex } from '../../../crypto/encoding/bytes.js';
 import type { Slice } from '../../../crypto/slices/dispersal.js';
 import type { Reveal } from '../../../crypto/slices/format.js';
 import type { StoredFragment } from '../../effects/write-ahead-log.js';
 import { commitmentIn, type DecodedDraft, dealerVersions } from '../../model/draft/decoded-draft.js';
-import type { Holding } from '../../model/draft/draft.js';
+import { type AgreedSlices, agreedValue, type Holding } from '../../model/draft/draft.js';
 import { verifySignedStatement } from '../../model/evidence/signed-statement.js';
 import { badShares } from '../../model/evidence/slice-evidence.js';
 import {
@@ -148,8 +150,9 @@ export class SliceStore {
     return this.#held.get(toHex(digest)) ?? new Map();
   }
 
-  /** Returns the key and ciphertext that this bank dealt under a draft. They may be sent only if that draft is decided. */
-  reveal(digest: Uint8Array): Reveal | undefined {
+  /** Returns the key and ciphertext that this bank dealt under a draft, against the proof that it is decided. */
+  reveal(decision: CommitCertificate, digest: Uint8Array, agreed: AgreedSlices): Reveal | undefined {
+    invariant(equalBytes(decision.value, agreedValue(digest, agreed)), 'only the decided draft is revealed');
     return this.#reveals.get(toHex(digest));
   }
 

@@ -10,7 +10,7 @@
  * 4. If the seal leaves keys to a reconcile function, they certify its output (`Resolver`).
  */
 
-import type { QuorumCertificate } from '../../../consortium/consensus/certificate.js';
+import type { CommitCertificate } from '../../../consortium/consensus/certificate.js';
 import { CONSENSUS_TIMERS } from '../../../consortium/consensus/pacemaker.js';
 import type { ChainState } from '../../../consortium/manifest/chain.js';
 import { invariant } from '../../../consortium/signing/invariant.js';
@@ -166,7 +166,7 @@ export class Finalizer {
    * @returns the decoded draft, or null if finalization had already started
    */
   begin(
-    decision: QuorumCertificate,
+    decision: CommitCertificate,
     { draft, agreed }: ProposalContents,
     slices: SliceStore,
     accepted: DecodedDraft | null,
@@ -185,7 +185,7 @@ export class Finalizer {
       catchUp: new CommonRecordsSync(this.context, decision.value, decoded),
     };
     const { exchange, reconstructor, catchUp } = this.#decided;
-    reconstructor.begin(slices.reveal(decoded.digest));
+    reconstructor.begin(slices.reveal(decision, decoded.digest, agreed));
     for (const [from, message] of this.#earlyRecords.splice(0)) {
       if (message.type === 'records') exchange.onRecords(message);
       else reconstructor.onRelease(from, message);

@@ -1,4 +1,4 @@
-import type { QuorumCertificate } from '../../../consortium/consensus/certificate.js';
+import type { CommitCertificate } from '../../../consortium/consensus/certificate.js';
 import { computeOnce } from '../../../consortium/signing/compute-once.js';
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
 import { addShares } from '../../../crypto/sharing/verifiable-sharing.js';
@@ -53,7 +53,7 @@ interface DispersalState {
 
 /** The decided value, and the slices that this bank holds under its draft. */
 interface SliceReconstructorOptions {
-  readonly decision: QuorumCertificate;
+  readonly decision: CommitCertificate;
   readonly decoded: DecodedDraft;
   readonly agreed: AgreedSlices;
   /** The slices that this bank holds, by dealer. */
