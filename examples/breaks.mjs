@@ -11,7 +11,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Dataset, defineSchema } from 'concordat';
 import { openLedger } from 'concordat/node';
-import { Bank, loadSuite, manifestDocument, reconcileOutcome } from 'concordat/protocol';
+import { Bank, loadSuite, manifestDocument, reconcileByRules } from 'concordat/protocol';
 import { createTestManifest } from 'concordat/sim';
 
 const out = process.argv[2] ?? 'out-breaks';
@@ -119,7 +119,7 @@ async function runEpoch() {
       if (event.type === 'reconcile')
         queue.push([
           bank,
-          { type: 'reconciled', epoch: event.epoch, outcome: reconcileOutcome(event.request) },
+          { type: 'reconciled', epoch: event.epoch, outcome: reconcileByRules(event.request) },
         ]);
       else if (event.type === 'sealed')
         write(

@@ -9,7 +9,7 @@ import {
   Bank,
   loadManifest,
   loadSuite,
-  reconcileOutcome,
+  reconcileByRules,
   sealDocument,
   sealedTable,
 } from 'concordat/protocol';
@@ -75,7 +75,7 @@ function setTimer(id, after) {
 function onOutput(event) {
   if (event.type === 'reconcile') {
     // The result goes back in a later step. For a large table, compute it in another thread.
-    const outcome = reconcileOutcome(event.request);
+    const outcome = reconcileByRules(event.request);
     setImmediate(() => handle({ type: 'reconciled', epoch: event.epoch, outcome }));
   } else if (event.type === 'sealed') {
     const seal = sealDocument(manifest, event.seal);

@@ -101,7 +101,7 @@ export type { HistoryRequest, Input, Output, SealedOutput } from './effects/effe
 export { recoveryLog } from './effects/write-ahead-log.js';
 export type { Evidence } from './model/evidence/format.js';
 export { encodeEvidence, verifyEvidence } from './model/evidence/verify-evidence.js';
-export { type Outcome, reconcileOutcome } from './model/outcome/outcome.js';
+export { type Outcome, reconcileByRules } from './model/outcome/outcome.js';
 export type { ReconcileRequest } from './model/outcome/request.js';
 export { ConfigurationHistory } from './model/seal/configuration-history.js';
 export { type SealDocument, sealDocument } from './model/seal/documents.js';

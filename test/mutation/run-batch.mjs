@@ -25,7 +25,7 @@ const SCRIPTED = {
   log: ['attacks/log/attacks.ts', 'logAttacks'],
   profiles: ['attacks/profiles.ts', 'profileAttacks'],
   rejoining: ['attacks/rejoining.ts', 'rejoiningAttacks'],
-  resolution: ['../protocol/steps/resolve/resolver-attacks.ts', 'resolverAttacks'],
+  resolution: ['../protocol/steps/resolve/function-certifier-attacks.ts', 'certifierAttacks'],
   runs: ['attacks/runs.ts', 'runAttacks'],
   stop: ['attacks/stop.ts', 'stopAttacks'],
   voting: ['attacks/voting.ts', 'votingAttacks'],

@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 import type { Value } from '../../src/data/schema/value.js';
 import * as concordat from '../../src/index.js';
 import { inputOf, resultOf } from '../../src/protocol/model/outcome/function-call.js';
-import { reconcileOutcome } from '../../src/protocol/model/outcome/outcome.js';
+import { reconcileByRules } from '../../src/protocol/model/outcome/outcome.js';
 import { callOf, resolveOutcome } from '../../src/protocol/model/outcome/resolution.js';
 import { ROOT } from '../cli/built.js';
 import { requestOf } from '../protocol/model/outcome/reconcile-fixture.js';
@@ -89,7 +89,7 @@ async function decide(
     opened: ({ column }, version) => column.some((own, bank) => own === version && !late.includes(bank)),
   });
   const request = { ...plain, hasFunction: true };
-  const computed = { request, outcome: reconcileOutcome(request) };
+  const computed = { request, outcome: reconcileByRules(request) };
   const call = callOf(0, computed);
   if (call.keys.length === 0) return [];
   const output = await reconcileFunction.run(

@@ -1,6 +1,6 @@
 /**
  * The reconcile function: a consortium's own, possibly expensive function of all banks' disputed records. This file has
- * its public types. `protocol/model/outcome/function-call.ts` calls it, and `protocol/steps/resolve/resolver.ts` certifies
+ * its public types. `protocol/model/outcome/function-call.ts` calls it, and `protocol/steps/resolve/function-certifier.ts` certifies
  * its output.
  */
 

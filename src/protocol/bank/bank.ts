@@ -150,7 +150,7 @@ function expectBankOptions(options: BankCoreOptions): void {
  * @example
  * ```ts
  * import { Dataset, defineSchema } from 'concordat';
- * import { Bank, type Input, loadSuite, reconcileOutcome, sealedTable } from 'concordat/protocol';
+ * import { Bank, type Input, loadSuite, reconcileByRules, sealedTable } from 'concordat/protocol';
  * import { createTestManifest } from 'concordat/sim';
  *
  * const fields = { id: { type: 'integer' } } as const;
@@ -170,7 +170,7 @@ function expectBankOptions(options: BankCoreOptions): void {
  *     if (event.type === 'sealed') results.push(JSON.stringify(sealedTable(manifest, event).rows));
  *     if (event.type === 'reconcile')
  *       queue.push([index, {
- *         type: 'reconciled', epoch: event.epoch, outcome: reconcileOutcome(event.request),
+ *         type: 'reconciled', epoch: event.epoch, outcome: reconcileByRules(event.request),
  *       }]);
  *   }
  * }

@@ -213,7 +213,7 @@ export type Output =
    */
   | { readonly type: 'records-request'; readonly epoch: number; readonly run: number }
   /**
-   * Asks the host to run `reconcileOutcome` on the request, outside `step`, and to answer with a `reconciled`
+   * Asks the host to run `reconcileByRules` on the request, outside `step`, and to answer with a `reconciled`
    * input.
    */
   | { readonly type: 'reconcile'; readonly epoch: number; readonly request: ReconcileRequest }

@@ -1,4 +1,4 @@
-/** The messages with which banks certify the output of the reconcile function. `steps/resolve/resolver.ts` explains their use. */
+/** The messages with which banks certify the output of the reconcile function. `steps/resolve/function-certifier.ts` explains their use. */
 
 import {
   bytes,

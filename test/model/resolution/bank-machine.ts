@@ -1,17 +1,20 @@
 /**
- * The states and moves of one honest executor, as the production `Resolver` makes them. The bank is number 0, its honest peers
+ * The states and moves of one honest executor, as the production `FunctionCertifier` makes them. The bank is number 0, its honest peers
  * are 1 and 2, and bank 3 is Byzantine. Outputs are numbered, and −1 stands for none.
  *
- * A resolver cannot be copied, so a state keeps the inputs since the last restart, and replays them. Two states count as equal
+ * A certifier cannot be copied, so a state keeps the inputs since the last restart, and replays them. Two states count as equal
  * if they have the same history and answer all queries alike. The reasons of failures are not told apart.
  */
 
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import type { LogEntry } from '../../../src/protocol/effects/write-ahead-log.js';
-import { RESOLVER_TIMERS, type Resolver } from '../../../src/protocol/steps/resolve/resolver.js';
+import {
+  CERTIFIER_TIMERS,
+  type FunctionCertifier,
+} from '../../../src/protocol/steps/resolve/function-certifier.js';
 import { Executor, FAILED, type SealedEpoch } from './executor.js';
 
-const [LIMIT_TIMER, DEADLINE_TIMER, POLL_TIMER] = RESOLVER_TIMERS as [string, string, string];
+const [LIMIT_TIMER, DEADLINE_TIMER, POLL_TIMER] = CERTIFIER_TIMERS as [string, string, string];
 
 /** The facts about a bank that outlast a crash. Other banks depend on nothing else. */
 export interface History {
@@ -28,7 +31,7 @@ export interface History {
 
 export interface Move {
   readonly name: string;
-  readonly input: (resolver: Resolver, bank: Executor) => void;
+  readonly input: (certifier: FunctionCertifier, bank: Executor) => void;
   /** The output that the function returns, or −1 if it fails. Such a move needs a running call. */
   readonly returns?: number;
   /** Returns whether the move is possible, given the histories of banks 0, 1 and 2. By default it always is. */
@@ -127,7 +130,7 @@ export class BankMachine {
     { logged, output, sent }: Effects,
     before: Pick<BankState, 'history' | 'log' | 'isCalling' | 'life'>,
   ): BankState {
-    const { resolver } = bank;
+    const { certifier } = bank;
     const log = [...before.log, ...logged];
     const reports = sent.flatMap(({ message }) => (message.type === 'resolution-vote' ? [message] : []));
     const signed = [
@@ -143,12 +146,12 @@ export class BankMachine {
       signed: signed[0] ?? -1,
       hasFailed: before.history.hasFailed || reports.some(({ failure }) => failure),
     };
-    const { certificate, isOver } = resolver;
+    const { certificate, isOver } = certifier;
     const certified = bank.placeOf(certificate?.claim.digest);
     const served = this.epoch.outputs.map(({ claim }) => bank.serves(claim.digest));
-    const asked = bank.step(() => resolver.onTimer(POLL_TIMER)).sent.find(({ to }) => to !== 3)?.message;
+    const asked = bank.step(() => certifier.onTimer(POLL_TIMER)).sent.find(({ to }) => to !== 3)?.message;
     const wanted = bank.placeOf(asked?.type === 'resolution-request' ? asked.digest : null);
-    resolver.onTimer(DEADLINE_TIMER);
+    certifier.onTimer(DEADLINE_TIMER);
     const isLate = bank.isOvertaken && !before.log.some(({ type }) => type === 'resolution-stored');
     const violations = {
       'convergence: a bank calls or signs after the others have left': isLate && logged.length > 0,
@@ -160,11 +163,11 @@ export class BankMachine {
       ),
       'termination: a bank ends without the certified output before its deadline':
         certificate && isOver && !served[certified],
-      'termination: a bank waits beyond its deadline': !resolver.isOver,
+      'termination: a bank waits beyond its deadline': !certifier.isOver,
     };
     const violation = Object.entries(violations).find(([, isBroken]) => isBroken)?.[0] ?? null;
     const isCalling = before.isCalling || calls > 0;
-    const heard = resolver.reports.map(({ digest, failure }) => [digest?.slice(0, 8), failure !== null]);
+    const heard = certifier.reports.map(({ digest, failure }) => [digest?.slice(0, 8), failure !== null]);
     const facts = { history, isCalling, isLate, certified, wanted, isOver, violation };
     const key = JSON.stringify([facts, heard, served.map(Boolean), log.map(({ type }) => type)]);
     if (!this.#states.has(key)) this.#states.set(key, { ...facts, log, life: before.life, next: new Map() });
@@ -178,18 +181,18 @@ function* movesOf(epoch: SealedEpoch, honestOutputs: number): Iterable<Move> {
   yield RETURN;
   yield {
     name: COMPUTED_LATE,
-    input(resolver, bank) {
+    input(certifier, bank) {
       bank.isOvertaken = true;
-      resolver.onComputed(epoch.computed);
+      certifier.onComputed(epoch.computed);
     },
   };
-  yield { name: 'time limit', input: (resolver) => resolver.onTimer(LIMIT_TIMER) };
-  yield { name: 'computed', input: (resolver) => resolver.onComputed(epoch.computed) };
-  yield { name: 'throws', returns: -1, input: (resolver) => resolver.onAnswer('error') };
+  yield { name: 'time limit', input: (certifier) => certifier.onTimer(LIMIT_TIMER) };
+  yield { name: 'computed', input: (certifier) => certifier.onComputed(epoch.computed) };
+  yield { name: 'throws', returns: -1, input: (certifier) => certifier.onAnswer('error') };
   for (const from of [1, 2, 3])
     yield {
       name: `failure of ${from}`,
-      input: (resolver) => resolver.onVote(from, FAILED),
+      input: (certifier) => certifier.onVote(from, FAILED),
       isPossible: (histories) => histories[from]?.hasFailed ?? true,
     };
   for (const [place, { answer, output, claim }] of epoch.outputs.slice(0, honestOutputs + 1).entries()) {
@@ -197,24 +200,24 @@ function* movesOf(epoch: SealedEpoch, honestOutputs: number): Iterable<Move> {
       yield {
         name: `returns ${place}`,
         returns: place,
-        input: (resolver) => resolver.onAnswer(answer),
+        input: (certifier) => certifier.onAnswer(answer),
       };
     for (const from of [1, 2, 3]) {
       const vote = epoch.voteOf(from, claim);
       yield {
         name: `vote of ${from} for ${place}`,
-        input: (resolver) => resolver.onVote(from, vote),
+        input: (certifier) => certifier.onVote(from, vote),
         isPossible: (histories) => from === 3 || histories[from]!.signed === place,
       };
     }
     yield {
       name: `output ${place}`,
-      input: (resolver) => resolver.onOutput({ type: 'resolution-output', epoch: 0, output }),
+      input: (certifier) => certifier.onOutput({ type: 'resolution-output', epoch: 0, output }),
     };
     const certificate = epoch.certificateOf([1, 2, 3], claim);
     yield {
       name: `certificate for ${place}`,
-      input: (resolver) => resolver.onCertificate(certificate),
+      input: (certifier) => certifier.onCertificate(certificate),
       isPossible: (histories) => histories.filter(({ signed }) => signed === place).length >= 2,
     };
   }

@@ -1,4 +1,4 @@
-/** One executor of four with the production `Resolver` and log, on a real seal. Signatures are simulated. */
+/** One executor of four with the production `FunctionCertifier` and log, on a real seal. Signatures are simulated. */
 
 import { Outbox } from '../../../src/consortium/machine/effects.js';
 import { genesisChain } from '../../../src/consortium/manifest/chain.js';
@@ -13,11 +13,11 @@ import {
   WriteAheadLog,
 } from '../../../src/protocol/effects/write-ahead-log.js';
 import { inputOf, resultOf } from '../../../src/protocol/model/outcome/function-call.js';
-import { reconcileOutcome } from '../../../src/protocol/model/outcome/outcome.js';
+import { reconcileByRules } from '../../../src/protocol/model/outcome/outcome.js';
 import type { ReconcileRequest } from '../../../src/protocol/model/outcome/request.js';
 import { answerSalt, callOf, resolveOutcome } from '../../../src/protocol/model/outcome/resolution.js';
 import { type ResolutionClaim, resolutionStatement } from '../../../src/protocol/model/seal/resolution.js';
-import { Resolver } from '../../../src/protocol/steps/resolve/resolver.js';
+import { FunctionCertifier } from '../../../src/protocol/steps/resolve/function-certifier.js';
 import type { EpochContext } from '../../../src/protocol/steps/shared/context.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
@@ -51,7 +51,7 @@ export async function sealEpoch(banks = 4) {
   });
   const { seal } = simulation.runEpoch().sealed[0]!;
   const { manifest, secrets } = simulation.consortium;
-  const computed = { request, outcome: reconcileOutcome(request) };
+  const computed = { request, outcome: reconcileByRules(request) };
   const call = callOf(0, computed);
   const { disputes } = inputOf(call, computed.outcome.base, new AbortController().signal);
   const outputs = ['X', 'Y', 'Z'].map((beneficiary) => {
@@ -101,7 +101,7 @@ export const FAILED: MessageOf<'resolution-vote'> = {
 
 /** One life of a bank, from the moment at which it has the seal. No rate limit applies. */
 export class Executor {
-  readonly resolver: Resolver;
+  readonly certifier: FunctionCertifier;
   readonly #outbox = new Outbox<Output>();
   readonly #sent: { readonly to: number | 'all'; readonly message: Message }[] = [];
   readonly #loopback: MessageOf<'resolution-vote'>[] = [];
@@ -137,14 +137,14 @@ export class Executor {
       observe() {},
       isOvertaken: () => this.isOvertaken,
     };
-    this.resolver = new Resolver(context as unknown as EpochContext, seal, log);
+    this.certifier = new FunctionCertifier(context as unknown as EpochContext, seal, log);
   }
 
-  /** Gives the resolver an input and then its own messages. Returns the effects since the last step. */
-  step(input: (resolver: Resolver, bank: Executor) => void = () => {}) {
-    input(this.resolver, this);
+  /** Gives the certifier an input and then its own messages. Returns the effects since the last step. */
+  step(input: (certifier: FunctionCertifier, bank: Executor) => void = () => {}) {
+    input(this.certifier, this);
     for (let own = this.#loopback.shift(); own; own = this.#loopback.shift())
-      this.resolver.onVote(this.self, own);
+      this.certifier.onVote(this.self, own);
     const { persist, output } = this.#outbox.take();
     return {
       logged: persist.map((entry) => decode(this.epoch.codec, entry)),
@@ -155,8 +155,8 @@ export class Executor {
 
   /** Returns the output that the bank serves for a digest, or undefined. */
   serves(digest: Uint8Array): Uint8Array | undefined {
-    const [reply] = this.step((resolver) =>
-      resolver.onRequest(1, { type: 'resolution-request', epoch: 0, digest }),
+    const [reply] = this.step((certifier) =>
+      certifier.onRequest(1, { type: 'resolution-request', epoch: 0, digest }),
     ).sent;
     return reply?.message.type === 'resolution-output' ? reply.message.output : undefined;
   }

@@ -18,7 +18,7 @@ import type { OprfEffect } from '../../../src/protocol/bank/oprf/effects.js';
 import { runOprfJob } from '../../../src/protocol/bank/oprf/effects.js';
 import { OprfServer } from '../../../src/protocol/bank/oprf/server.js';
 import type { Input, SealedOutput } from '../../../src/protocol/effects/effects.js';
-import { reconcileOutcome } from '../../../src/protocol/model/outcome/outcome.js';
+import { reconcileByRules } from '../../../src/protocol/model/outcome/outcome.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { createConsortium } from '../../../src/virtual/consortium.js';
@@ -43,7 +43,7 @@ export interface EpochRun {
   readonly manifest: Manifest;
   readonly datasets: readonly Dataset[];
   readonly sealed: (SealedOutput | undefined)[];
-  readonly requests: Parameters<typeof reconcileOutcome>[0][];
+  readonly requests: Parameters<typeof reconcileByRules>[0][];
   /** Every message that was sent. */
   readonly wire: Uint8Array[];
 }
@@ -109,7 +109,7 @@ export async function createPrivateConsortium(changes: Partial<Parameters<typeof
       seen.sealed[from] ??= effects.output.find((each) => each.type === 'sealed');
       for (const { request } of effects.output.filter((each) => each.type === 'reconcile')) {
         seen.requests[from] = request;
-        queue.push([from, { type: 'reconciled', epoch: 0, outcome: reconcileOutcome(request) }]);
+        queue.push([from, { type: 'reconciled', epoch: 0, outcome: reconcileByRules(request) }]);
       }
     };
     for (;;) {

@@ -1,7 +1,7 @@
 // @ts-check
 
 const SEARCH = /** @type {const} */ ({
-  file: 'protocol/steps/resolve/resolver.ts',
+  file: 'protocol/steps/resolve/function-certifier.ts',
   campaign: 'resolution',
   attack: 'anything happens',
 });

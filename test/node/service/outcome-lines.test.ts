@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { OutcomeLines, reportedOutcomeOf } from '../../../src/node/reconciliation/outcome-lines.js';
-import { reconcileOutcome } from '../../../src/protocol/model/outcome/outcome.js';
+import { reconcileByRules } from '../../../src/protocol/model/outcome/outcome.js';
 import { account, rowsWith, VOTE } from '../../protocol/model/outcome/outcome-fixture.js';
 import { requestOf } from '../../protocol/model/outcome/reconcile-fixture.js';
 
@@ -11,7 +11,7 @@ const tables = [
   rowsWith(account(2, 'Eve', 3), account(3, 'other')),
   rowsWith(account(2, 'Eve', 4), account(9)),
 ];
-const outcome = reconcileOutcome(
+const outcome = reconcileByRules(
   requestOf(VOTE, 1, tables, { opened: (row) => row.classification.class === 'disputed' }),
 );
 

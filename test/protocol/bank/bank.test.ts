@@ -9,7 +9,7 @@ import { Bank } from '../../../src/protocol/bank/bank.js';
 import type { Effects, Input } from '../../../src/protocol/effects/effects.js';
 import { type LogEntry, logEntryCodec } from '../../../src/protocol/effects/write-ahead-log.js';
 import type { DraftProposal } from '../../../src/protocol/model/draft/draft.js';
-import { reconcileOutcome } from '../../../src/protocol/model/outcome/outcome.js';
+import { reconcileByRules } from '../../../src/protocol/model/outcome/outcome.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { dealingConsortium, type Fixture, Net, type NetOptions, others } from '../fixtures/network.js';
 import { signedIn } from '../fixtures/signed.js';
@@ -82,7 +82,7 @@ describe('a bank', () => {
       const repeated = twins[bank]!.step(input);
       expect(repeated).toEqual(effects);
       // Computing the result stores the next base, as the first bank's host did.
-      for (const output of repeated.output) if (output.type === 'reconcile') reconcileOutcome(output.request);
+      for (const output of repeated.output) if (output.type === 'reconcile') reconcileByRules(output.request);
     }
     expect(recorded.length).toBeGreaterThan(50);
   });

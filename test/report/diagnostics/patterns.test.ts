@@ -3,7 +3,7 @@ import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { parseValue, type Value } from '../../../src/data/schema/value.js';
 import { isOpened } from '../../../src/protocol/model/conflict/key-class.js';
-import { reconcileOutcome } from '../../../src/protocol/model/outcome/outcome.js';
+import { reconcileByRules } from '../../../src/protocol/model/outcome/outcome.js';
 import { breakPatterns } from '../../../src/report/diagnostics/patterns.js';
 import { TRANSFORMATIONS } from '../../../src/report/diagnostics/transformations.js';
 import { requestOf } from '../../protocol/model/outcome/reconcile-fixture.js';
@@ -21,7 +21,7 @@ const NUMBER = schemaOf({ type: 'integer' });
 /** Each row has one value a bank; f is 1. */
 function outcomeOf(schema: Schema, rows: readonly Value[][], self: number) {
   const tables = rows[0]!.map((_, bank) => rows.map((row, id) => [BigInt(id), row[bank]!]));
-  return reconcileOutcome({
+  return reconcileByRules({
     ...requestOf(schema, 1, tables, { self, opened: (row) => isOpened(row.classification) }),
     self,
   });

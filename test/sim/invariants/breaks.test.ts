@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { type Break, type Outcome, reconcileOutcome } from '../../../src/protocol/model/outcome/outcome.js';
+import { type Break, type Outcome, reconcileByRules } from '../../../src/protocol/model/outcome/outcome.js';
 import { sortedRows } from '../../../src/protocol/model/outcome/result.js';
 import { checkBreaks } from '../../../src/sim/invariants/breaks.js';
 import { GroundTruth } from '../../../src/sim/invariants/ground-truth.js';
@@ -46,7 +46,7 @@ const requests = new Map(
   [0, 1, 2].map((bank) => [bank, { ...requestOf(facts, datasets, bank), self: bank }]),
 );
 const keys = new GroundTruth(facts, { datasets, inputs, requests });
-const outcomes = new Map([...requests].map(([bank, request]) => [bank, reconcileOutcome(request)]));
+const outcomes = new Map([...requests].map(([bank, request]) => [bank, reconcileByRules(request)]));
 
 const judge = (bank: number, breaks: (right: readonly Break[]) => readonly Break[]): string[] => {
   const right = outcomes.get(bank) as Outcome;

@@ -11,7 +11,7 @@ import type { Output } from '../../../src/protocol/effects/effects.js';
 import { buildConflictTable } from '../../../src/protocol/model/conflict/conflict.js';
 import { planDisclosures } from '../../../src/protocol/model/conflict/disclosure.js';
 import { authoritiesOf } from '../../../src/protocol/model/conflict/key-class.js';
-import { reconcileOutcome } from '../../../src/protocol/model/outcome/outcome.js';
+import { reconcileByRules } from '../../../src/protocol/model/outcome/outcome.js';
 import type { ReconcileRequest } from '../../../src/protocol/model/outcome/request.js';
 import type { CheckerFacts } from '../../../src/sim/invariants/facts.js';
 import { InvariantChecker } from '../../../src/sim/invariants/invariant-checker.js';
@@ -156,7 +156,7 @@ export function violationsIn({ facts, datasets, request, rows, early, late }: Fa
     const right = requestOf(all, datasets, bank);
     checker.onOutput(bank, { type: 'reconcile', epoch: 0, request: request?.(right, bank) ?? right });
     // Under a reconcile function the checker computes the root, for which it needs a whole list.
-    const list = { ...(all.functionTimeLimitMs && reconcileOutcome(right).list), rows: rows(bank) };
+    const list = { ...(all.functionTimeLimitMs && reconcileByRules(right).list), rows: rows(bank) };
     const outcome = { base: right.common.base, list, breaks: [] };
     const sealed = { type: 'sealed', epoch: 0, seal: SEAL, outcome, inputs: [0, 1, 2, 3] };
     checker.onOutput(bank, sealed as unknown as Output);

@@ -42,7 +42,7 @@ export interface UnopenedVersions {
 }
 
 /**
- * The result of an epoch as one bank computed it. A host gets it from {@link reconcileOutcome} and passes it back to
+ * The result of an epoch as one bank computed it. A host gets it from {@link reconcileByRules} and passes it back to
  * its bank. Once it is sealed, {@link sealedTable} gives its rows and breaks as objects.
  *
  * @category Hosting a bank
@@ -111,7 +111,7 @@ export type OutcomeDescription = Pick<Outcome, 'breaks' | 'tolerated' | 'explana
  * @category Hosting a bank
  * @experimental
  */
-export function reconcileOutcome(request: ReconcileRequest): Outcome {
+export function reconcileByRules(request: ReconcileRequest): Outcome {
   return finish(outcomeInSteps(request));
 }
 
@@ -123,7 +123,7 @@ export type SharedDecisions = Map<
   { readonly versions: OpenedVersions; readonly result: RowDecision }
 >;
 
-/** @internal Computes {@link reconcileOutcome} with pauses, during which the bank must not be stepped. */
+/** @internal Computes {@link reconcileByRules} with pauses, during which the bank must not be stepped. */
 export function* outcomeInSteps(request: ReconcileRequest, shared?: SharedDecisions): Steps<Outcome> {
   const { schema, table, statistics, common, salt } = request;
   const changes = new BaseChanges(common);

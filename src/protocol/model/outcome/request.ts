@@ -9,7 +9,7 @@ import type { ConflictRow, ConflictTable } from '../conflict/conflict.js';
 import type { ClosedReason } from '../conflict/disclosure.js';
 
 /**
- * The agreed inputs of an epoch, from which {@link reconcileOutcome} computes the result. It contains records, so it is
+ * The agreed inputs of an epoch, from which {@link reconcileByRules} computes the result. It contains records, so it is
  * as confidential as the datasets.
  *
  * @category Hosting a bank

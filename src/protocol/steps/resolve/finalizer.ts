@@ -7,7 +7,7 @@
  * (`CommonRecordsSync`).
  * 2. Its host computes the result from that data.
  * 3. The executors sign the result, and q equal votes form the seal (`SealBuilder`).
- * 4. If the seal leaves keys to a reconcile function, they certify its output (`Resolver`).
+ * 4. If the seal leaves keys to a reconcile function, they certify its output (`FunctionCertifier`).
  */
 
 import type { CommitCertificate } from '../../../consortium/consensus/certificate.js';
@@ -42,8 +42,8 @@ import { totalsOfDraft } from '../shared/column-totals/openings.js';
 import { proofStatuses } from '../shared/column-totals/proof-check.js';
 import type { EpochContext } from '../shared/context.js';
 import { CATCH_UP_TIMER, CommonRecordsSync, HOLDER_TIMER } from './common-records-sync.js';
+import { CERTIFIER_TIMERS, FunctionCertifier } from './function-certifier.js';
 import { FETCH_TIMER, RecordExchange } from './record-exchange.js';
-import { RESOLVER_TIMERS, Resolver } from './resolver.js';
 import { COLLECTOR_TIMER, requestSeal, SealBuilder } from './seal-builder.js';
 import { MISSING_TIMER, SliceReconstructor } from './slice-reconstructor.js';
 
@@ -95,7 +95,7 @@ export class Finalizer {
   #request: FinalRequest | null = null;
   #outcome: Outcome | null = null;
   #seal: Seal | null = null;
-  #resolver: Resolver | null = null;
+  #certifier: FunctionCertifier | null = null;
   /** The latest resolution vote of each bank that had the seal before this one. */
   readonly #earlyVotes = new Map<number, MessageOf<'resolution-vote'>>();
   /** The entries about the reconcile function that this epoch logged before a restart. */
@@ -132,7 +132,7 @@ export class Finalizer {
 
   /** True while the bank waits for a certified output of the reconcile function, which takes a bounded time. */
   get resolving(): boolean {
-    return this.#resolver?.isOver === false;
+    return this.#certifier?.isOver === false;
   }
 
   /** The base that this bank needs in order to sign a result that it cannot compute, or null. */
@@ -205,8 +205,8 @@ export class Finalizer {
     else if (id === CATCH_UP_TIMER || id === HOLDER_TIMER) {
       this.#decided?.catchUp.begin();
       this.#advance();
-    } else if (RESOLVER_TIMERS.includes(id)) {
-      this.#resolver?.onTimer(id);
+    } else if (CERTIFIER_TIMERS.includes(id)) {
+      this.#certifier?.onTimer(id);
       this.#finish();
     }
   }
@@ -292,18 +292,18 @@ export class Finalizer {
 
   /** Handles the end of the host's call of the reconcile function. */
   onFunctionAnswer(answer: CallResult['answer']): void {
-    if (!this.#finished) this.#resolver?.onAnswer(answer);
+    if (!this.#finished) this.#certifier?.onAnswer(answer);
   }
 
   /** Handles a message about the output of the reconcile function. Its sender claims to have the seal. */
   onResolution(from: number, message: ResolutionMessage): void {
     if (!this.context.manifest.parameters.reconcileFunction) return;
     this.onPeerAhead(from);
-    if (message.type === 'resolution-output') this.#resolver?.onOutput(message);
+    if (message.type === 'resolution-output') this.#certifier?.onOutput(message);
     else if (message.type === 'resolution-request') {
       if (this.#seal?.resolution && !message.digest) this.sendSeal(from);
-      else this.#resolver?.onRequest(from, message);
-    } else if (this.#resolver) this.#resolver.onVote(from, message);
+      else this.#certifier?.onRequest(from, message);
+    } else if (this.#certifier) this.#certifier.onVote(from, message);
     else this.#earlyVotes.set(from, message);
     this.#finish();
   }
@@ -339,7 +339,7 @@ export class Finalizer {
     invariant(seal.header.epoch === this.context.chain.epoch, 'an epoch ends with its own seal');
     this.#seal = seal;
     this.context.outbox.timer(COLLECTOR_TIMER, null);
-    if (seal.resolution) this.#resolver?.onCertificate(seal.resolution);
+    if (seal.resolution) this.#certifier?.onCertificate(seal.resolution);
     this.#finish();
   }
 
@@ -439,14 +439,14 @@ export class Finalizer {
 
   /** Starts the resolution that a seal calls for, tells it what this bank has computed, and adds its certificate to the seal. */
   #advanceResolution(seal: Seal, gaveUp: boolean): void {
-    this.#resolver ??= new Resolver(this.context, seal, this.logged);
-    for (const [from, message] of this.#earlyVotes) this.#resolver.onVote(from, message);
+    this.#certifier ??= new FunctionCertifier(this.context, seal, this.logged);
+    for (const [from, message] of this.#earlyVotes) this.#certifier.onVote(from, message);
     this.#earlyVotes.clear();
     const outcome = this.#outcome;
     if (outcome && equalBytes(outcome.root, seal.root))
-      this.#resolver.onComputed({ request: this.#request!, outcome });
-    else if (outcome || gaveUp) this.#resolver.fail('no-data');
-    const { certificate } = this.#resolver;
+      this.#certifier.onComputed({ request: this.#request!, outcome });
+    else if (outcome || gaveUp) this.#certifier.fail('no-data');
+    const { certificate } = this.#certifier;
     if (certificate) this.#seal = { ...seal, resolution: certificate };
   }
 
@@ -460,17 +460,17 @@ export class Finalizer {
     const { gaveUp } = this.#decided.catchUp;
     if (needsResolution(this.context.manifest, this.#seal)) this.#advanceResolution(this.#seal, gaveUp);
     if ((!this.#outcome && !gaveUp) || this.resolving) return;
-    const resolver = this.#resolver;
+    const certifier = this.#certifier;
     this.#finished = true;
     const { outbox, wal, chain } = this.context;
-    for (const timer of [...TIMERS, ...(resolver ? RESOLVER_TIMERS : [])]) outbox.timer(timer, null);
+    for (const timer of [...TIMERS, ...(certifier ? CERTIFIER_TIMERS : [])]) outbox.timer(timer, null);
     wal.write({ type: 'sealed', epoch: chain.epoch });
     outbox.output({
       type: 'sealed',
       epoch: chain.epoch,
       seal: this.#seal,
-      outcome: resolver?.certificate ? resolver.resolved() : this.#outcome,
-      ...(resolver && { executorReports: resolver.reports }),
+      outcome: certifier?.certificate ? certifier.resolved() : this.#outcome,
+      ...(certifier && { executorReports: certifier.reports }),
       ...(this.#proofs && { proofs: this.#proofs }),
       table: this.#decided.decoded.table,
       draft: this.#decided.decoded.draft,

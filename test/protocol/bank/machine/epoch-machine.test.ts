@@ -7,7 +7,7 @@ import { Schedule } from '../../../../src/protocol/bank/barrier/time.js';
 import type { HostFacts, MachineInput, MachineStep } from '../../../../src/protocol/bank/machine/effects.js';
 import { EpochMachine } from '../../../../src/protocol/bank/machine/epoch-machine.js';
 import type { Input } from '../../../../src/protocol/effects/effects.js';
-import { reconcileOutcome } from '../../../../src/protocol/model/outcome/outcome.js';
+import { reconcileByRules } from '../../../../src/protocol/model/outcome/outcome.js';
 import { consortium, DELTA, sampleDataset } from '../../fixtures/network.js';
 
 const { manifest, secrets, suite } = await consortium(4, 1, { parameters: { statistics: 'none' } });
@@ -66,7 +66,7 @@ function runEpoch() {
       if (timers.some(({ after }) => after === 5)) queue.push([bank, { type: 'decide' }]);
       for (const each of output) {
         if (each.type === 'reconcile')
-          queue.push([bank, { type: 'reconciled', epoch: 0, outcome: reconcileOutcome(each.request) }]);
+          queue.push([bank, { type: 'reconciled', epoch: 0, outcome: reconcileByRules(each.request) }]);
         if (each.type !== 'read') continue;
         const snapshot = {
           claims: changesAgainstBase(each.base, sampleDataset()),

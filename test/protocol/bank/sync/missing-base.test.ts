@@ -3,7 +3,7 @@ import { changesAgainstBase } from '../../../../src/data/base/claims.js';
 import { Bank } from '../../../../src/protocol/bank/bank.js';
 import { gracePeriodOf } from '../../../../src/protocol/bank/sync/epoch-sync.js';
 import { encodeSealedEpoch } from '../../../../src/protocol/bank/sync/history-sync.js';
-import { reconcileOutcome } from '../../../../src/protocol/model/outcome/outcome.js';
+import { reconcileByRules } from '../../../../src/protocol/model/outcome/outcome.js';
 import { baseAfter } from '../../../../src/protocol/model/seal/sealed-epoch.js';
 import { Epoch } from '../../../../src/protocol/steps/epoch.js';
 import { consortium, DELTA, type Fixture, Net, others, sampleDataset } from '../../fixtures/network.js';
@@ -120,7 +120,7 @@ describe('a bank fetches the sealed base', () => {
     bank.step = (input) => {
       if (input.type !== 'reconciled') return step(input);
       const { request } = net.output(victim, 'reconcile')[0]!;
-      return step({ ...input, outcome: reconcileOutcome({ ...request, salt: new Uint8Array(32) }) });
+      return step({ ...input, outcome: reconcileByRules({ ...request, salt: new Uint8Array(32) }) });
     };
     const { seal, outcome } = net.start().run().output(victim, 'sealed')[0]!;
     expect(outcome!.base.summary).not.toEqual(seal.base);

@@ -4,7 +4,7 @@ import type { Value } from '../../../../src/data/schema/value.js';
 import { buildConflictTable, type ConflictRow } from '../../../../src/protocol/model/conflict/conflict.js';
 import { planDisclosures } from '../../../../src/protocol/model/conflict/disclosure.js';
 import { classify, existenceBound, isOpened } from '../../../../src/protocol/model/conflict/key-class.js';
-import { type Outcome, reconcileOutcome } from '../../../../src/protocol/model/outcome/outcome.js';
+import { type Outcome, reconcileByRules } from '../../../../src/protocol/model/outcome/outcome.js';
 import { callOf } from '../../../../src/protocol/model/outcome/resolution.js';
 import { sortedRows } from '../../../../src/protocol/model/outcome/result.js';
 import { requestOf } from '../outcome/reconcile-fixture.js';
@@ -24,7 +24,7 @@ const opened = ({ classification }: ConflictRow): boolean => isOpened(classifica
 const copiesOf = (copies: readonly Readonly<Record<string, number>>[]): Value[][][] =>
   copies.map((copy) => Object.entries(copy).map(([isin, qty]) => [isin, BigInt(qty)]));
 const outcomeOf = (copies: readonly Readonly<Record<string, number>>[], faults: number): Outcome =>
-  reconcileOutcome(requestOf(VOTE, faults, copiesOf(copies), { opened }));
+  reconcileByRules(requestOf(VOTE, faults, copiesOf(copies), { opened }));
 const tableOf = (outcome: Outcome): Record<string, number> =>
   Object.fromEntries(sortedRows(outcome).map(({ values: [isin, qty] }) => [isin, Number(qty)]));
 const keyOf = ({ entry }: Outcome['breaks'][number]): string => String(entry?.values[0]);
@@ -122,7 +122,7 @@ describe('where absence is a vote, existence', () => {
 
   it('is not left to the reconcile function, which never gets a key that is not agreed to exist', () => {
     const request = { ...requestOf(VOTE, 2, copiesOf(SEVEN), { opened }), hasFunction: true };
-    const { keys } = callOf(0, { request, outcome: reconcileOutcome(request) });
+    const { keys } = callOf(0, { request, outcome: reconcileByRules(request) });
     expect(keys.map(({ versions }) => versions[0]![0])).toEqual(['X1', 'X2']);
   });
 
@@ -141,7 +141,7 @@ describe('where absence is an abstention', () => {
   it('f + 1 holders make a key exist, and banks that lack it cause no break', () => {
     const schema = positions('abstain');
     const copies = copiesOf([{ A: 1 }, { A: 1 }, {}, {}]);
-    const outcome = reconcileOutcome(requestOf(schema, 1, copies, { opened }));
+    const outcome = reconcileByRules(requestOf(schema, 1, copies, { opened }));
     expect(tableOf(outcome)).toEqual({ A: 1 });
     expect(outcome.breaks).toEqual([]);
   });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { defineSchema } from '../../../../src/data/definition/schema-json.js';
 import type { Value } from '../../../../src/data/schema/value.js';
-import { reconcileOutcome } from '../../../../src/protocol/model/outcome/outcome.js';
+import { reconcileByRules } from '../../../../src/protocol/model/outcome/outcome.js';
 import { requestOf } from './reconcile-fixture.js';
 
 const schema = defineSchema({
@@ -16,7 +16,7 @@ const rowsWith = (owner: string | null): Value[][] => [
   ...(owner === null ? [] : [[2n, owner]]),
 ];
 const breaksOf = (owners: readonly (string | null)[], options: Parameters<typeof requestOf>[3] = {}) =>
-  reconcileOutcome(requestOf(schema, 1, owners.map(rowsWith), options)).breaks;
+  reconcileByRules(requestOf(schema, 1, owners.map(rowsWith), options)).breaks;
 /** Sides as `holds: banks`, with the owner where the version is open. */
 const described = (owners: readonly (string | null)[], options: Parameters<typeof requestOf>[3] = {}) =>
   breaksOf(owners, options).map(({ sides }) =>

@@ -9,7 +9,7 @@ import { Dataset } from '../../../../src/data/records/dataset.js';
 import { type Schema, schemaCodec } from '../../../../src/data/schema/schema.js';
 import type { Value } from '../../../../src/data/schema/value.js';
 import { resultOf } from '../../../../src/protocol/model/outcome/function-call.js';
-import { reconcileOutcome } from '../../../../src/protocol/model/outcome/outcome.js';
+import { reconcileByRules } from '../../../../src/protocol/model/outcome/outcome.js';
 import { reconciledTable } from '../../../../src/protocol/model/outcome/reconciled-table.js';
 import type { ReconcileRequest } from '../../../../src/protocol/model/outcome/request.js';
 import { callOf, resolveOutcome } from '../../../../src/protocol/model/outcome/resolution.js';
@@ -59,7 +59,7 @@ function run(
     plain.table.rows.map((row) => [row, datasets.map(({ entries }) => entries[0] ?? null)]),
   );
   const request = { ...plain, versions, ...(self === undefined ? { revealed } : { self }) };
-  const outcome = reconcileOutcome(request);
+  const outcome = reconcileByRules(request);
   const rows = sortedRows(outcome);
   const truth = new GroundTruth(facts, { datasets, inputs, requests: new Map([[self ?? 0, request]]) });
   return {
@@ -82,7 +82,7 @@ function run(
 /** Returns the outcome in which a reconcile function has given these fields to the key 1. */
 function resolvedTo(plain: ReconcileRequest, fields: object) {
   const request = { ...plain, hasFunction: true };
-  const computed = { request, outcome: reconcileOutcome(request) };
+  const computed = { request, outcome: reconcileByRules(request) };
   const { answer } = resultOf(request.schema, callOf(0, computed), [{ row: { id: 1n, ...fields } }]);
   return resolveOutcome(computed, answer as Uint8Array);
 }

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../../src/data/records/dataset.js';
 import { decideFields } from '../../../../src/protocol/model/outcome/decide.js';
-import { reconcileOutcome } from '../../../../src/protocol/model/outcome/outcome.js';
+import { reconcileByRules } from '../../../../src/protocol/model/outcome/outcome.js';
 import { requestFor, row, schema, split } from './decide-fixture.js';
 
 describe('a disputed key with unopened versions', () => {
@@ -56,11 +56,11 @@ describe('a disputed key with unopened versions', () => {
 
   it('is counted in the outcome for each bank that failed to open its version', () => {
     const unopened = (...counts: number[]) =>
-      reconcileOutcome({ ...requestFor(split), unopened: counts }).unopened;
+      reconcileByRules({ ...requestFor(split), unopened: counts }).unopened;
     expect(unopened(0, 0, 2, 0)).toEqual([{ bank: 'bank-2', keys: 2 }]);
     expect(unopened(1, 0, 3, 0)).toHaveLength(2);
     expect(unopened()).toEqual([]);
-    expect(reconcileOutcome(requestFor(split)).unopened).toEqual([]);
+    expect(reconcileByRules(requestFor(split)).unopened).toEqual([]);
   });
 
   it('does not count banks without the record as withheld', () => {

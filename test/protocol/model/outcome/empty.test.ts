@@ -9,7 +9,7 @@ import { classify, isOpened } from '../../../../src/protocol/model/conflict/key-
 import {
   describeOutcome,
   type Outcome,
-  reconcileOutcome,
+  reconcileByRules,
 } from '../../../../src/protocol/model/outcome/outcome.js';
 import { sortedRows } from '../../../../src/protocol/model/outcome/result.js';
 import { codeOf } from '../../../code-of.js';
@@ -42,7 +42,7 @@ function outcomeOf(
     each === undefined ? [] : [[1n, each[0], each[1] === null ? null : BigInt(each[1])] as Value[]],
   );
   const request = { ...requestOf(schema, faults, tables, options), self: 0 };
-  const outcome = reconcileOutcome(request);
+  const outcome = reconcileByRules(request);
   return { ...outcome, ...describeOutcome(request, outcome.decisions!) };
 }
 const described = ({ breaks }: Outcome) =>

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { explainFields } from '../../../../src/protocol/model/outcome/explanations.js';
-import { reconcileOutcome } from '../../../../src/protocol/model/outcome/outcome.js';
+import { reconcileByRules } from '../../../../src/protocol/model/outcome/outcome.js';
 import { intern } from '../../../../src/protocol/model/outcome/request.js';
 import { account, VOTE } from './outcome-fixture.js';
 import { requestOf } from './reconcile-fixture.js';
@@ -8,7 +8,7 @@ import { requestOf } from './reconcile-fixture.js';
 const IDS = [1, 2, 3, 4, 5, 6];
 const outcomeOf = (faults: number, owners: ((id: number) => string)[]) => {
   const tables = owners.map((ownerOf) => IDS.map((id) => account(id, ownerOf(id))));
-  return reconcileOutcome(requestOf(VOTE, faults, tables, { opened: () => true }));
+  return reconcileByRules(requestOf(VOTE, faults, tables, { opened: () => true }));
 };
 const right = (id: number) => `owner ${id}`;
 const wrong = (id: number) => `other ${id}`;

@@ -6,7 +6,7 @@ import { keyDigest } from '../../../../src/data/schema/record.js';
 import { typedDifferences } from '../../../../src/node/reconciliation/differences.js';
 import { explainFields } from '../../../../src/protocol/model/outcome/explanations.js';
 import { callFunction, inputOf, resultOf } from '../../../../src/protocol/model/outcome/function-call.js';
-import { type Outcome, reconcileOutcome } from '../../../../src/protocol/model/outcome/outcome.js';
+import { type Outcome, reconcileByRules } from '../../../../src/protocol/model/outcome/outcome.js';
 import type { ReconcileRequest } from '../../../../src/protocol/model/outcome/request.js';
 import { callOf, resolveOutcome } from '../../../../src/protocol/model/outcome/resolution.js';
 import { sortedRows } from '../../../../src/protocol/model/outcome/result.js';
@@ -30,7 +30,7 @@ const plain = requestOf(schema, 1, tables, { opened: () => true });
 /** Computes what the banks seal under a manifest with a function, and the call that follows. */
 function seal(given: ReconcileRequest = plain) {
   const request = { ...given, hasFunction: true };
-  const outcome = reconcileOutcome(request);
+  const outcome = reconcileByRules(request);
   const call = callOf(7, { request, outcome });
   return { request, outcome, call, input: inputOf(call, outcome.base, signal) };
 }
@@ -145,7 +145,7 @@ describe('the output of a reconcile function', () => {
   });
 
   it('leaves the keys that it omits to the schema’s rules', async () => {
-    const [outcome, without] = [await resolve(() => []), reconcileOutcome(plain)];
+    const [outcome, without] = [await resolve(() => []), reconcileByRules(plain)];
     for (const id of [1n, 2n]) expect(valuesOf(outcome, id)).toEqual(valuesOf(without, id));
     expect([outcome.totals, outcome.breaks]).toEqual([without.totals, without.breaks]);
   });

@@ -6,7 +6,7 @@ import { memoryBases } from '../../../../src/data/base/base-store.js';
 import { defineSchema } from '../../../../src/data/definition/schema-json.js';
 import { keyDigest } from '../../../../src/data/schema/record.js';
 import type { ConflictRow } from '../../../../src/protocol/model/conflict/conflict.js';
-import { type Outcome, reconcileOutcome } from '../../../../src/protocol/model/outcome/outcome.js';
+import { type Outcome, reconcileByRules } from '../../../../src/protocol/model/outcome/outcome.js';
 import type { ReconcileRequest } from '../../../../src/protocol/model/outcome/request.js';
 import { keyIdUnder } from '../../../../src/protocol/model/sketch/sketch-key.js';
 import { requestOf } from './reconcile-fixture.js';
@@ -71,7 +71,7 @@ export function requestFor(states: readonly KeyState[], base?: Base): ReconcileR
 export function outcomesOf(history: readonly (readonly KeyState[])[]): Outcome[] {
   let base = memoryBases({ schema, oprf: null }).empty;
   return history.map((states, epoch) => {
-    const outcome = reconcileOutcome({ ...requestFor(states, base), salt: new Uint8Array(32).fill(epoch) });
+    const outcome = reconcileByRules({ ...requestFor(states, base), salt: new Uint8Array(32).fill(epoch) });
     base = outcome.base;
     return outcome;
   });

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../../src/crypto/encoding/encoding.js';
 import { leafHash, root } from '../../../../src/crypto/merkle/merkle.js';
-import { type Outcome, reconcileOutcome } from '../../../../src/protocol/model/outcome/outcome.js';
+import { type Outcome, reconcileByRules } from '../../../../src/protocol/model/outcome/outcome.js';
 import {
   countRows,
   findRow,
@@ -45,7 +45,7 @@ describe('over random histories, a result on a base', () => {
     });
     for (const { history, outcomes } of histories)
       for (const [epoch, states] of history.entries())
-        expect(visible(outcomes[epoch]!)).toEqual(visible(reconcileOutcome(requestFor(states))));
+        expect(visible(outcomes[epoch]!)).toEqual(visible(reconcileByRules(requestFor(states))));
   });
 
   it('counts and finds exactly its rows', () => {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../../src/crypto/encoding/error.js';
-import { reconcileOutcome } from '../../../../src/protocol/model/outcome/outcome.js';
+import { reconcileByRules } from '../../../../src/protocol/model/outcome/outcome.js';
 import { sortedRows } from '../../../../src/protocol/model/outcome/result.js';
 import { totalsCodec } from '../../../../src/protocol/model/outcome/totals.js';
 import { ABSTAIN, account, rowsWith, VOTE } from './outcome-fixture.js';
@@ -43,7 +43,7 @@ describe('the result', () => {
         const opened = (_: unknown, version: number) => version > hidden;
         const closed = (row: { readonly id: Uint8Array }) => row.id[0]! % shut === 1;
         const outcomes = tables.map((_, self) =>
-          reconcileOutcome(requestOf(schema, faults, tables, { self, opened, closed })),
+          reconcileByRules(requestOf(schema, faults, tables, { self, opened, closed })),
         );
         for (const { root: other, totals, base, list, explanations } of outcomes)
           expect({ root: other, totals, rows: sortedRows({ base, list }), explanations }).toEqual({
@@ -62,7 +62,7 @@ describe('the result', () => {
       fc.property(anyDatasets, ({ schema, faults, tables, hidden, shut }) => {
         const opened = (_: unknown, version: number) => version > hidden;
         const closed = (row: { readonly id: Uint8Array }) => row.id[0]! % shut === 1;
-        const outcome = reconcileOutcome(requestOf(schema, faults, tables, { opened, closed }));
+        const outcome = reconcileByRules(requestOf(schema, faults, tables, { opened, closed }));
         const { unanimous, settled, disputed, unvouched, unresolved } = outcome.totals;
         const union = new Set(tables.flat().map(([id]) => id));
         expect(unanimous + settled + disputed + unvouched).toBe(union.size);
@@ -78,7 +78,7 @@ describe('the result', () => {
   it('never has a value that no input claims', () => {
     fc.assert(
       fc.property(anyDatasets, ({ schema, faults, tables }) => {
-        const outcome = reconcileOutcome(requestOf(schema, faults, tables, { opened: () => true }));
+        const outcome = reconcileByRules(requestOf(schema, faults, tables, { opened: () => true }));
         for (const { values } of sortedRows(outcome))
           expect(tables.flat().some((row) => row[0] === values[0] && row[1] === (values[1] ?? row[1]))).toBe(
             true,

@@ -9,7 +9,7 @@ import { defineSchema } from '../../../../src/data/definition/schema-json.js';
 import { type OpenedStatistics, scalarsToStatistics } from '../../../../src/data/records/statistics.js';
 import type { Schema } from '../../../../src/data/schema/schema.js';
 import { explainFields } from '../../../../src/protocol/model/outcome/explanations.js';
-import { reconcileOutcome } from '../../../../src/protocol/model/outcome/outcome.js';
+import { reconcileByRules } from '../../../../src/protocol/model/outcome/outcome.js';
 import { sortedRows } from '../../../../src/protocol/model/outcome/result.js';
 import { ABSTAIN, account, names, type Row, root, rowFor, rowsWith, VOTE } from './outcome-fixture.js';
 import { requestOf } from './reconcile-fixture.js';
@@ -17,7 +17,7 @@ import { requestOf } from './reconcile-fixture.js';
 it('an outcome whose explanations are unread does not keep the dataset in memory', async () => {
   const { outcome, records } = (() => {
     const request = requestOf(VOTE, 1, [rowsWith(), rowsWith(), rowsWith(), rowsWith(account(3, 'other'))]);
-    return { outcome: reconcileOutcome(request), records: new WeakRef(request.common.records) };
+    return { outcome: reconcileByRules(request), records: new WeakRef(request.common.records) };
   })();
   // A weak reference holds its target until the current task ends.
   await setImmediate();
@@ -28,7 +28,7 @@ it('an outcome whose explanations are unread does not keep the dataset in memory
 });
 
 describe('unanimous records', () => {
-  const outcome = reconcileOutcome(requestOf(VOTE, 1, [rowsWith(), rowsWith(), rowsWith(), rowsWith()]));
+  const outcome = reconcileByRules(requestOf(VOTE, 1, [rowsWith(), rowsWith(), rowsWith(), rowsWith()]));
 
   it('stand as they are, in key-digest order, without a break or an explanation', () => {
     expect(names(VOTE, outcome)).toEqual(['1', '2', '3', '4', '5']);
@@ -45,7 +45,7 @@ describe('unanimous records', () => {
     const roots = [account(3, 'other'), account(3, 'owner 3', 301), account(3, 'owner 3', null)].map(
       (row) => {
         const changed = rowsWith(row);
-        return root(reconcileOutcome(requestOf(VOTE, 1, [changed, changed, changed, changed])));
+        return root(reconcileByRules(requestOf(VOTE, 1, [changed, changed, changed, changed])));
       },
     );
     expect(new Set([...roots, root(outcome)]).size).toBe(4);
@@ -55,13 +55,13 @@ describe('unanimous records', () => {
     const less = rowsWith(3);
     const more = rowsWith(account(6));
     const roots = [less, more].map((rows) =>
-      root(reconcileOutcome(requestOf(VOTE, 1, [rows, rows, rows, rows]))),
+      root(reconcileByRules(requestOf(VOTE, 1, [rows, rows, rows, rows]))),
     );
     expect(new Set([...roots, root(outcome)]).size).toBe(3);
   });
 
   it('give an empty result with its own root if all datasets are empty', () => {
-    const empty = reconcileOutcome(requestOf(VOTE, 1, [[], [], [], []]));
+    const empty = reconcileByRules(requestOf(VOTE, 1, [[], [], [], []]));
     expect(sortedRows(empty)).toEqual([]);
     expect(root(empty)).not.toBe(root(outcome));
   });
@@ -69,7 +69,7 @@ describe('unanimous records', () => {
 
 describe('a settled key', () => {
   const tables = [rowsWith(), rowsWith(), rowsWith(account(2, 'mistaken')), rowsWith()];
-  const outcome = reconcileOutcome(requestOf(VOTE, 1, tables));
+  const outcome = reconcileByRules(requestOf(VOTE, 1, tables));
 
   it('takes its winner', () => {
     expect(rowFor(outcome, 2)!.values).toEqual(account(2));
@@ -104,13 +104,13 @@ describe('a settled key', () => {
   });
 
   it('has another root than the same record held by all: the totals are under it, too', () => {
-    const unanimous = reconcileOutcome(requestOf(VOTE, 1, [rowsWith(), rowsWith(), rowsWith(), rowsWith()]));
+    const unanimous = reconcileByRules(requestOf(VOTE, 1, [rowsWith(), rowsWith(), rowsWith(), rowsWith()]));
     expect(sortedRows(outcome)).toEqual(sortedRows(unanimous));
     expect(root(outcome)).not.toBe(root(unanimous));
   });
 
   it('that is agreed to be absent has no row, and its only holder is the dissenter', () => {
-    const extra = reconcileOutcome(
+    const extra = reconcileByRules(
       requestOf(VOTE, 1, [rowsWith(), rowsWith(account(9)), rowsWith(), rowsWith()], { self: 1 }),
     );
     expect(rowFor(extra, 9)).toBeUndefined();
@@ -128,7 +128,7 @@ describe('a settled key', () => {
 
   it('counts a bank that lacks it as differing only where absence is a claim', () => {
     const tables = [rowsWith(), rowsWith(), rowsWith(), rowsWith(3)];
-    const breaks = (schema: Schema) => reconcileOutcome(requestOf(schema, 1, tables)).breaks;
+    const breaks = (schema: Schema) => reconcileByRules(requestOf(schema, 1, tables)).breaks;
     expect(breaks(VOTE)).toMatchObject([{ dissenters: ['bank-3'] }]);
     expect(breaks(ABSTAIN)).toEqual([]);
   });
@@ -136,7 +136,7 @@ describe('a settled key', () => {
 
 describe('an unvouched key', () => {
   const request = requestOf(ABSTAIN, 1, [rowsWith(), rowsWith(account(9)), rowsWith(), rowsWith()]);
-  const outcome = reconcileOutcome(request);
+  const outcome = reconcileByRules(request);
 
   it('is in no row; the break says how many hold it and how many would have to', () => {
     expect(rowFor(outcome, 9)).toBeUndefined();
@@ -152,13 +152,13 @@ describe('an unvouched key', () => {
   });
 
   it('affects the root only through its id', () => {
-    const other = reconcileOutcome(
+    const other = reconcileByRules(
       requestOf(ABSTAIN, 1, [rowsWith(), rowsWith(account(9, 'x')), rowsWith(), rowsWith()]),
     );
     expect(root(other)).toBe(root(outcome));
     expect(
       root(
-        reconcileOutcome(requestOf(ABSTAIN, 1, [rowsWith(), rowsWith(account(8)), rowsWith(), rowsWith()])),
+        reconcileByRules(requestOf(ABSTAIN, 1, [rowsWith(), rowsWith(account(8)), rowsWith(), rowsWith()])),
       ),
     ).not.toBe(root(outcome));
   });
@@ -173,7 +173,7 @@ describe('a disputed key', () => {
   ];
 
   it('is unresolved while its versions are not open: nothing of it is in a row', () => {
-    const outcome = reconcileOutcome(requestOf(VOTE, 1, split));
+    const outcome = reconcileByRules(requestOf(VOTE, 1, split));
     expect(rowFor(outcome, 2)).toBeUndefined();
     expect(outcome.totals).toEqual({ unanimous: 4, settled: 0, disputed: 1, unvouched: 0, unresolved: 1 });
     expect(outcome.breaks).toMatchObject([
@@ -186,7 +186,7 @@ describe('a disputed key', () => {
   });
 
   it('is decided as far as the versions that are open support it, and says how many are not', () => {
-    const partly = reconcileOutcome(requestOf(VOTE, 1, split, { opened: (_, version) => version !== 3 }));
+    const partly = reconcileByRules(requestOf(VOTE, 1, split, { opened: (_, version) => version !== 3 }));
     expect(rowFor(partly, 2)!.values).toEqual([2n, undefined, 200n, null]);
     expect(partly.totals).toMatchObject({ disputed: 1, unresolved: 1 });
     expect(partly.breaks.filter(({ state }) => state === 'unresolved')).toMatchObject([
@@ -201,13 +201,13 @@ describe('a disputed key', () => {
 
   it('has another root with every set of versions that is open', () => {
     const roots = [[], [3], [4], [3, 4], [1, 2, 3, 4]].map((shut) =>
-      root(reconcileOutcome(requestOf(VOTE, 1, split, { opened: (_, v) => !shut.includes(v) }))),
+      root(reconcileByRules(requestOf(VOTE, 1, split, { opened: (_, v) => !shut.includes(v) }))),
     );
     expect(new Set(roots).size).toBe(5);
   });
 
   it('is decided field by field by the rules of the schema once all versions are open', () => {
-    const outcome = reconcileOutcome(requestOf(VOTE, 1, split, { opened: () => true }));
+    const outcome = reconcileByRules(requestOf(VOTE, 1, split, { opened: () => true }));
     const [, owner, balance, branch] = rowFor(outcome, 2)!.values;
     expect([owner, balance, branch]).toEqual(['owner 2', 200n, null]);
     expect(outcome.explanations).toMatchObject([{ class: 'disputed' }]);
@@ -233,7 +233,7 @@ describe('a disputed key', () => {
       fields: { id: { type: 'integer' }, a: { type: 'string' }, b: { type: 'string' } },
     });
     const tables: Row[][] = [[[1n, 'x', 'y']], [[1n, 'x', 'z']], [[1n, 'w', 'y']], [[1n, 'x', 'y']]];
-    const outcome = reconcileOutcome(requestOf(plain, 1, tables, { opened: () => true }));
+    const outcome = reconcileByRules(requestOf(plain, 1, tables, { opened: () => true }));
     expect(sortedRows(outcome).map(({ values }) => values)).toEqual([[1n, 'x', 'y']]);
     expect(outcome.totals).toMatchObject({ disputed: 1, unresolved: 0 });
     expect(outcome.breaks).toMatchObject([
@@ -250,7 +250,7 @@ describe('a disputed key', () => {
       rowsWith(2),
       rowsWith(2),
     ];
-    const outcome = reconcileOutcome(requestOf(VOTE, 1, tables, { opened: () => true }));
+    const outcome = reconcileByRules(requestOf(VOTE, 1, tables, { opened: () => true }));
     expect(outcome.breaks.map(({ field }) => field)).toContain('owner');
     expect(outcome.breaks.find(({ field }) => field === 'owner')!.reason).toMatch(/of 3 votes/);
   });
@@ -262,7 +262,7 @@ describe('a closed key', () => {
   const closed = () => true;
 
   it('is undecided even when it is settled and its winner is at hand', () => {
-    const outcome = reconcileOutcome(requestOf(VOTE, 1, settled, { closed }));
+    const outcome = reconcileByRules(requestOf(VOTE, 1, settled, { closed }));
     expect(rowFor(outcome, 2)).toBeUndefined();
     expect(outcome.totals).toEqual({ unanimous: 4, settled: 0, disputed: 1, unvouched: 0, unresolved: 1 });
     expect(outcome.explanations).toEqual([]);
@@ -282,11 +282,11 @@ describe('a closed key', () => {
 
   it('is undecided even when it is disputed and its versions are open', () => {
     const opened = () => true;
-    const outcome = reconcileOutcome(requestOf(VOTE, 1, split, { opened, closed }));
+    const outcome = reconcileByRules(requestOf(VOTE, 1, split, { opened, closed }));
     expect(rowFor(outcome, 2)).toBeUndefined();
     expect(outcome.totals).toMatchObject({ disputed: 1, unresolved: 1 });
     expect(outcome.breaks[0]!.reason).toMatch(/^best version has 1 of 4 votes; it stays closed/);
-    expect(root(outcome)).toBe(root(reconcileOutcome(requestOf(VOTE, 1, split))));
+    expect(root(outcome)).toBe(root(reconcileByRules(requestOf(VOTE, 1, split))));
   });
 
   it('leaves the others as they are', () => {
@@ -296,10 +296,10 @@ describe('a closed key', () => {
     const one = requestOf(VOTE, 1, both);
     const [first, second] = one.table.rows;
     for (const row of [first!, second!]) {
-      const outcome = reconcileOutcome({ ...one, closed: new Map([[row, 'rate-limit']]) });
+      const outcome = reconcileByRules({ ...one, closed: new Map([[row, 'rate-limit']]) });
       expect(outcome.totals).toEqual({ unanimous: 3, settled: 1, disputed: 1, unvouched: 0, unresolved: 1 });
       expect(sortedRows(outcome)).toHaveLength(4);
-      expect(root(outcome)).not.toBe(root(reconcileOutcome(one)));
+      expect(root(outcome)).not.toBe(root(reconcileByRules(one)));
     }
   });
 });
@@ -309,11 +309,11 @@ describe('opened statistics', () => {
   const banks = ['bank-0', 'bank-2'];
   const totals = [10n, -30n, 900n];
   const withStatistics = (statistics: OpenedStatistics) =>
-    reconcileOutcome(requestOf(VOTE, 1, tables, { statistics }));
+    reconcileByRules(requestOf(VOTE, 1, tables, { statistics }));
 
   it('are in the result as they were given, or null', () => {
     expect(withStatistics({ banks, totals }).statistics).toEqual({ banks, totals });
-    expect(reconcileOutcome(requestOf(VOTE, 1, tables)).statistics).toBeNull();
+    expect(reconcileByRules(requestOf(VOTE, 1, tables)).statistics).toBeNull();
   });
 
   it('are under the root: banks, and totals with their signs', () => {
@@ -328,7 +328,7 @@ describe('opened statistics', () => {
       { banks: [], totals: [] },
     ];
     const roots = variants.map((statistics) => root(withStatistics(statistics)));
-    roots.push(root(reconcileOutcome(requestOf(VOTE, 1, tables))));
+    roots.push(root(reconcileByRules(requestOf(VOTE, 1, tables))));
     expect(new Set(roots).size).toBe(variants.length + 1);
   });
 

@@ -4,7 +4,7 @@ import { toHex } from '../../../../../src/crypto/encoding/bytes.js';
 import { refusalOf } from '../../../../../src/crypto/encoding/error.js';
 import { MerkleTree } from '../../../../../src/crypto/merkle/merkle.js';
 import { AT, digestAt, entryOfLeaf } from '../../../../../src/data/base/leaf.js';
-import { type Outcome, reconcileOutcome } from '../../../../../src/protocol/model/outcome/outcome.js';
+import { type Outcome, reconcileByRules } from '../../../../../src/protocol/model/outcome/outcome.js';
 import { findRow } from '../../../../../src/protocol/model/outcome/result.js';
 import { ResultTree } from '../../../../../src/protocol/model/outcome/result-tree.js';
 import { checkReceipt } from '../../../../../src/protocol/model/seal/receipts/check-receipt.js';
@@ -65,7 +65,7 @@ describe('receipts of a result on a base', () => {
     for (const history of fc.sample(anyHistory, { numRuns: 15, seed: 2 })) {
       const outcome = outcomesOf(history).at(-1)!;
       const incremental = sealed(outcome);
-      const full = sealed(reconcileOutcome(requestFor(history.at(-1)!)));
+      const full = sealed(reconcileByRules(requestFor(history.at(-1)!)));
       for (const key of KEYS) {
         const { claim } = checkReceipt(manifest, incremental.receiptOf(key), suite);
         expect(claim).toEqual(checkReceipt(manifest, full.receiptOf(key), suite).claim);
@@ -97,7 +97,7 @@ describe('receipts of a result on a base', () => {
     const honest = requestFor([agreed, closed], first!.base);
     const planted = requestFor([closed, lacking]);
     const madeUp = planted.table.rows;
-    const outcome = reconcileOutcome({
+    const outcome = reconcileByRules({
       ...honest,
       closed: new Map([...honest.closed, ...planted.closed]),
       table: { ...honest.table, rows: [...honest.table.rows, ...madeUp] },

@@ -4,7 +4,7 @@ import { fromHex, toHex } from '../../../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../../../src/crypto/encoding/error.js';
 import { defineSchema } from '../../../../../src/data/definition/schema-json.js';
-import { reconcileOutcome } from '../../../../../src/protocol/model/outcome/outcome.js';
+import { reconcileByRules } from '../../../../../src/protocol/model/outcome/outcome.js';
 import { checkReceipt } from '../../../../../src/protocol/model/seal/receipts/check-receipt.js';
 import { ReceiptIssuer } from '../../../../../src/protocol/model/seal/receipts/issuer.js';
 import {
@@ -35,7 +35,7 @@ function resultOf(present: number, undecided: number) {
       BigInt(7 * id),
     ]),
   );
-  const { base, list } = reconcileOutcome(requestOf(schema, 1, datasets));
+  const { base, list } = reconcileByRules(requestOf(schema, 1, datasets));
   const seal = sealFor(fixture, { base, list });
   const result = { manifest, seal, base, list };
   const issuer = new ReceiptIssuer(result);

@@ -1,4 +1,4 @@
-/** Attacks on the resolution. `resolver.test.ts` runs them on the sources, and the mutation tests on mutated ones. */
+/** Attacks on the resolution. `function-certifier.test.ts` runs them on the sources, and the mutation tests on mutated ones. */
 
 import { refusalOf, unlessRefused } from '../../../../src/crypto/encoding/error.js';
 import { checkReceipt } from '../../../../src/protocol/model/seal/receipts/check-receipt.js';
@@ -16,7 +16,7 @@ import { type Attacks, once } from '../../../mutation/attacks/attack.js';
 const DELTA = 41;
 
 /** Returns the attacks by title. The search runs once, although several mutations use it. */
-export const resolverAttacks = once(async (): Promise<Attacks> => {
+export const certifierAttacks = once(async (): Promise<Attacks> => {
   const four = await sealEpoch();
   const six = await sealEpoch(6);
   const campaign = await resolutionCampaign();
@@ -38,12 +38,12 @@ export const resolverAttacks = once(async (): Promise<Attacks> => {
 
   /** Checks that a bank with q − 1 correct votes does not count this one as the last, although it counts a correct one. */
   function voteLast(from: number, vote: ReturnType<typeof six.voteOf>): string[] {
-    const { resolver } = new Executor(six, first);
-    for (const bank of tooFew) resolver.onVote(bank, six.voteOf(bank, claim));
-    resolver.onVote(from, vote);
-    if (resolver.certificate) return ['agreement: the vote completes a certificate'];
-    resolver.onVote(spare, six.voteOf(spare, claim));
-    return resolver.certificate ? [] : ['a correct vote is refused'];
+    const { certifier } = new Executor(six, first);
+    for (const bank of tooFew) certifier.onVote(bank, six.voteOf(bank, claim));
+    certifier.onVote(from, vote);
+    if (certifier.certificate) return ['agreement: the vote completes a certificate'];
+    certifier.onVote(spare, six.voteOf(spare, claim));
+    return certifier.certificate ? [] : ['a correct vote is refused'];
   }
 
   /** Runs two epochs with one Byzantine bank, after which all honest banks must hold the output. */
@@ -91,12 +91,12 @@ export const resolverAttacks = once(async (): Promise<Attacks> => {
     },
     'f + 1 of six banks offer their output to an executor whose function has failed'() {
       const executor = new Executor(six, spare);
-      const { resolver } = executor;
+      const { certifier } = executor;
       const output = { type: 'resolution-output', epoch: 0, output: six.outputs[0]!.output } as const;
-      executor.step(() => resolver.fail('error'));
+      executor.step(() => certifier.fail('error'));
       const isAdoptedAfter = tooFew.map((bank) => {
-        resolver.onVote(bank, six.voteOf(bank, claim));
-        return executor.step(() => resolver.onOutput(output)).logged.length > 0;
+        certifier.onVote(bank, six.voteOf(bank, claim));
+        return executor.step(() => certifier.onOutput(output)).logged.length > 0;
       });
       const votes = isAdoptedAfter.indexOf(true) + 1;
       return votes === 3 ? [] : [`validity: the output is signed after ${votes} votes instead of q − f`];

@@ -37,7 +37,7 @@ const LIMIT_TIMER = 'function-limit';
 const DEADLINE_TIMER = 'resolution-deadline';
 /** The timer that repeats the bank's requests. A request also makes an executor that lacks the seal fetch it. */
 const POLL_TIMER = 'resolution-poll';
-export const RESOLVER_TIMERS = [LIMIT_TIMER, DEADLINE_TIMER, POLL_TIMER];
+export const CERTIFIER_TIMERS = [LIMIT_TIMER, DEADLINE_TIMER, POLL_TIMER];
 
 const POLL_DELTAS = 6;
 /**
@@ -49,7 +49,7 @@ const GRACE_DELTAS = 24;
 const digestOf = (output: Uint8Array): Uint8Array => hash('resolution', output);
 
 /** Takes one bank from a seal that leaves keys to the reconcile function to the end of its epoch. */
-export class Resolver {
+export class FunctionCertifier {
   readonly #executors: readonly number[];
   /** The latest message of each executor. A vote is final. */
   readonly #reports = new Map<number, MessageOf<'resolution-vote'>>();
@@ -156,7 +156,7 @@ export class Resolver {
     sender.broadcast({ type: 'resolution-vote', epoch: chain.epoch, vote: null, failure });
   }
 
-  /** Handles one of the {@link RESOLVER_TIMERS}. */
+  /** Handles one of the {@link CERTIFIER_TIMERS}. */
   onTimer(id: string): void {
     if (id === LIMIT_TIMER) this.fail(this.#call === 'running' ? 'time-limit' : 'no-data');
     else if (id === DEADLINE_TIMER) this.#isExpired = true;
