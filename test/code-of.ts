@@ -1,4 +1,4 @@
-import { isConcordatError } from '../src/crypto/encoding/error.js';
+import { isConcordatError } from '../src/errors/error.js';
 
 /**
  * Returns the code of the `ConcordatError` that an action throws, or `none` if it does not throw. Other

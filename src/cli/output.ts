@@ -1,7 +1,7 @@
 // Printing for all commands. With `--json`, standard output carries exactly one JSON document and nothing else.
 
-import { isConcordatError } from '../crypto/encoding/error.js';
 import type { Schema } from '../data/schema/schema.js';
+import { isConcordatError } from '../errors/error.js';
 import { exitCodeOf } from '../report/terminal/failure.js';
 import { type Fact, labelledLines } from '../report/text/facts.js';
 import { type Paint, paintFor } from '../report/text/paint.js';

@@ -2,7 +2,7 @@ import { Option } from 'commander';
 import { readManifest } from '../consortium/manifest/documents.js';
 import type { Manifest } from '../consortium/manifest/manifest.js';
 import { toHex } from '../crypto/encoding/bytes.js';
-import { ConcordatError } from '../crypto/encoding/error.js';
+import { ConcordatError } from '../errors/error.js';
 import { verifyDecision } from '../replication/decisions/document.js';
 import { throwDecisionError } from '../replication/decisions/terms.js';
 import { auditFacts, auditLines } from '../report/replication/audit-lines.js';

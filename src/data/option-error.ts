@@ -1,5 +1,5 @@
-import { isObject } from '../crypto/encoding/argument.js';
-import { ConcordatError } from '../crypto/encoding/error.js';
+import { isObject } from '../errors/argument.js';
+import { ConcordatError } from '../errors/error.js';
 import type { Schema } from './schema/schema.js';
 import { didYouMean } from './schema/spelling.js';
 

@@ -1,7 +1,7 @@
-import { isConcordatError } from '../crypto/encoding/error.js';
 import { parseSchema } from '../data/definition/schema-json.js';
 import { isPlainObject } from '../data/schema/normalise-json.js';
 import type { Schema, SchemaError } from '../data/schema/schema.js';
+import { isConcordatError } from '../errors/error.js';
 import { rethrowUnsupportedFormat, throwInputError } from '../system/errors.js';
 import { readJsonText } from '../system/input.js';
 import { findMember } from '../system/json-position.js';

@@ -1,4 +1,4 @@
-import { ConcordatError, errorMessage, isConcordatError } from '../crypto/encoding/error.js';
+import { ConcordatError, errorMessage, isConcordatError } from '../errors/error.js';
 
 /** The details of the error for a source that could not be opened, or read to its end. */
 export type SourceError = {

@@ -2,7 +2,7 @@
 // used only to find positions.
 import { createRequire } from 'node:module';
 import type { JSONPath, JSONVisitor } from 'jsonc-parser';
-import { formatJsonPath } from '../crypto/encoding/error.js';
+import { formatJsonPath } from '../errors/error.js';
 
 /** A position in a text as editors count it: from 1, with the column in UTF-16 code units. */
 export interface TextPosition {

@@ -6,7 +6,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { errorMessage } from '../crypto/encoding/error.js';
+import { errorMessage } from '../errors/error.js';
 
 /** The tested version of each optional package. A caret also accepts later releases of that major version. */
 export const SUPPORTED_VERSIONS = {

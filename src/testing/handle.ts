@@ -1,7 +1,7 @@
 /** Carries the calls of a test into a simulated process, and lets time move while the test waits for their answers. */
 
-import { isObject } from '../crypto/encoding/argument.js';
-import { typeName } from '../crypto/encoding/error.js';
+import { isObject } from '../errors/argument.js';
+import { typeName } from '../errors/error.js';
 import type { BankHandle } from '../node/bank/types.js';
 import { bankError } from '../node/service/bank-error.js';
 import type { SimulatedProcess } from './computer.js';

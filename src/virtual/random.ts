@@ -1,6 +1,6 @@
 import { isBytes, utf8 } from '../crypto/encoding/bytes.js';
-import { ConcordatError } from '../crypto/encoding/error.js';
 import { hash } from '../crypto/hashes/hash.js';
+import { ConcordatError } from '../errors/error.js';
 
 /** The errors of {@link Random}. */
 export type RandomError =

@@ -1,8 +1,8 @@
 /** Calls the reconcile function for all banks of a dry run or a simulation. */
 
 import { termsOfFunction } from '../consortium/manifest/find-function.js';
-import type { ConcordatError } from '../crypto/encoding/error.js';
 import type { ReconcileFunction } from '../data/resolve/reconcile-function.js';
+import type { ConcordatError } from '../errors/error.js';
 import type { CallRequest } from '../protocol/effects/effects.js';
 import {
   type CallResult,

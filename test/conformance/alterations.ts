@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import { fromHex, isBytes, toHex } from '../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../src/crypto/encoding/encoding.js';
-import { unlessRefused } from '../../src/crypto/encoding/error.js';
 import { leafHash, nodeHash } from '../../src/crypto/merkle/layers.js';
+import { unlessRefused } from '../../src/errors/error.js';
 import {
   type ManifestDocument,
   manifestDocument,

@@ -6,7 +6,7 @@ import { assembleReconfiguration } from '../../src/consortium/reconfiguration/re
 import { REPEATABLE } from '../../src/consortium/signing/statement.js';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { decode } from '../../src/crypto/encoding/encoding.js';
-import { isConcordatError } from '../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../src/errors/error.js';
 import { BankStore } from '../../src/node/storage/store.js';
 import type { SealedOutput } from '../../src/protocol/effects/effects.js';
 import { type LogEntry, logEntryCodec } from '../../src/protocol/effects/write-ahead-log.js';

@@ -3,9 +3,9 @@
 import { ok, deepStrictEqual as same } from 'node:assert';
 import { genesisChain } from '../../src/consortium/manifest/chain.js';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
-import { DeviceError } from '../../src/crypto/encoding/error.js';
 import { BankSecrets } from '../../src/crypto/keys/keys.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
+import { DeviceError } from '../../src/errors/error.js';
 import type { Message } from '../../src/protocol/wire/messages.js';
 import { signaturesIn } from '../../src/sim/invariants/equivocation.js';
 import { Disk } from '../host/storage/disk.js';

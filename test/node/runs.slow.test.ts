@@ -1,8 +1,8 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { isConcordatError } from '../../src/crypto/encoding/error.js';
 import { memoryBases } from '../../src/data/base/base-store.js';
 import { type Claims, changesAgainstBase } from '../../src/data/base/claims.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
+import { isConcordatError } from '../../src/errors/error.js';
 import { StateFile } from '../../src/host/storage/state-file.js';
 import { RunStore } from '../../src/node/storage/run-store.js';
 import type { EpochRun } from '../../src/protocol/bank/machine/effects.js';

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Manifest } from '../../src/consortium/manifest/manifest.js';
-import { isConcordatError } from '../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../src/errors/error.js';
 import { lingerMs } from '../../src/protocol/bank/sync/epoch-sync.js';
 import { Disk } from '../host/storage/disk.js';
 import { consortium, type Fixture, sampleDataset } from '../protocol/fixtures/network.js';

@@ -1,10 +1,10 @@
 import { bn254 } from '@noble/curves/bn254.js';
 import { expect, it } from 'vitest';
-import { unlessRefused } from '../../src/crypto/encoding/error.js';
 import { decodeG1, decodeG2, type G1, type G2 } from '../../src/crypto/proofs/bn254-points.js';
 import { publicSignals } from '../../src/crypto/proofs/chunk.js';
 import { developmentKey, trapdoorProof } from '../../src/crypto/proofs/development-key.js';
 import { FIELD } from '../../src/crypto/proofs/poseidon.js';
+import { unlessRefused } from '../../src/errors/error.js';
 import { developmentZkey } from '../../src/zk/prover/development-zkey.js';
 import { openProver } from '../../src/zk/prover/prover.js';
 import { proofOf, type SnarkjsProof } from '../../src/zk/tools/formats.js';

@@ -55,7 +55,7 @@ export function findCodes(sources: ReadonlyMap<string, string>): FoundCodes {
 }
 
 /** The generated declaration of the type `ErrorCode`. */
-export const CODES_FILE = 'src/error-codes.ts';
+export const CODES_FILE = 'src/errors/error-codes.ts';
 
 /** Returns the text of {@link CODES_FILE}. */
 export const codesDeclaration = (found = findCodes(readSources())): string =>

@@ -1,4 +1,4 @@
-import { ConcordatError } from '../../src/crypto/encoding/error.js';
+import { ConcordatError } from '../../src/errors/error.js';
 import { exitCodeOf } from '../../src/report/terminal/failure.js';
 import { AREAS, type Area } from './error-catalogue.js';
 import { type FoundCodes, findCodes, readSources } from './error-codes.js';

@@ -12,12 +12,12 @@
 
 import { equalBytes, joinBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { lagrange, publicShare } from '../../crypto/oprf/interpolation.js';
 import type { Ristretto } from '../../crypto/oprf/ristretto.js';
 import { decodeScalar, encodeScalar, Scalars } from '../../crypto/oprf/ristretto.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
+import { unlessRefused } from '../../errors/error.js';
 import { type OprfTerms, oprfTermsFault, oprfThreshold } from '../manifest/oprf-terms.js';
 import type { IdentityScheme } from '../signing/suite.js';
 import { deriveScalar, dkgHash, proveDleq, scalarOrNull, verifyDleq } from './dleq.js';

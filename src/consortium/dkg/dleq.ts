@@ -6,7 +6,6 @@
  */
 
 import { joinBytes, utf8 } from '../../crypto/encoding/bytes.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash, keyedHash } from '../../crypto/hashes/hash.js';
 import {
   decodeScalar,
@@ -16,6 +15,7 @@ import {
   Scalars,
   scalarFromUniform,
 } from '../../crypto/oprf/ristretto.js';
+import { unlessRefused } from '../../errors/error.js';
 
 /** Hashes `parts` in the DKG's domain. The label separates the purposes. */
 export const dkgHash = (label: string, ...parts: Uint8Array[]): Uint8Array =>

@@ -8,7 +8,7 @@ import {
   u16,
   u32,
 } from '../../crypto/encoding/encoding.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError } from '../../errors/error.js';
 import { commitmentsCodec } from '../manifest/oprf-terms.js';
 import { type DkgPredecessor, OFFER_LENGTH, predecessorCodec, shareholdersCodec } from './offer.js';
 import type { Shareholders } from './resharing-rules.js';

@@ -16,9 +16,9 @@ import {
   text,
   u16,
 } from '../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
+import { unlessRefused } from '../../errors/error.js';
 import { type OprfTerms, oprfTermsCodec } from '../manifest/oprf-terms.js';
 import type { IdentityScheme } from '../signing/suite.js';
 import { deriveScalar, dkgHash } from './dleq.js';

@@ -1,6 +1,5 @@
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { bytes, fixed, list, nullable, struct, u32 } from '../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { ColumnRules } from '../../crypto/proofs/chunk.js';
 import { CIRCUIT_DIGEST } from '../../crypto/proofs/circuit-constants.js';
 import { developmentKey, isDevelopmentKey } from '../../crypto/proofs/development-key.js';
@@ -15,6 +14,7 @@ import {
 } from '../../crypto/proofs/limits.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import type { Schema } from '../../data/schema/schema.js';
+import { unlessRefused } from '../../errors/error.js';
 import type { ProtocolParameters } from './parameters.js';
 import { ascending, labelCodec } from './roles.js';
 

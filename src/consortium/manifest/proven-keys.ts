@@ -5,8 +5,8 @@
 
 import type { Bls, ProvenKey } from '../../crypto/bls/bls.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BankPublicKeys } from '../../crypto/keys/keys.js';
+import { ConcordatError } from '../../errors/error.js';
 
 /** The most keys that are remembered: those of four consortia of the largest size. */
 export const MAX_REMEMBERED_KEYS = 1024;

@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 import { utf8 } from '../../crypto/encoding/bytes.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError } from '../../errors/error.js';
 import { CLASSIFICATIONS, MAX_LABEL, type Role } from '../manifest/roles.js';
 
 /** The error for malformed roles. */

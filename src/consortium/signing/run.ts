@@ -5,8 +5,8 @@
 
 import { uint64 } from '../../crypto/encoding/bytes.js';
 import { type Codec, restricted, varint, withOptionalMember } from '../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import { Reader } from '../../crypto/encoding/io.js';
+import { unlessRefused } from '../../errors/error.js';
 
 /** An object that belongs to a run. */
 interface InRun {

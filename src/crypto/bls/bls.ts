@@ -1,5 +1,5 @@
-import { expectList, expectObject, isObject } from '../encoding/argument.js';
-import { ConcordatError, isConcordatError } from '../encoding/error.js';
+import { expectList, expectObject, isObject } from '../../errors/argument.js';
+import { ConcordatError, isConcordatError } from '../../errors/error.js';
 import { type BlsError, coreVerify, decodePublicKey, POSSESSION_DST, publicKeyOf } from './core.js';
 import { type KeyWithProof, provenInBatch, type WeightedSum } from './possession.js';
 

@@ -1,9 +1,9 @@
 // Quorum certificates: an aggregate BLS signature on one message, with the set of its signers.
-import { expectObject } from '../encoding/argument.js';
+import { expectObject } from '../../errors/argument.js';
+import { ConcordatError } from '../../errors/error.js';
 import { areAscending, bitmapCodec } from '../encoding/bitmap.js';
 import { toHex } from '../encoding/bytes.js';
 import { type Codec, fixed, throwEncodingError, u16 } from '../encoding/encoding.js';
-import { ConcordatError } from '../encoding/error.js';
 
 import { type Bls, type BlsError, ProvenKey } from './bls.js';
 

@@ -3,8 +3,8 @@
 import type { WeierstrassPoint } from '@noble/curves/abstract/weierstrass.js';
 import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
+import { ConcordatError } from '../../errors/error.js';
 import { expectAnyBytes, isBytes, uint64 } from '../encoding/bytes.js';
-import { ConcordatError } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
 
 /**

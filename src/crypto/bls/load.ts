@@ -1,4 +1,4 @@
-import { errorMessage } from '../encoding/error.js';
+import { errorMessage } from '../../errors/error.js';
 import type { Bls } from './bls.js';
 import { type BlstModule, blstBls } from './blst.js';
 import { nobleBls } from './noble.js';

@@ -1,8 +1,8 @@
 // Batch verification of proofs of possession, with the small-exponents test of Bellare, Garay and Rabin ("Fast batch verification
 // for modular exponentiation and digital signatures", 1998). The weights come from a hash of the batch (Fiat-Shamir).
 import { bls12_381 } from '@noble/curves/bls12-381.js';
+import { unlessRefused } from '../../errors/error.js';
 import { isBytes } from '../encoding/bytes.js';
-import { unlessRefused } from '../encoding/error.js';
 import {
   batchWeights,
   decodePublicKey,

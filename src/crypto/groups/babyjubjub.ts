@@ -4,9 +4,9 @@
 import type { EdwardsPoint } from '@noble/curves/abstract/edwards.js';
 import { babyjubjub } from '@noble/curves/misc.js';
 import { bytesToNumberBE } from '@noble/curves/utils.js';
-import { throwWrongType } from '../encoding/argument.js';
+import { throwWrongType } from '../../errors/argument.js';
+import { ConcordatError } from '../../errors/error.js';
 import { concatBytes, isBytes, uint64, utf8 } from '../encoding/bytes.js';
-import { ConcordatError } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
 import { isInPrimeSubgroup } from './prime-subgroup.js';
 

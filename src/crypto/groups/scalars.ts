@@ -2,8 +2,8 @@
 // that secret sharing bundles without it.
 import { Field } from '@noble/curves/abstract/modular.js';
 import { bytesToNumberBE } from '@noble/curves/utils.js';
+import { ConcordatError } from '../../errors/error.js';
 import { expectAnyBytes } from '../encoding/bytes.js';
-import { ConcordatError } from '../encoding/error.js';
 import { ORDER } from './scalar-codec.js';
 
 export { isScalar, ORDER, SCALAR_LENGTH, scalar } from './scalar-codec.js';

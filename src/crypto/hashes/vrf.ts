@@ -3,6 +3,7 @@ import type { EdwardsPoint } from '@noble/curves/abstract/edwards.js';
 import { ed25519, ed25519_hasher } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
 import { sha512 } from '@noble/hashes/sha2.js';
+import { ConcordatError } from '../../errors/error.js';
 import {
   concatBytes,
   equalBytes,
@@ -12,7 +13,6 @@ import {
   isBytes,
   utf8,
 } from '../encoding/bytes.js';
-import { ConcordatError } from '../encoding/error.js';
 
 /** The length of a proof `pi` in bytes: Gamma (32), c (16) and s (32). RFC 9381 §5.5, ptLen + cLen + qLen. */
 export const PROOF_LENGTH = 80;

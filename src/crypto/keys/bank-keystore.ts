@@ -1,8 +1,8 @@
 import { mnemonicToEntropy } from '@scure/bip39';
 import { wordlist } from '@scure/bip39/wordlists/english.js';
+import { ConcordatError } from '../../errors/error.js';
 import type { Bls } from '../bls/bls.js';
 import { equalBytes, eraseBytes } from '../encoding/bytes.js';
-import { ConcordatError } from '../encoding/error.js';
 import { type BankSecrets, deriveSecrets, generateMnemonic } from './keys.js';
 import type { KeyDerivation } from './keystore.js';
 import {

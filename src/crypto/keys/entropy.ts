@@ -1,5 +1,5 @@
+import { ConcordatError } from '../../errors/error.js';
 import { expectAnyBytes } from '../encoding/bytes.js';
-import { ConcordatError } from '../encoding/error.js';
 
 /** The minimum length of a seed or key, in bytes. */
 const MIN_LENGTH = 32;

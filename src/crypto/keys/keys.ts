@@ -3,8 +3,9 @@ import { entropyToMnemonic, mnemonicToEntropy, mnemonicToSeedSync, validateMnemo
 import { wordlist } from '@scure/bip39/wordlists/english.js';
 import { deriveSeedTree } from 'micro-key-producer/bls.js';
 import { HDKey } from 'micro-key-producer/slip10.js';
+import { expectFunction, expectObject } from '../../errors/argument.js';
+import { ConcordatError } from '../../errors/error.js';
 import type { Bls } from '../bls/bls.js';
-import { expectFunction, expectObject } from '../encoding/argument.js';
 import {
   copyBytes,
   type Erasable,
@@ -13,7 +14,6 @@ import {
   expectBytes,
   isBytes,
 } from '../encoding/bytes.js';
-import { ConcordatError } from '../encoding/error.js';
 import { expectRandom } from './entropy.js';
 import { identity } from './identity.js';
 

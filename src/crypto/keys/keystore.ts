@@ -7,7 +7,8 @@ import { pbkdf2 } from '@noble/hashes/pbkdf2.js';
 import { scrypt } from '@noble/hashes/scrypt.js';
 import { sha256 } from '@noble/hashes/sha2.js';
 import * as v from 'valibot';
-import { expectFunction, expectObject } from '../encoding/argument.js';
+import { expectFunction, expectObject } from '../../errors/argument.js';
+import { ConcordatError } from '../../errors/error.js';
 import {
   copyBytes,
   equalSecrets,
@@ -18,7 +19,6 @@ import {
   toHex,
   utf8,
 } from '../encoding/bytes.js';
-import { ConcordatError } from '../encoding/error.js';
 import { expectVersion } from '../encoding/versions.js';
 
 /**

@@ -1,8 +1,8 @@
 // Blind evaluation with the batched DLEQ (discrete logarithm equality) proof of RFC 9497 §2.2.
 
-import { expectObject } from '../encoding/argument.js';
+import { expectObject } from '../../errors/argument.js';
+import { unlessRefused } from '../../errors/error.js';
 import { eraseBytes, expectBytes, joinBytes, utf8 } from '../encoding/bytes.js';
-import { unlessRefused } from '../encoding/error.js';
 import { sha512 } from '../hashes/sha512.js';
 import {
   decodeScalar,

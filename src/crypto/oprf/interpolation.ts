@@ -1,4 +1,4 @@
-import { expectList } from '../encoding/argument.js';
+import { expectList } from '../../errors/argument.js';
 import { type Ristretto, refuse, Scalars, SMALL_SCALAR } from './ristretto.js';
 
 /** The maximum number of shareholders. */

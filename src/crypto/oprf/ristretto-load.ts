@@ -1,5 +1,5 @@
+import { errorMessage } from '../../errors/error.js';
 import { equalBytes } from '../encoding/bytes.js';
-import { errorMessage } from '../encoding/error.js';
 import { GENERATOR, ORDER, type Ristretto } from './ristretto.js';
 import { nobleRistretto } from './ristretto-noble.js';
 import { type SodiumModule, sodiumRistretto } from './ristretto-sodium.js';

@@ -1,8 +1,8 @@
 import { mulAddUnsafe, pippenger } from '@noble/curves/abstract/curve.js';
 import { ristretto255, ristretto255_hasher } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE } from '@noble/curves/utils.js';
+import { unlessRefused } from '../../errors/error.js';
 import { expectBytes } from '../encoding/bytes.js';
-import { unlessRefused } from '../encoding/error.js';
 import { expectScalar, expectTerms, expectWeights, ORDER, type Ristretto, refuse } from './ristretto.js';
 
 const { Point } = ristretto255;

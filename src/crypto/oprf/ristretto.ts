@@ -1,8 +1,8 @@
 import { ristretto255 } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE } from '@noble/curves/utils.js';
-import { expectList } from '../encoding/argument.js';
+import { expectList } from '../../errors/argument.js';
+import { ConcordatError, messageOf } from '../../errors/error.js';
 import { expectAnyBytes, expectBytes, fromHex } from '../encoding/bytes.js';
-import { ConcordatError, messageOf } from '../encoding/error.js';
 
 /** The errors of the OPRF and its group. */
 export type OprfError =

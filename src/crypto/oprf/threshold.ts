@@ -1,9 +1,9 @@
 // The client of the threshold OPRF: it blinds a batch, and combines the shareholders' evaluations by Lagrange
 // interpolation.
 
-import { expectList, expectObject } from '../encoding/argument.js';
+import { expectList, expectObject } from '../../errors/argument.js';
+import { unlessRefused } from '../../errors/error.js';
 import { equalBytes, eraseBytes, expectAnyBytes, expectBytes, joinBytes } from '../encoding/bytes.js';
-import { unlessRefused } from '../encoding/error.js';
 import { keyedHash } from '../hashes/hash.js';
 import { fillKeyStream } from '../hashes/key-stream.js';
 import { type Evaluation, verifyEvaluation } from './dleq.js';

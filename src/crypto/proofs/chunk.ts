@@ -1,6 +1,6 @@
 // The relation that `circuits/main.circom` proves for one chunk of 32 rows and two columns, in TypeScript.
 
-import { expectList, expectObject } from '../encoding/argument.js';
+import { expectList, expectObject } from '../../errors/argument.js';
 import { equalBytes, isBytes } from '../encoding/bytes.js';
 import { decodePoint, encodePoint, type GroupPoint, linearCombination, ORDER } from '../groups/babyjubjub.js';
 import { pedersen } from '../sharing/basis.js';

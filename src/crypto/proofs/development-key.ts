@@ -1,6 +1,6 @@
 import { bn254 } from '@noble/curves/bn254.js';
 import { bytesToNumberBE } from '@noble/curves/utils.js';
-import { throwWrongType } from '../encoding/argument.js';
+import { throwWrongType } from '../../errors/argument.js';
 import { equalBytes, expectAnyBytes, joinBytes, utf8 } from '../encoding/bytes.js';
 import { hash } from '../hashes/hash.js';
 import { encodeG1, encodeG2 } from './bn254-points.js';

@@ -1,4 +1,4 @@
-import { ConcordatError, messageOf } from '../encoding/error.js';
+import { ConcordatError, messageOf } from '../../errors/error.js';
 
 /** The errors of preparing a proof or decoding a key. They never contain a row's values, which are secret. */
 export type ProofError =

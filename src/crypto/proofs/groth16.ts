@@ -1,9 +1,9 @@
 import { pippenger } from '@noble/curves/abstract/curve.js';
 import { bn254 } from '@noble/curves/bn254.js';
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
-import { expectList } from '../encoding/argument.js';
+import { expectList } from '../../errors/argument.js';
+import { unlessRefused } from '../../errors/error.js';
 import { copyBytes, expectAnyBytes, expectBytes, isBytes, joinBytes, uint64 } from '../encoding/bytes.js';
-import { unlessRefused } from '../encoding/error.js';
 import { hash, keyedHash } from '../hashes/hash.js';
 import { decodeG1, decodeG2, type G1, type G2 } from './bn254-points.js';
 import { throwProofError } from './error.js';

@@ -1,6 +1,6 @@
 // The sizes and ranges of the statistics circuit. Checking a manifest needs them, and none of the circuit's arithmetic.
 
-import { throwWrongType } from '../encoding/argument.js';
+import { throwWrongType } from '../../errors/argument.js';
 
 /** The maximum number of rows in one Groth16 proof. */
 export const CHUNK_ROWS = 32;

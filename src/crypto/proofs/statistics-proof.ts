@@ -3,10 +3,10 @@
 // (chunk.ts, groth16.ts), and a Schnorr proof links the chunks' commitments to the bank's
 // (equal-openings.ts). circuits/README.md has the exact relation.
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
-import { expectList, expectObject, throwWrongType } from '../encoding/argument.js';
+import { expectList, expectObject, throwWrongType } from '../../errors/argument.js';
+import { unlessRefused } from '../../errors/error.js';
 import { expectBytes, isBytes, joinBytes, uint64 } from '../encoding/bytes.js';
 import { bytes, type Codec, fixed, list, struct } from '../encoding/encoding.js';
-import { unlessRefused } from '../encoding/error.js';
 import {
   decodePoint,
   encodePoint,

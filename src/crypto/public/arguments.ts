@@ -1,6 +1,6 @@
-import { expectObject, throwWrongType } from '../encoding/argument.js';
+import { expectObject, throwWrongType } from '../../errors/argument.js';
+import { ConcordatError } from '../../errors/error.js';
 import { utf8 } from '../encoding/bytes.js';
-import { ConcordatError } from '../encoding/error.js';
 
 const MAX_DOMAIN_BYTES = 255;
 

@@ -1,7 +1,7 @@
 import { hkdfModR } from 'micro-key-producer/bls.js';
+import { unlessRefused } from '../../errors/error.js';
 import * as core from '../bls/core.js';
 import { eraseBytes, expectAnyBytes } from '../encoding/bytes.js';
-import { unlessRefused } from '../encoding/error.js';
 import { expectRandom } from '../keys/entropy.js';
 import { hash } from './hash.js';
 import { randomBytes } from './random.js';

@@ -1,10 +1,10 @@
+import { expectList, expectObject } from '../../errors/argument.js';
+import { ConcordatError, isConcordatError, unlessRefused } from '../../errors/error.js';
 import type { Bls, ProvenKey } from '../bls/bls.js';
 import { certificateCodec, verifyCertificate } from '../bls/certificate.js';
 import { loadBls } from '../bls/load.js';
-import { expectList, expectObject } from '../encoding/argument.js';
 import { expectAnyBytes, joinBytes, toHex, uint64 } from '../encoding/bytes.js';
 import { decode, encode, fixed, struct, u16 } from '../encoding/encoding.js';
-import { ConcordatError, isConcordatError, unlessRefused } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
 import { expectRandom } from '../keys/entropy.js';
 import { domainBytes, expectInteger, expectOptions, findRepeat } from './arguments.js';

@@ -1,8 +1,8 @@
 // Leader election for callers' protocols, on the schedule that Concordat's own epochs follow.
-import { expectList } from '../encoding/argument.js';
+import { expectList } from '../../errors/argument.js';
+import { ConcordatError } from '../../errors/error.js';
 import { copyBytes, equalBytes, toHex, uint64 } from '../encoding/bytes.js';
 import { type Decoded, encode, fixed, list, struct, u16, u53 } from '../encoding/encoding.js';
-import { ConcordatError } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
 import { firstSchedule, nextSchedule } from '../hashes/leader-schedule.js';
 import { ell2 } from '../hashes/vrf.js';

@@ -1,5 +1,5 @@
+import { unlessRefused } from '../../errors/error.js';
 import { equalBytes, expectAnyBytes } from '../encoding/bytes.js';
-import { unlessRefused } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
 import * as code from '../slices/erasure.js';
 import { expectInteger, expectOptions } from './arguments.js';

@@ -1,7 +1,7 @@
+import { throwWrongType } from '../../errors/argument.js';
+import { ConcordatError } from '../../errors/error.js';
 import { nobleBls } from '../bls/noble.js';
-import { throwWrongType } from '../encoding/argument.js';
 import { eraseBytes, expectBytes } from '../encoding/bytes.js';
-import { ConcordatError } from '../encoding/error.js';
 import { createBankKeystore, openBankKeystore } from '../keys/bank-keystore.js';
 import { expectRandom } from '../keys/entropy.js';
 import type { BankSecrets } from '../keys/keys.js';

@@ -1,6 +1,6 @@
-import { expectList, expectObject } from '../encoding/argument.js';
+import { expectList, expectObject } from '../../errors/argument.js';
+import { refusalOf } from '../../errors/error.js';
 import { expectAnyBytes, expectBytes } from '../encoding/bytes.js';
-import { refusalOf } from '../encoding/error.js';
 import * as trees from '../merkle/merkle.js';
 import { expectInteger } from './arguments.js';
 

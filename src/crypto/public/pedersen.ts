@@ -1,7 +1,7 @@
-import { expectObject, throwWrongType } from '../encoding/argument.js';
+import { expectObject, throwWrongType } from '../../errors/argument.js';
+import { ConcordatError, unlessRefused } from '../../errors/error.js';
 import { eraseBytes } from '../encoding/bytes.js';
 import { decode, encode } from '../encoding/encoding.js';
-import { ConcordatError, unlessRefused } from '../encoding/error.js';
 import { ORDER, scalar, WIDE_LENGTH } from '../groups/scalars.js';
 import * as vectors from '../sharing/pedersen.js';
 import { randomBytes } from './random.js';

@@ -1,9 +1,9 @@
 // The self-describing format of Shamir shares and erasure-coded fragments. A piece is a header, a body and a
 // checksum of 4 bytes. The checksum only locates accidental damage: anyone can recompute it.
-import { expectList } from '../encoding/argument.js';
+import { expectList } from '../../errors/argument.js';
+import { ConcordatError, unlessRefused } from '../../errors/error.js';
 import { concatBytes, equalBytes, expectAnyBytes } from '../encoding/bytes.js';
 import { type Decoded, decode, encode, fixed, oneOf, struct, u16, u32 } from '../encoding/encoding.js';
-import { ConcordatError, unlessRefused } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
 import { findRepeat } from './arguments.js';
 

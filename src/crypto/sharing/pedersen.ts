@@ -1,6 +1,6 @@
-import { expectList } from '../encoding/argument.js';
+import { expectList } from '../../errors/argument.js';
+import { ConcordatError } from '../../errors/error.js';
 import { equalBytes, isBytes } from '../encoding/bytes.js';
-import { ConcordatError } from '../encoding/error.js';
 import {
   decodePoint,
   encodePoint,

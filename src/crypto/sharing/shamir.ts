@@ -1,6 +1,6 @@
-import { expectObject } from '../encoding/argument.js';
+import { expectObject } from '../../errors/argument.js';
+import { ConcordatError, messageOf } from '../../errors/error.js';
 import { expectBytes } from '../encoding/bytes.js';
-import { ConcordatError, messageOf } from '../encoding/error.js';
 import { evaluate, Interpolation, isScalar, scalarFromBytes, WIDE_LENGTH } from '../groups/scalars.js';
 
 /** The errors of splitting or combining. They never contain a secret or a share. */

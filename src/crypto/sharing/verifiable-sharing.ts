@@ -1,8 +1,8 @@
 // Verifiable secret sharing (VSS) of vectors on Baby Jubjub, after Pedersen (1991), over a given basis of
 // generators. It builds on shamir.ts and pedersen.ts in this folder.
-import { expectList, expectObject, throwWrongType } from '../encoding/argument.js';
+import { expectList, expectObject, throwWrongType } from '../../errors/argument.js';
+import { ConcordatError, messageOf } from '../../errors/error.js';
 import { expectBytes } from '../encoding/bytes.js';
-import { ConcordatError, messageOf } from '../encoding/error.js';
 import {
   decodePoint,
   encodePoint,

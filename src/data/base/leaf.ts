@@ -7,9 +7,9 @@
  */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hashEach } from '../../crypto/hashes/hash.js';
 import { HASH_LENGTH, leafHashes } from '../../crypto/merkle/layers.js';
+import { unlessRefused } from '../../errors/error.js';
 import { keyDigestOrOprfOutput, OPRF_ELEMENT_LENGTH, type WireRecordFormat } from '../oprf/wire-record.js';
 import { decodeRecord, keyDigest, MAX_RECORD_BYTES } from '../schema/record.js';
 import type { BaseRow } from './base.js';

@@ -3,7 +3,7 @@
  * only once. The datasets share one store, so the roots and statistics of one are updated to those of the next.
  */
 
-import { unlessRefused } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../errors/error.js';
 import { decodeRecord, formatKey, keyDigest, writeRecord } from '../schema/record.js';
 import { redactKey } from '../schema/redaction.js';
 import type { Schema } from '../schema/schema.js';

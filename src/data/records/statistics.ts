@@ -1,6 +1,6 @@
 import { type Codec, encode, list, nullable, struct, text } from '../../crypto/encoding/encoding.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
 import { ORDER } from '../../crypto/groups/scalar-codec.js';
+import { ConcordatError } from '../../errors/error.js';
 import { type Field, MAX_FIELDS, MAX_NAME_BYTES } from '../schema/field.js';
 import { integerCodec } from '../schema/integer.js';
 import type { Schema } from '../schema/schema.js';

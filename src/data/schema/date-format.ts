@@ -1,4 +1,4 @@
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError } from '../../errors/error.js';
 import { daysFromCivil, parseDay } from './date.js';
 
 /** The reason why a date format is invalid. */

@@ -1,5 +1,5 @@
 import { utf8 } from '../../crypto/encoding/bytes.js';
-import { refusalOf } from '../../crypto/encoding/error.js';
+import { refusalOf } from '../../errors/error.js';
 import { compileDateFormat } from './date-format.js';
 import {
   datedBy,

@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import { isObject } from '../../crypto/encoding/argument.js';
+import { isObject } from '../../errors/argument.js';
 import { NAMED_STEPS, type NormaliseStep } from './field.js';
 
 /** Returns whether a value is an object other than null or an array. */

@@ -1,7 +1,7 @@
 /** Checks the JSON of a schema against a valibot shape, and reports the first problem with its path. */
 
 import * as v from 'valibot';
-import { formatJsonPath } from '../../crypto/encoding/error.js';
+import { formatJsonPath } from '../../errors/error.js';
 import { isPlainObject } from './normalise-json.js';
 import { throwSchemaError } from './schema.js';
 

@@ -1,7 +1,7 @@
 /** Implements Standard Schema v1 (https://standardschema.dev), so that other libraries can validate rows. */
 
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { refusalOf, typeName } from '../../crypto/encoding/error.js';
+import { refusalOf, typeName } from '../../errors/error.js';
 import { writeRecord } from './record.js';
 import { isRowObject, type Row, readField, toRow, unknownPropertyReason } from './row.js';
 import type { Schema } from './schema-types.js';

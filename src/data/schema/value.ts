@@ -1,5 +1,5 @@
-import { ConcordatError } from '../../crypto/encoding/error.js';
 import { utf8Length } from '../../crypto/encoding/io.js';
+import { ConcordatError } from '../../errors/error.js';
 import {
   DAY_MS,
   formatDay,

@@ -5,10 +5,10 @@
 
 import { createHash, randomBytes } from 'node:crypto';
 import { eraseBytes, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { DeviceError, errorMessage, isConcordatError } from '../../crypto/encoding/error.js';
 import { identity } from '../../crypto/keys/identity.js';
 import { BankSecrets } from '../../crypto/keys/keys.js';
 import { getOrInsert } from '../../data/maps.js';
+import { DeviceError, errorMessage, isConcordatError } from '../../errors/error.js';
 import { importPackages } from '../../system/optional-packages.js';
 
 /** The errors of a {@link Token}. */

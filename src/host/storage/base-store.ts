@@ -9,11 +9,11 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode, u32 } from '../../crypto/encoding/encoding.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { BaseStore } from '../../data/base/base.js';
 import { PagedBaseStore } from '../../data/base/base-store.js';
 import type { PageStore } from '../../data/base/page-store.js';
 import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
+import { isConcordatError } from '../../errors/error.js';
 import { systemCode } from '../../system/errors.js';
 import { existsSync, renameSync, rmSync, statSync, writeFileSync } from '../../system/files.js';
 import { throwLogError } from './log-error.js';

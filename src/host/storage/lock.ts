@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { isConcordatError } from '../../errors/error.js';
 import { systemCode } from '../../system/errors.js';
 import { randomBytes } from '../../system/random.js';
 import type { FileSystem } from './file-system.js';

@@ -1,4 +1,4 @@
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError } from '../../errors/error.js';
 import { systemCode } from '../../system/errors.js';
 
 /** The errors of a bank's store. */

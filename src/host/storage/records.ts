@@ -1,6 +1,6 @@
 import { chainCodec, checkpointsCodec } from '../../consortium/manifest/chain.js';
 import { bytes, list, struct, u53, union } from '../../crypto/encoding/encoding.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { isConcordatError } from '../../errors/error.js';
 import { throwDamagedLog } from './log-error.js';
 
 const MAX_ENTRY = 1 << 29;

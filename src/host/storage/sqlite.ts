@@ -3,7 +3,7 @@
  */
 
 import { createRequire } from 'node:module';
-import { ConcordatError, isError } from '../../crypto/encoding/error.js';
+import { ConcordatError, isError } from '../../errors/error.js';
 import { loadProblem, type PackageProblem, versionProblem } from '../../system/optional-packages.js';
 import { facility } from '../../system/platform.js';
 

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { type Codec, decode, encode } from '../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../errors/error.js';
 import { throwInputError } from '../../system/errors.js';
 import { existsSync, statSync } from '../../system/files.js';
 import { SECRET_FILE } from '../../system/output.js';

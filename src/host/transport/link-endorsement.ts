@@ -10,9 +10,9 @@ import {
   u16,
   u53,
 } from '../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { identity } from '../../crypto/keys/identity.js';
+import { unlessRefused } from '../../errors/error.js';
 
 /** A bank's signed claim that a link key, the public key of a transport's handshake, belongs to it. */
 export type LinkEndorsement = Decoded<typeof bodyCodec>;

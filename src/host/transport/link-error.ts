@@ -1,4 +1,4 @@
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError } from '../../errors/error.js';
 
 /** The errors from creating or starting a transport. */
 export type LinkError =

@@ -1,5 +1,5 @@
 import { bytes, type Decoded, decode, encode, fixed, struct } from '../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../errors/error.js';
 import type { SecureStream } from './connection-provider.js';
 import { type FrameKind, FrameReader, frameHeader, type LinkFrame } from './frames.js';
 import type { LinkLimits } from './limits.js';

@@ -10,7 +10,7 @@ import { createGunzip, createGzip } from 'node:zlib';
 import { createTarDecoder, createTarPacker } from 'modern-tar';
 import * as v from 'valibot';
 import { integerIn } from '../../consortium/manifest/document-shapes.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { isConcordatError } from '../../errors/error.js';
 import { systemReason, throwInputError, throwOutputError } from '../../system/errors.js';
 import { asyncFiles, createReadStream } from '../../system/files.js';
 import { parseJsonAs } from '../../system/json-file.js';

@@ -1,4 +1,4 @@
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError } from '../../errors/error.js';
 import type { Output } from '../../protocol/effects/effects.js';
 
 /** The errors of a node. Its store throws `LogError` instead. */

@@ -1,8 +1,8 @@
 import { verificationKeyOf } from '../../consortium/manifest/proof-terms.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
 import { publicSignals } from '../../crypto/proofs/chunk.js';
 import type { Claim } from '../../crypto/proofs/groth16.js';
+import { isConcordatError } from '../../errors/error.js';
 import type { Output } from '../../protocol/effects/effects.js';
 import { findFalseClaim } from '../../protocol/steps/shared/column-totals/proof-check.js';
 import type { ProofAnswer, ProofRequest } from '../../protocol/wire/proofs.js';

@@ -2,7 +2,6 @@
 
 import { EventEmitter, once } from 'node:events';
 import { scheduledTimeOf } from '../../consortium/signing/run.js';
-import { errorMessage } from '../../crypto/encoding/error.js';
 import type { Base } from '../../data/base/base.js';
 import {
   type Claims,
@@ -15,6 +14,7 @@ import { getOrInsert } from '../../data/maps.js';
 import { rangeOf } from '../../data/schema/key-range.js';
 import { encodeRecord, keyDigest } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
+import { errorMessage } from '../../errors/error.js';
 import { counted } from '../../report/text/numbers.js';
 import { monotonicTime, sleep, startTimer, wallTime } from '../../system/time.js';
 import { type BankError, bankError } from '../service/bank-error.js';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { manifestDocument } from '../../consortium/manifest/documents.js';
 import { runOf, scheduledTimeOf } from '../../consortium/signing/run.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../errors/error.js';
 import { isCleanResult, type NotCompared } from '../../protocol/model/outcome/not-compared.js';
 import { resultRoot } from '../../protocol/model/outcome/result-tree.js';
 import { readSeal, sealDocument } from '../../protocol/model/seal/documents.js';

@@ -5,8 +5,8 @@
  * deltas has become too expensive to read.
  */
 
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import { countOccurrences, takeOccurrence } from '../../data/maps.js';
+import { unlessRefused } from '../../errors/error.js';
 import { isDamage } from '../../host/storage/sqlite.js';
 import { StateFile } from '../../host/storage/state-file.js';
 import { asOutput, throwInputError, throwOutputError } from '../../system/errors.js';

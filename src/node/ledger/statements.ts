@@ -3,7 +3,7 @@
 import * as v from 'valibot';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { fromHex, toHex, utf8 } from '../../crypto/encoding/bytes.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError } from '../../errors/error.js';
 import type { SignFunction } from './contract.js';
 import { hex32, naturalNumber } from './observations.js';
 

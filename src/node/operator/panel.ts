@@ -2,7 +2,7 @@
 
 import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { isConcordatError } from '../../errors/error.js';
 import type { Html } from '../../report/html/html.js';
 import type { Section } from '../../report/html/page-shell.js';
 import { failureLine } from '../../report/terminal/failure.js';

@@ -1,4 +1,4 @@
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { isConcordatError } from '../../errors/error.js';
 import type { FileSystem } from '../../host/storage/file-system.js';
 import type { LogError } from '../../host/storage/log-error.js';
 import { LogFile, type LogIdentity } from '../../host/storage/log-file.js';

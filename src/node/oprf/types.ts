@@ -1,5 +1,5 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError } from '../../errors/error.js';
 import type { FileSystem } from '../../host/storage/file-system.js';
 import type { OprfEvent } from '../../protocol/bank/oprf/participant.js';
 

@@ -4,8 +4,8 @@
  */
 
 import { Cron } from 'croner';
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import { formatDay, parseDay } from '../../data/schema/date.js';
+import { unlessRefused } from '../../errors/error.js';
 import { parseCondition } from '../../sources/dialects/condition.js';
 import type { DayRange } from '../ledger/missed-days.js';
 import type { NodeConfig } from '../service/config.js';

@@ -5,8 +5,8 @@ import { inspect } from 'node:util';
 import { findFunction } from '../../consortium/manifest/find-function.js';
 import type { FunctionTerms } from '../../consortium/manifest/parameters.js';
 import { decode } from '../../crypto/encoding/encoding.js';
-import { isError } from '../../crypto/encoding/error.js';
 import { schemaCodec } from '../../data/schema/schema.js';
+import { isError } from '../../errors/error.js';
 import { openBaseStore } from '../../host/storage/base-store.js';
 import {
   type CallResult,

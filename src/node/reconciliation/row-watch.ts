@@ -6,7 +6,7 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { bool, struct, u53 } from '../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../errors/error.js';
 import type { StateFile } from '../../host/storage/state-file.js';
 import { counted, grouped } from '../../report/text/numbers.js';
 import { type Notice, noticeText, topicOf, withoutCell } from '../../sources/notice.js';

@@ -25,8 +25,8 @@ import {
   u32,
   union,
 } from '../../crypto/encoding/encoding.js';
-import { ConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
+import { ConcordatError, unlessRefused } from '../../errors/error.js';
 import type { Clock } from '../../host/clock.js';
 import {
   Host,

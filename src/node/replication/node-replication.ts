@@ -8,7 +8,7 @@
 import { basename, dirname, join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { RECONCILING_DELTA_MS } from '../../consortium/manifest/parameters.js';
-import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError, isConcordatError } from '../../errors/error.js';
 import type { LogError } from '../../host/storage/log-error.js';
 import { diskFailureOf } from '../../host/storage/sqlite.js';
 import type { SharedTransport } from '../../host/transport/channels.js';

@@ -8,7 +8,7 @@ import type { IncomingMessage } from 'node:http';
 import * as v from 'valibot';
 import { CLASSIFICATIONS } from '../../consortium/manifest/roles.js';
 import { equalBytes, fromHex, toHex, utf8 } from '../../crypto/encoding/bytes.js';
-import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError, isConcordatError } from '../../errors/error.js';
 import { decisionDocument } from '../../replication/decisions/document.js';
 import { DECISION_CHOICES } from '../../replication/decisions/votes.js';
 import { MAX_BATCH, type OperationInput } from '../../replication/operations/operation.js';

@@ -3,7 +3,7 @@
  * looks them up.
  */
 
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { isConcordatError } from '../../errors/error.js';
 import { throwUsageError } from '../../system/errors.js';
 import { sleep } from '../../system/time.js';
 import { bankError } from '../service/bank-error.js';

@@ -1,4 +1,4 @@
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { isConcordatError } from '../../errors/error.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { monotonicTime } from '../../system/time.js';
 

@@ -1,6 +1,6 @@
 /** The errors with which a change of manifest is refused or ends, for commands and programs alike. */
 
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError } from '../../errors/error.js';
 import type { Wording } from './wording.js';
 
 /** The reasons why a change does not begin, or ends without coming into force. */

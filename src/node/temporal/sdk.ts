@@ -1,6 +1,6 @@
 /** Loads Temporal's optional packages, and defines what workers and clients have in common. */
 
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError } from '../../errors/error.js';
 import { importPackages } from '../../system/optional-packages.js';
 import type { PartitionedBank } from '../setup/partitions.js';
 

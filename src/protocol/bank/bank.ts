@@ -11,16 +11,16 @@ import {
 } from '../../consortium/reconfiguration/reconfiguration.js';
 import type { Statement } from '../../consortium/signing/statement.js';
 import type { Suite } from '../../consortium/signing/suite.js';
-import { isObject } from '../../crypto/encoding/argument.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
-import { ConcordatError, refusalOf, typeName } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Base, BaseStore } from '../../data/base/base.js';
 import { memoryBases } from '../../data/base/base-store.js';
 import { type Claims, changesAgainstBase } from '../../data/base/claims.js';
 import { throwOptionError } from '../../data/option-error.js';
 import { Dataset, expectOprfKey } from '../../data/records/dataset.js';
+import { isObject } from '../../errors/argument.js';
+import { ConcordatError, refusalOf, typeName } from '../../errors/error.js';
 import type { Input, Output } from '../effects/effects.js';
 import { type LogEntry, logEntryCodec, WriteAheadLog } from '../effects/write-ahead-log.js';
 import { OwnData, ownDataScope } from '../model/commitment/own-data.js';

@@ -22,8 +22,8 @@ import {
   u53,
   union,
 } from '../../crypto/encoding/encoding.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
+import { ConcordatError } from '../../errors/error.js';
 import { contentsCodec } from '../model/draft/draft.js';
 import { evidenceCodec } from '../model/evidence/format.js';
 import { resolutionClaimCodec } from '../model/seal/resolution.js';

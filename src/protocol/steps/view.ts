@@ -16,10 +16,10 @@
 
 import type { QuorumCertificate, TimeoutCertificate } from '../../consortium/consensus/certificate.js';
 import { leaderOf } from '../../consortium/manifest/chain.js';
-import { invariant } from '../../consortium/signing/invariant.js';
 import { runOf } from '../../consortium/signing/run.js';
 import { compareSlots, lastSlotIndex, type Slot } from '../../consortium/signing/slot.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { invariant } from '../../errors/invariant.js';
 import type { SignedCommitment } from '../model/commitment/commitment.js';
 import { isAbridged } from '../model/conflict/abridged.js';
 import { type EpochConsensus, verifyAttestations } from '../model/draft/attestations.js';

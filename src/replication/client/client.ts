@@ -18,7 +18,7 @@ import {
   u53,
   union,
 } from '../../crypto/encoding/encoding.js';
-import { type ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { type ConcordatError, isConcordatError } from '../../errors/error.js';
 import type { Authenticator } from '../engine/authenticator.js';
 import type { BankRecordReader } from '../operations/bank-records.js';
 import {

@@ -1,5 +1,5 @@
 import { Writer } from '../../crypto/encoding/encoding.js';
-import { ConcordatError, isError } from '../../crypto/encoding/error.js';
+import { ConcordatError, isError } from '../../errors/error.js';
 import {
   BATCH_SIZE,
   isIdempotencyKey,

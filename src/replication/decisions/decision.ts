@@ -12,8 +12,8 @@
 
 import type { StepEffects } from '../../consortium/machine/effects.js';
 import { Outbox } from '../../consortium/machine/effects.js';
-import { expectObject } from '../../crypto/encoding/argument.js';
-import { refusalOf } from '../../crypto/encoding/error.js';
+import { expectObject } from '../../errors/argument.js';
+import { refusalOf } from '../../errors/error.js';
 import { type EarlierRecord, Inheritance } from './inheritance.js';
 import { enterAttempt, INITIAL_STATE, nextRound, updateLock, type VoterState } from './lock.js';
 import {

@@ -6,9 +6,9 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { expectTolerance, quorum } from '../../consortium/manifest/quorum.js';
 import { equalBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import { encode, struct, text, u8, u16 } from '../../crypto/encoding/encoding.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { identity } from '../../crypto/keys/identity.js';
+import { ConcordatError } from '../../errors/error.js';
 
 /** An error in a decision's terms, inputs, log or proofs. */
 export interface DecisionError {

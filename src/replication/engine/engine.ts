@@ -4,7 +4,7 @@
 
 import { Outbox, type StepEffects } from '../../consortium/machine/effects.js';
 import { type Codec, decode } from '../../crypto/encoding/encoding.js';
-import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError, isConcordatError } from '../../errors/error.js';
 
 /**
  * A replication engine: a state machine that agrees with its peers on one total order of opaque payloads.

@@ -5,7 +5,7 @@
  * been bootstrapped before. "Limits" in docs/explanation/replication-security.md states when the answers mislead.
  */
 
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError } from '../../errors/error.js';
 import { MAX_PAYLOAD, peersOf } from '../engine/engine.js';
 
 /** The reason why a replica must not vote from its store. */

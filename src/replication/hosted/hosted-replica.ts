@@ -8,7 +8,7 @@
 import { Outbox, type OutgoingMessage, type StepEffects } from '../../consortium/machine/effects.js';
 import { quorum } from '../../consortium/manifest/quorum.js';
 import { equalBytes, equalOrAbsent, toHex } from '../../crypto/encoding/bytes.js';
-import { type ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { type ConcordatError, isConcordatError } from '../../errors/error.js';
 import { Client, type ClientEffects, RETRY_TIMER } from '../client/client.js';
 import {
   type Submission,

@@ -9,7 +9,7 @@
 import { blockingSetSize } from '../../consortium/manifest/quorum.js';
 import { concatBytes, equalBytes, equalOrAbsent, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode, list, nullable, struct } from '../../crypto/encoding/encoding.js';
-import { ConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
+import { ConcordatError, unlessRefused } from '../../errors/error.js';
 import { type EngineFactory, peersOf } from '../engine/engine.js';
 import { ResendBackoff } from '../engine/resend-backoff.js';
 import {

@@ -7,8 +7,8 @@ import {
 } from '../../crypto/bls/certificate.js';
 import { equalBytes, equalOrAbsent, uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
+import { unlessRefused } from '../../errors/error.js';
 import { type Checkpoint, throwStateDiverged } from '../engine/engine.js';
 import type { Chain } from './block.js';
 import type { LinearContext } from './context.js';

@@ -10,7 +10,7 @@ import { EquivocationDetector } from '../../consortium/signing/equivocation-dete
 import type { Bls } from '../../crypto/bls/bls.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode, encode, struct, varint } from '../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../errors/error.js';
 import { type LinearContext, type LinearKeys, votersOf } from './context.js';
 
 /**

@@ -1,8 +1,8 @@
 import type { QuorumCertificate } from '../../consortium/consensus/certificate.js';
 import type { ConsensusLog, ConsensusLogEntry } from '../../consortium/consensus/host.js';
-import { invariant } from '../../consortium/signing/invariant.js';
 import { type Statement, type StatementType, statementDigest } from '../../consortium/signing/statement.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { invariant } from '../../errors/invariant.js';
 import { type Block, isCertificateFor } from './block.js';
 import type { LinearContext } from './context.js';
 import type { BlockProposal, LinearRecord } from './messages.js';

@@ -9,7 +9,7 @@ import {
 import { TimeoutCollector } from '../../consortium/consensus/pacemaker.js';
 import { Safety, type VoteRefusal } from '../../consortium/consensus/safety.js';
 import { VotePool } from '../../consortium/consensus/voting.js';
-import { invariant } from '../../consortium/signing/invariant.js';
+import { invariant } from '../../errors/invariant.js';
 import type { EngineOptions } from '../engine/engine.js';
 import {
   type Block,

@@ -1,6 +1,6 @@
 import { denialOf } from '../../consortium/manifest/roles.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../errors/error.js';
 import type { Authenticator } from '../engine/authenticator.js';
 import { isConsent } from './configuration.js';
 import { previewEntry } from './entry.js';

@@ -2,9 +2,9 @@ import * as v from 'valibot';
 import { hexOf } from '../../consortium/manifest/document-shapes.js';
 import { concatBytes, equalBytes, fromHex, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import { decode, encode, u53 } from '../../crypto/encoding/encoding.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
 import { expectDocumentVersion } from '../../crypto/encoding/versions.js';
 import { hash } from '../../crypto/hashes/hash.js';
+import { ConcordatError } from '../../errors/error.js';
 import type { Authenticator } from '../engine/authenticator.js';
 import type { Checkpoint } from '../engine/engine.js';
 import {

@@ -21,8 +21,8 @@ import {
   u16,
   u53,
 } from '../../crypto/encoding/encoding.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
+import { ConcordatError } from '../../errors/error.js';
 import { decodeOrCode } from '../engine/engine.js';
 import { BATCH_SIZE } from './operation.js';
 

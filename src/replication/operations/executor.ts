@@ -6,7 +6,7 @@
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
-import { ConcordatError, messageOf } from '../../crypto/encoding/error.js';
+import { ConcordatError, messageOf } from '../../errors/error.js';
 import type { Checkpoint } from '../engine/engine.js';
 import { valueOrCode } from '../engine/engine.js';
 import {

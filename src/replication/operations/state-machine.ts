@@ -1,6 +1,6 @@
 import { isBytes } from '../../crypto/encoding/bytes.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
 import { utf8Length } from '../../crypto/encoding/io.js';
+import { ConcordatError } from '../../errors/error.js';
 import { MAX_KEY, MAX_VALUE, type StateItem } from '../state/node.js';
 import type { Operation } from './operation.js';
 

@@ -17,7 +17,7 @@
 
 import { equalOrAbsent } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../errors/error.js';
 import type { Authenticator } from '../engine/authenticator.js';
 import {
   type Engine,

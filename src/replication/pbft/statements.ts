@@ -4,8 +4,8 @@ import { maxFaults, quorum } from '../../consortium/manifest/quorum.js';
 import type { VerifiedMark } from '../../consortium/signing/verified.js';
 import { equalBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import { decode, encode, fixed, list, oneOf, struct, u16, varint } from '../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
+import { unlessRefused } from '../../errors/error.js';
 import { type Authenticator, SIGNATURE_LENGTH } from '../engine/authenticator.js';
 
 /** The kinds of signed statement. A primary's pre-prepare is signed as its `prepare`. */

@@ -9,8 +9,8 @@ import {
   union,
   varint,
 } from '../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import { getOrInsert } from '../../data/maps.js';
+import { unlessRefused } from '../../errors/error.js';
 import { throwCorruptLog } from '../engine/engine.js';
 import { payloadCodec, signedNewViewCodec, type VerifiedNewView } from './messages.js';
 import {

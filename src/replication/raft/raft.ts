@@ -16,7 +16,7 @@
  */
 
 import { decode, encode } from '../../crypto/encoding/encoding.js';
-import { refusalOf } from '../../crypto/encoding/error.js';
+import { refusalOf } from '../../errors/error.js';
 import {
   type Engine,
   type EngineEffects,

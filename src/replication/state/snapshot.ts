@@ -5,7 +5,7 @@
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../errors/error.js';
 import type { Checkpoint } from '../engine/engine.js';
 import {
   APPLIED,

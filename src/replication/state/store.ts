@@ -1,8 +1,8 @@
 import { copyBytes } from '../../crypto/encoding/bytes.js';
 import { type Codec, decode } from '../../crypto/encoding/encoding.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
 import { getOrInsert } from '../../data/maps.js';
 import { partitionPoint } from '../../data/schema/integer.js';
+import { ConcordatError } from '../../errors/error.js';
 import { valueOrCode } from '../engine/engine.js';
 
 /** The key-value part of a {@link ReplicaStore}, which holds the state, the results of batches and the audit log. */

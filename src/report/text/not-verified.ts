@@ -1,5 +1,5 @@
 import type { EncodingError } from '../../crypto/encoding/encoding.js';
-import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError, isConcordatError } from '../../errors/error.js';
 import { formatPosition, type InputOutputError, rethrowUnsupportedFormat } from '../../system/errors.js';
 import { counted, grouped } from './numbers.js';
 

@@ -1,8 +1,8 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import { getOrInsert } from '../../data/maps.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { decodeRecord, keyDigest } from '../../data/schema/record.js';
+import { unlessRefused } from '../../errors/error.js';
 import type { Message } from '../../protocol/wire/messages.js';
 import { type Alarm, type CheckerFacts, GuaranteeChecker } from './facts.js';
 import { classifyColumn, type EpochFacts, type GroundTruth, isOpenable } from './ground-truth.js';

@@ -1,5 +1,5 @@
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import { getOrInsert } from '../../data/maps.js';
+import { unlessRefused } from '../../errors/error.js';
 import { decodeSymbols, MAX_SKETCH_SYMBOLS } from '../../protocol/model/sketch/sketch-symbols.js';
 import type { Message, MessageOf } from '../../protocol/wire/messages.js';
 import { GuaranteeChecker } from './facts.js';

@@ -1,6 +1,6 @@
 import { decode } from '../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import { getOrInsert } from '../../data/maps.js';
+import { unlessRefused } from '../../errors/error.js';
 import { type OprfMessageBody, oprfMessageCodec } from '../../protocol/bank/oprf/messages.js';
 import { messageCodec } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';

@@ -1,8 +1,8 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
 import { bankIndexOf, expectKnownOptions, integerOption, throwOptionError } from '../../data/option-error.js';
 import { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
+import { ConcordatError } from '../../errors/error.js';
 import type { BankDataset } from '../../virtual/options.js';
 import type { Outage } from '../hosts/consortium-options.js';
 import type { DatasetsPlanOptions } from './datasets-plan.js';

@@ -1,7 +1,7 @@
 // Combines the banks' tables into the input of a run, and reports the files and rows that could not be read.
 
-import { ConcordatError, errorMessage } from '../../crypto/encoding/error.js';
 import type { Schema } from '../../data/schema/schema.js';
+import { ConcordatError, errorMessage } from '../../errors/error.js';
 import { formatPosition, type InputOutputError, throwUsageError } from '../../system/errors.js';
 import type { BankTables } from '../bank-tables.js';
 import type { BadRow } from '../table-error.js';

@@ -1,13 +1,13 @@
 /** Reads a source or a program's rows into a dataset of any size. Above a limit, it spills to scratch files. */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
 import { RecordSorter } from '../../data/paged/record-sorter.js';
 import { type Dataset, throwDuplicateKey } from '../../data/records/dataset.js';
 import { type LoaderOptions, loadAsync, rowLoader } from '../../data/records/row-loader.js';
 import { decodeRecord, formatKey, writeKey, writeRecord } from '../../data/schema/record.js';
 import { redactKey } from '../../data/schema/redaction.js';
 import type { Schema } from '../../data/schema/schema.js';
+import { ConcordatError } from '../../errors/error.js';
 import { PLAIN_DIALECT } from '../dialects/dialect.js';
 import type { Source } from '../source.js';
 import { type ReadTable, TableLoader } from '../table/table-loader.js';

@@ -1,4 +1,4 @@
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError } from '../../errors/error.js';
 
 /** A CSV syntax error. Lines are numbered from 1. */
 export type CsvSyntaxError =

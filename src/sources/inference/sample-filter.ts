@@ -1,10 +1,10 @@
 /** Applies a dialect's `where` before there is a schema. Each condition takes its type from the values that it names. */
 
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import { parseSchema } from '../../data/definition/schema-json.js';
 import type { Field } from '../../data/schema/field.js';
 import { columnKey } from '../../data/schema/normalise.js';
 import { parseValue } from '../../data/schema/value.js';
+import { unlessRefused } from '../../errors/error.js';
 import { parseCondition } from '../dialects/condition.js';
 import type { Dialect } from '../dialects/dialect.js';
 import type { SourceRow } from '../source-row.js';

@@ -1,8 +1,8 @@
 import { isAscii } from 'node:buffer';
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import { getOrInsert } from '../../data/maps.js';
 import { MAX_SCALE } from '../../data/schema/field.js';
 import { parseDecimal } from '../../data/schema/value.js';
+import { unlessRefused } from '../../errors/error.js';
 import type { Dialect } from '../dialects/dialect.js';
 import { MAX_RECORD_BYTES } from '../dialects/fixed-width.js';
 import { plainNumber } from '../dialects/plain-number.js';

@@ -1,10 +1,10 @@
 /** Reads the accounts of bank statements through the schema and the dialect, so that copies in other notations compare alike. */
 
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import { getOrInsert } from '../../data/maps.js';
 import type { StatedAccount } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
+import { unlessRefused } from '../../errors/error.js';
 import type { SourceRow, TableInfo } from '../source-row.js';
 import type { ColumnMapping } from './header.js';
 import type { RowFilter } from './row-filter.js';

@@ -1,7 +1,7 @@
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Field } from '../../data/schema/field.js';
 import { abs } from '../../data/schema/integer.js';
 import { checkValue, quoteText, throwValueError, type Value } from '../../data/schema/value.js';
+import { unlessRefused } from '../../errors/error.js';
 import type { Debits, Dialect } from '../dialects/dialect.js';
 import { directionSuffix } from '../dialects/plain-number.js';
 import type { Notice } from '../notice.js';

@@ -1,5 +1,5 @@
 import { bn254 } from '@noble/curves/bn254.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../errors/error.js';
 import type { Circuit } from '../tools/compile.js';
 import { digestOf, fitsCircuit, headerOf, pointsAt, sectionsOf, zkeySections } from '../tools/formats.js';
 

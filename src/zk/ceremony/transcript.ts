@@ -2,10 +2,10 @@ import * as v from 'valibot';
 import { hexOf } from '../../consortium/manifest/document-shapes.js';
 import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
 import { fromHex, toHex, utf8 } from '../../crypto/encoding/bytes.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
 import { expectDocumentVersion } from '../../crypto/encoding/versions.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { identity } from '../../crypto/keys/identity.js';
+import { ConcordatError } from '../../errors/error.js';
 import { asInput } from '../../system/errors.js';
 import { throwUnusable } from '../tools/zk-error.js';
 

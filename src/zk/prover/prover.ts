@@ -4,9 +4,9 @@
 import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { availableParallelism } from 'node:os';
-import { expectObject, throwWrongType } from '../../crypto/encoding/argument.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import { type ChunkWitness, expectWitnesses, type Prover, publicSignals } from '../../crypto/proofs/chunk.js';
+import { expectObject, throwWrongType } from '../../errors/argument.js';
+import { unlessRefused } from '../../errors/error.js';
 import { SerialQueue } from '../../system/serial-queue.js';
 import { statisticsCircuit } from '../tools/compile.js';
 import { fitsCircuit, keyOf, proofOf, readBounded, type SnarkjsProof } from '../tools/formats.js';

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { deserialize } from 'node:v8';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { isConcordatError } from '../../errors/error.js';
 import { ignoreUserSignals } from '../../system/signals.js';
 import { connectToParent, startWatchdog } from '../../system/subprocess.js';
 import type { Job } from './jobs.js';

@@ -1,4 +1,4 @@
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError } from '../../errors/error.js';
 
 /** The details of the errors that opening a prover or proving throws. */
 export type ZkError =

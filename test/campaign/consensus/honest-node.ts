@@ -15,8 +15,8 @@ import { lastSlotIndex } from '../../../src/consortium/signing/slot.js';
 import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { BankSecrets } from '../../../src/crypto/keys/keys.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import type { Effects, Output } from '../../../src/protocol/effects/effects.js';
 import {
   type LogEntry,

@@ -1,6 +1,6 @@
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
-import { unlessRefused } from '../../../src/crypto/encoding/error.js';
+import { unlessRefused } from '../../../src/errors/error.js';
 import { proposeDecision } from '../../../src/replication/decisions/decision.js';
 import { HandoverExchange, messageCodec } from '../../../src/replication/decisions/handover-exchange.js';
 import type { DecisionTerms, DecisionVoter } from '../../../src/replication/decisions/terms.js';

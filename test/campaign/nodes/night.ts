@@ -4,7 +4,7 @@
  * numbers that the calls returned, and the results.
  */
 
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import type { EpochResult } from '../../../src/node/bank/types.js';
 import type { Cluster, SimulatedNode } from '../../../src/testing/cluster.js';
 import { Random } from '../../../src/virtual/random.js';

@@ -2,7 +2,7 @@
 
 import { basename } from 'node:path';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import type { LogFields } from '../../../src/node/service/logger.js';
 import type { Cluster, SimulatedNode } from '../../../src/testing/cluster.js';
 import { type DiskDirectory, DiskFile, findEntry } from '../../../src/testing/disk.js';

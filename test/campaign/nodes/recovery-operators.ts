@@ -5,7 +5,7 @@
 
 import { basename } from 'node:path';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import { type ConsortiumConfiguration, consentFile } from '../../../src/node/service/reconfiguration.js';
 import { startingPosition } from '../../../src/node/setup/recovery.js';
 import type { Cluster, SimulatedNode } from '../../../src/testing/cluster.js';

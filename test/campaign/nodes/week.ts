@@ -4,7 +4,7 @@
  * skipped by moving all wall clocks. Set `TRACE=1` to print the logs.
  */
 
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import { decodeFrame, encodeFrame } from '../../../src/host/transport/channels.js';
 import type { RunningBank } from '../../../src/node/bank/running-bank.js';
 import type { EpochResult } from '../../../src/node/bank/types.js';

@@ -1,7 +1,7 @@
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import { unlessRefused } from '../../../src/crypto/encoding/error.js';
+import { unlessRefused } from '../../../src/errors/error.js';
 import { frameEngineMessage } from '../../../src/replication/log/messages.js';
 import { isSignedByQuorum } from '../../../src/replication/pbft/checkpoints.js';
 import { PBFT_DEFAULTS } from '../../../src/replication/pbft/context.js';

@@ -1,4 +1,4 @@
-import { ConcordatError } from '../../../src/crypto/encoding/error.js';
+import { ConcordatError } from '../../../src/errors/error.js';
 import type { EngineError, EngineFactory } from '../../../src/replication/engine/engine.js';
 import { submittingBanks } from '../../../src/sim/replication/log/adversary.js';
 import { ReplicationChecker } from '../../../src/sim/replication/log/checker.js';

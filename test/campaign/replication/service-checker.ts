@@ -1,5 +1,5 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { unlessRefused } from '../../../src/crypto/encoding/error.js';
+import { unlessRefused } from '../../../src/errors/error.js';
 import type { Authenticator } from '../../../src/replication/engine/authenticator.js';
 import type { EngineFactory } from '../../../src/replication/engine/engine.js';
 import { decodePeerFrame } from '../../../src/replication/log/messages.js';

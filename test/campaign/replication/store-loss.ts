@@ -1,7 +1,7 @@
 /** The faults "restored backup" and "lost disk" of the replication campaigns, and the operator who handles them. */
 
 import { quorum } from '../../../src/consortium/manifest/quorum.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import { tally } from '../../../src/sim/replication/log/payments.js';
 import { Random } from '../../../src/virtual/random.js';
 import type { World } from '../../../src/virtual/world.js';

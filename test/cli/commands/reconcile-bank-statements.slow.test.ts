@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import { defineDialect } from '../../../src/sources/dialects/dialect.js';
 import { bankStatementSchema, openSource, readSource } from '../../../src/sources/index.js';
 import { noticeText } from '../../../src/sources/notice.js';

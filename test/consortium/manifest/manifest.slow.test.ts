@@ -9,7 +9,7 @@ import {
 } from '../../../src/consortium/manifest/manifest.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { bytes, encode, fixed, list, struct } from '../../../src/crypto/encoding/encoding.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import { consortium, type Fixture } from '../../protocol/fixtures/network.js';
 
 let fixture: Fixture;

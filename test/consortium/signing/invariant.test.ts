@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { invariant } from '../../../src/consortium/signing/invariant.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../src/errors/error.js';
+import { invariant } from '../../../src/errors/invariant.js';
 import { consortium, Net, sampleDataset } from '../../protocol/fixtures/network.js';
 
 it('a broken invariant throws a descriptive error that cannot be mistaken for a refused message', () => {

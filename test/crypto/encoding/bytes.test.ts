@@ -12,7 +12,7 @@ import {
   uint64,
   utf8,
 } from '../../../src/crypto/encoding/bytes.js';
-import { ConcordatError, isConcordatError, messageOf } from '../../../src/crypto/encoding/error.js';
+import { ConcordatError, isConcordatError, messageOf } from '../../../src/errors/error.js';
 
 const anyBytes = fc.uint8Array({ maxLength: 20 });
 

@@ -5,7 +5,7 @@ import { concatBytes } from '../../../src/crypto/encoding/bytes.js';
 import { compress } from '../../../src/crypto/encoding/compression.js';
 import { decompress } from '../../../src/crypto/encoding/decompression.js';
 import { bytes, encode, varint } from '../../../src/crypto/encoding/encoding.js';
-import { unlessRefused } from '../../../src/crypto/encoding/error.js';
+import { unlessRefused } from '../../../src/errors/error.js';
 import { Random } from '../../../src/virtual/random.js';
 import { codeOf } from '../../code-of.js';
 

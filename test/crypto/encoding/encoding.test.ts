@@ -20,7 +20,7 @@ import {
   union,
   varint,
 } from '../../../src/crypto/encoding/encoding.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import { anyText } from '../../any-text.js';
 
 /** The code with which these bytes are refused; fails when they decode. */

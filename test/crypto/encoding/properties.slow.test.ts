@@ -18,7 +18,6 @@ import {
   u53,
   varint,
 } from '../../../src/crypto/encoding/encoding.js';
-import { ConcordatError, messageOf } from '../../../src/crypto/encoding/error.js';
 import { ORDER, WIDE_LENGTH } from '../../../src/crypto/groups/babyjubjub.js';
 import { scalar } from '../../../src/crypto/groups/scalars.js';
 import * as commitment from '../../../src/crypto/sharing/pedersen.js';
@@ -38,6 +37,7 @@ import {
   open,
   sliceCodec,
 } from '../../../src/crypto/slices/slices.js';
+import { ConcordatError, messageOf } from '../../../src/errors/error.js';
 import { codeOf, combine, pick, randomness } from '../fixtures/sharing-fixture.js';
 
 const scalars = fc.bigInt({ min: 0n, max: ORDER - 1n });

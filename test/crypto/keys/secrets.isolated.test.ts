@@ -8,7 +8,6 @@ import { blstBls } from '../../../src/crypto/bls/blst.js';
 import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
-import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { ORDER, WIDE_LENGTH } from '../../../src/crypto/groups/babyjubjub.js';
 import { scalar } from '../../../src/crypto/groups/scalars.js';
 import { ell2 } from '../../../src/crypto/hashes/vrf.js';
@@ -21,6 +20,7 @@ import * as pedersen from '../../../src/crypto/sharing/pedersen.js';
 import { split } from '../../../src/crypto/sharing/shamir.js';
 import * as sharing from '../../../src/crypto/sharing/verifiable-sharing.js';
 import * as slices from '../../../src/crypto/slices/slices.js';
+import { ConcordatError } from '../../../src/errors/error.js';
 import { combine, randomness } from '../fixtures/sharing-fixture.js';
 
 /** Bytes that are found again in any text that holds them, and a number made of them. */

@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { concatBytes, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import {
   type Inclusion,
   leafHash,
@@ -10,6 +9,7 @@ import {
   root,
   verifyInclusion,
 } from '../../../src/crypto/merkle/merkle.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 
 const sha256 = (...parts: Uint8Array[]): Uint8Array =>
   Uint8Array.from(

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { leafHash, MerkleTree, root, verifyInclusion } from '../../../src/crypto/merkle/merkle.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import { describeWithVectors, readVectors } from '../../vectors/published.js';
 
 interface Probe {

@@ -1,10 +1,10 @@
 import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
 import { describe, expect, it } from 'vitest';
 import { fromHex, joinBytes } from '../../../src/crypto/encoding/bytes.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { GENERATOR, ORDER, type Ristretto, scalarFromUniform } from '../../../src/crypto/oprf/ristretto.js';
 import { loadRistretto, sodiumOrNoble } from '../../../src/crypto/oprf/ristretto-load.js';
 import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import { RFC_9496_INVALID } from '../../vectors/known-answers.js';
 import { randomness } from '../fixtures/sharing-fixture.js';
 

@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { concatBytes, fromHex, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { decodePoint, encodePoint, hashToGroup } from '../../../src/crypto/groups/babyjubjub.js';
 import {
   add,
@@ -14,6 +13,7 @@ import {
   ORDER,
   verify,
 } from '../../../src/crypto/sharing/pedersen.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 
 // Baby Jubjub a second time, with nothing but bigints: the constants are EIP-2494's.
 const P = 21888242871839275222246405745257275088548364400416034343698204186575808495617n;

@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compareBytes } from '../../../src/crypto/encoding/bytes.js';
-import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset, entryOf } from '../../../src/data/records/dataset.js';
 import { decodeRecord, encodeRecord, keyDigest, recordDigest } from '../../../src/data/schema/record.js';
 import type { Value } from '../../../src/data/schema/value.js';
+import { ConcordatError } from '../../../src/errors/error.js';
 import { everyType } from '../schema/schemas.js';
 
 const accounts = parseSchema({

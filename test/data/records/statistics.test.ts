@@ -1,6 +1,5 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { ORDER } from '../../../src/crypto/groups/babyjubjub.js';
 import * as pedersen from '../../../src/crypto/sharing/pedersen.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
@@ -11,6 +10,7 @@ import {
   statisticsFields,
   statisticsToScalars,
 } from '../../../src/data/records/statistics.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 
 const schema = defineSchema({
   name: 'numbers',

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { Field } from '../../../src/data/schema/field.js';
 import { formatValue } from '../../../src/data/schema/value.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import { type Dialect, defineDialect } from '../../../src/sources/dialects/dialect.js';
 import { readCell } from '../../../src/sources/table/cell.js';
 import { readSection, writeSection } from '../../sources/fidelity-page.js';

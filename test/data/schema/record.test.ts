@@ -2,7 +2,6 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { MAX_INTEGER } from '../../../src/data/schema/field.js';
 import { integerCodec } from '../../../src/data/schema/integer.js';
@@ -16,6 +15,7 @@ import {
   recordDigest,
 } from '../../../src/data/schema/record.js';
 import type { Value } from '../../../src/data/schema/value.js';
+import { ConcordatError } from '../../../src/errors/error.js';
 import { everyType, everyTypeJson } from './schemas.js';
 
 const integer = fc.bigInt({ min: -MAX_INTEGER - 1n, max: MAX_INTEGER });

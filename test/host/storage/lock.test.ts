@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import { FileLock } from '../../../src/host/storage/lock.js';
 import {
   nodeProcesses,

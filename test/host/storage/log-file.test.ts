@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { concatBytes } from '../../../src/crypto/encoding/bytes.js';
 import { encode, u32 } from '../../../src/crypto/encoding/encoding.js';
-import { type ConcordatError, isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { type ConcordatError, isConcordatError } from '../../../src/errors/error.js';
 import type { OpenFile } from '../../../src/host/storage/file-system.js';
 import { FrameChain, MAX_FRAME } from '../../../src/host/storage/frames.js';
 import type { LogError } from '../../../src/host/storage/log-error.js';

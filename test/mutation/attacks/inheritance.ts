@@ -8,7 +8,7 @@ import {
   RECONFIGURATION_FORMAT,
 } from '../../../src/consortium/reconfiguration/reconfiguration.js';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
-import { refusalOf } from '../../../src/crypto/encoding/error.js';
+import { refusalOf } from '../../../src/errors/error.js';
 import { successorTerms } from '../../../src/node/setup/membership.js';
 import { Bank } from '../../../src/protocol/bank/bank.js';
 import { sealDocument } from '../../../src/protocol/model/seal/documents.js';

@@ -3,8 +3,8 @@
 import { babyjubjub } from '@noble/curves/misc.js';
 import { numberToBytesBE } from '@noble/curves/utils.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import { unlessRefused } from '../../../src/crypto/encoding/error.js';
 import { commit, ORDER } from '../../../src/crypto/sharing/pedersen.js';
+import { unlessRefused } from '../../../src/errors/error.js';
 import { scalarsCodec } from '../../../src/protocol/model/draft/draft.js';
 import {
   addOpenings,

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import type { Attacks } from './attack.js';
 import { searchChoices } from './oprf-choice.js';
 import { attacksOnClients } from './oprf-clients.js';

@@ -1,6 +1,6 @@
 /** Scripted losses of a store, on four whole replicas in the simulator. */
 import { decode, u53 } from '../../../src/crypto/encoding/encoding.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { ReplicationChecker } from '../../../src/sim/replication/log/checker.js';
 import { tally } from '../../../src/sim/replication/log/payments.js';

@@ -1,6 +1,6 @@
 // Mistakes of an operator that the setup must refuse, on simulated computers.
 
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import { Cluster } from '../../../src/testing/cluster.js';
 import { Random } from '../../../src/virtual/random.js';
 import { loadCryptography } from '../../campaign/nodes/cryptography.js';

@@ -3,7 +3,7 @@
 import type { VoteRoute } from '../../../src/consortium/consensus/committee.js';
 import { runOfStatement } from '../../../src/consortium/signing/run.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
-import { refusalOf } from '../../../src/crypto/encoding/error.js';
+import { refusalOf } from '../../../src/errors/error.js';
 import { logEntryCodec } from '../../../src/protocol/effects/write-ahead-log.js';
 import { STOP } from '../../../src/protocol/model/draft/draft.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';

@@ -21,7 +21,7 @@ export const integrity = [
   {
     name: 'node-survives-token',
     fault: 'takes the failure of its token for a bad message',
-    file: 'crypto/encoding/error.ts',
+    file: 'errors/error.ts',
     find: '&& !(error instanceof DeviceError)',
     replace: '',
     campaign: 'restart',

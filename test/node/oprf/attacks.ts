@@ -1,8 +1,8 @@
 // What disks, operators and peers do to a node's OPRF client and server.
 
 import { isDeepStrictEqual } from 'node:util';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import { encodeFrame } from '../../../src/host/transport/channels.js';
 import { MAX_QUEUED_OPRF_MESSAGES } from '../../../src/node/epochs/node.js';
 import { OprfElementFile } from '../../../src/node/oprf/element-file.js';

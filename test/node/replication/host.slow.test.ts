@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
-import { ConcordatError } from '../../../src/crypto/encoding/error.js';
+import { ConcordatError } from '../../../src/errors/error.js';
 import { MAX_QUEUED_BYTES } from '../../../src/host/inbox.js';
 import { localTransports } from '../../../src/node/replication/local-transports.js';
 import { ReplicaHost } from '../../../src/node/replication/replica-host.js';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import { diskFailureOf, loadSqlite } from '../../../src/host/storage/sqlite.js';
 import { SqliteStore } from '../../../src/node/replication/sqlite/sqlite-store.js';
 import { MemoryStore, type OperationStore } from '../../../src/replication/state/store.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ConcordatError } from '../../../src/crypto/encoding/error.js';
+import { ConcordatError } from '../../../src/errors/error.js';
 import { describeHalt, HALT_CAUSES, type HaltFindings } from '../../../src/node/reconciliation/halt-text.js';
 import { describeReadFailure } from '../../../src/node/service/read-failure.js';
 

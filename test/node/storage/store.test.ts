@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { type ChainState, genesisChain } from '../../../src/consortium/manifest/chain.js';
 import { type Codec, decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import { BankStore, type StoreOptions } from '../../../src/node/storage/store.js';
 import { encodeSealedEpoch } from '../../../src/protocol/bank/sync/history-sync.js';
 import type { SealedOutput } from '../../../src/protocol/effects/effects.js';

@@ -7,7 +7,7 @@ import {
   statementDigest,
 } from '../../../src/consortium/signing/statement.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import {
   type LogEntry,
   logEntryCodec,

@@ -1,6 +1,6 @@
 import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import { Bank } from '../../../src/protocol/bank/bank.js';
 import type { Effects, Input } from '../../../src/protocol/effects/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';

@@ -14,8 +14,8 @@ import {
 import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { equalBytes, joinBytes } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
-import { ConcordatError, isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
+import { ConcordatError, isConcordatError } from '../../../src/errors/error.js';
 import { OprfClient } from '../../../src/protocol/bank/oprf/client.js';
 import { type OprfEffect, runOprfJob } from '../../../src/protocol/bank/oprf/effects.js';
 import {

@@ -1,6 +1,6 @@
 import { equalBytes, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { type Codec, decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import { ConcordatError } from '../../../src/crypto/encoding/error.js';
+import { ConcordatError } from '../../../src/errors/error.js';
 import type { Random } from '../../../src/virtual/random.js';
 import { mutate, mutateBytes } from './mutation.js';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ballotStatement } from '../../../src/consortium/consensus/certificate.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import { adversaries, resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';

@@ -1,4 +1,4 @@
-import { unlessRefused } from '../../../src/crypto/encoding/error.js';
+import { unlessRefused } from '../../../src/errors/error.js';
 import type { MessageType } from '../../../src/protocol/wire/messages.js';
 import type { AdversarialSend, Adversary, AttackContext } from '../../../src/sim/adversaries/adversary.js';
 import { remember } from '../../../src/sim/adversaries/toolkit/attack-steps.js';

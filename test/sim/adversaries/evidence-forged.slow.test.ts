@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ballotStatement } from '../../../src/consortium/consensus/certificate.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import { commitmentIn, dealerVersions } from '../../../src/protocol/model/draft/decoded-draft.js';
 import { checkEvidence, type EvidenceError } from '../../../src/protocol/model/evidence/evidence.js';
 import type { Delivery, Evidence, OpenedProof } from '../../../src/protocol/model/evidence/format.js';

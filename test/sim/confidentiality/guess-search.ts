@@ -1,7 +1,6 @@
 import { type ChainState, genesisChain } from '../../../src/consortium/manifest/chain.js';
 import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
-import { unlessRefused } from '../../../src/crypto/encoding/error.js';
 import type { Ristretto } from '../../../src/crypto/oprf/ristretto.js';
 import { oprfElementOf } from '../../../src/crypto/oprf/voprf.js';
 import type { Base } from '../../../src/data/base/base.js';
@@ -9,6 +8,7 @@ import { changesAgainstBase } from '../../../src/data/base/claims.js';
 import { OPRF_ELEMENT_LENGTH, oprfEntry } from '../../../src/data/oprf/wire-record.js';
 import type { Entry } from '../../../src/data/records/dataset.js';
 import { keyDigest, recordDigest } from '../../../src/data/schema/record.js';
+import { unlessRefused } from '../../../src/errors/error.js';
 import { isAbridged } from '../../../src/protocol/model/conflict/abridged.js';
 import type { ConflictTable } from '../../../src/protocol/model/conflict/conflict-row.js';
 import { decodeDraft } from '../../../src/protocol/model/draft/decoded-draft.js';

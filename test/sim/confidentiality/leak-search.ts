@@ -1,9 +1,9 @@
 import { equalBytes, joinBytes, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import { unlessRefused } from '../../../src/crypto/encoding/error.js';
 import { OPRF_ELEMENT_LENGTH } from '../../../src/data/oprf/wire-record.js';
 import type { Dataset, Entry } from '../../../src/data/records/dataset.js';
 import { integerCodec } from '../../../src/data/schema/integer.js';
+import { unlessRefused } from '../../../src/errors/error.js';
 import { MAX_CLAIMS } from '../../../src/protocol/model/slices/slice-header.js';
 import { decodePadded } from '../../../src/protocol/model/slices/slice-payload.js';
 import { messageCodec, messageTypeOf } from '../../../src/protocol/wire/message-codec.js';

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { formatKey } from '../../../src/data/schema/record.js';
 import type { Value } from '../../../src/data/schema/value.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import { sortedRows } from '../../../src/protocol/model/outcome/result.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';

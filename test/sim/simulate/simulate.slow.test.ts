@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import type { Report } from '../../../src/report/model/report.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { ConcordatError } from '../../../src/crypto/encoding/error.js';
+import { ConcordatError } from '../../../src/errors/error.js';
 import { MAX_CELL_LENGTH, MAX_CELLS, parseCsv } from '../../../src/sources/dialects/csv-parser.js';
 
 const cells = (text: string) => [...parseCsv(text)].map((row) => row.cells);

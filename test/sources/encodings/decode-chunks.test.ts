@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import { parseCsv } from '../../../src/sources/dialects/csv-parser.js';
 
 describe('rows of a text in pieces', () => {

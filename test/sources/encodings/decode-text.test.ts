@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { concatBytes, utf8 } from '../../../src/crypto/encoding/bytes.js';
-import { ConcordatError } from '../../../src/crypto/encoding/error.js';
+import { ConcordatError } from '../../../src/errors/error.js';
 import { decodeTable } from '../../../src/sources/encodings/decode-text.js';
 import { ENCODINGS, type Encoding } from '../../../src/sources/encodings/encodings.js';
 

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { formatValue } from '../../../src/data/schema/value.js';
+import { isConcordatError } from '../../../src/errors/error.js';
 import { type Dialect, defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
 import { readCell } from '../../../src/sources/table/cell.js';
 

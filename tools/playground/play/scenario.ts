@@ -1,4 +1,4 @@
-import { ConcordatError } from '../../../src/crypto/encoding/error.js';
+import { ConcordatError } from '../../../src/errors/error.js';
 import type { NetworkPreset } from '../../../src/sim/network/presets.js';
 
 /**

@@ -1,9 +1,9 @@
 /** Turns the rows that one transaction deleted and inserted into changes of records. */
 
 import { toHex } from '../../../crypto/encoding/bytes.js';
-import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { encodeRecord, keyDigest } from '../../../data/schema/record.js';
 import type { Schema } from '../../../data/schema/schema.js';
+import { unlessRefused } from '../../../errors/error.js';
 import type { FeedChange } from '../feed.js';
 import type { PublishedTable } from './published-table.js';
 

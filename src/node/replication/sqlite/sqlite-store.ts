@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { ConcordatError } from '../../../crypto/encoding/error.js';
+import { ConcordatError } from '../../../errors/error.js';
 import { isBusy } from '../../../host/storage/sqlite.js';
 import { keyInSpace, SqliteFile, wholeSpace } from '../../../host/storage/sqlite-file.js';
 import {

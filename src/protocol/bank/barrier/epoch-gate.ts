@@ -23,7 +23,7 @@
  */
 
 import type { Outbox } from '../../../consortium/machine/effects.js';
-import { invariant } from '../../../consortium/signing/invariant.js';
+import { invariant } from '../../../errors/invariant.js';
 import type { BarrierEntry, BarrierOptions, BarrierOutput, BarrierTick, BegunRun } from './effects.js';
 import type { BarrierStage, BarrierStatus, StatusBoard } from './status.js';
 import { type Instant, MAX_SKEW_MS, requestedRun, retryTime, StragglerTimeout, timeSince } from './time.js';

@@ -14,8 +14,8 @@ import {
   varint,
   withOptionalMember,
 } from '../../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { getOrInsert } from '../../../data/maps.js';
+import { unlessRefused } from '../../../errors/error.js';
 
 /** The stages of a bank. Their order is part of the wire format. */
 export const BARRIER_STAGES = [

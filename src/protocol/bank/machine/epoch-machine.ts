@@ -9,12 +9,12 @@
 
 import { Outbox, type StepEffects } from '../../../consortium/machine/effects.js';
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
-import { invariant } from '../../../consortium/signing/invariant.js';
 import { runOf } from '../../../consortium/signing/run.js';
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
-import { DeviceError, isConcordatError } from '../../../crypto/encoding/error.js';
 import type { Base } from '../../../data/base/base.js';
 import type { Claims } from '../../../data/base/claims.js';
+import { DeviceError, isConcordatError } from '../../../errors/error.js';
+import { invariant } from '../../../errors/invariant.js';
 import type { Input, Output } from '../../effects/effects.js';
 import type { BarrierInput, BarrierOutput, BarrierTick } from '../barrier/effects.js';
 import type { Instant } from '../barrier/time.js';

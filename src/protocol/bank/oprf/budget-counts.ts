@@ -7,7 +7,7 @@ import { MAX_BANKS } from '../../../consortium/manifest/manifest.js';
 import { bucketCapacity, DAY_MS, type OprfTerms } from '../../../consortium/manifest/oprf-terms.js';
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
 import { decode, encode, fixed, list, struct, text, u32, varint } from '../../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../../crypto/encoding/error.js';
+import { unlessRefused } from '../../../errors/error.js';
 import { expectTime, type OprfParty, oprfTermsOf, throwOprfProtocolError } from '../../model/oprf/oprf.js';
 
 /** The number of each bank's most recent batches that are answered again free of charge. */

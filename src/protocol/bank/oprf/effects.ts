@@ -4,11 +4,11 @@
  */
 
 import { joinBytes } from '../../../crypto/encoding/bytes.js';
-import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { blindEvaluate, type Evaluation, evaluateWithoutProof } from '../../../crypto/oprf/dleq.js';
 import { decodeScalar, type Ristretto, unpack } from '../../../crypto/oprf/ristretto.js';
 import { blind, combine, type OprfBatch, type ShareEvaluation } from '../../../crypto/oprf/threshold.js';
 import { oprfOutputOf } from '../../../crypto/oprf/voprf.js';
+import { unlessRefused } from '../../../errors/error.js';
 import type { OprfRefusalReason } from './messages.js';
 
 /**

@@ -16,11 +16,11 @@ import {
   union,
   varint,
 } from '../../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { hash } from '../../../crypto/hashes/hash.js';
 import { type Evaluation, PROOF_LENGTH } from '../../../crypto/oprf/dleq.js';
 import { ELEMENT_LENGTH } from '../../../crypto/oprf/ristretto.js';
 import { blindedCount } from '../../../crypto/oprf/threshold.js';
+import { unlessRefused } from '../../../errors/error.js';
 import type { OprfParty } from '../../model/oprf/oprf.js';
 
 /**

@@ -7,11 +7,11 @@
  * empty disk fetches everything. `BaseServer` answers the requests.
  */
 
-import { invariant } from '../../../consortium/signing/invariant.js';
 import { equalBytes, joinBytes } from '../../../crypto/encoding/bytes.js';
 import { HASH_LENGTH, rootOfLeaves } from '../../../crypto/merkle/layers.js';
 import type { Base, BaseReceiver, BaseStore, BaseSummary } from '../../../data/base/base.js';
 import { digestAt, hashEncodedLeaves } from '../../../data/base/leaf.js';
+import { invariant } from '../../../errors/invariant.js';
 import type { BankContext } from '../../steps/shared/context.js';
 import {
   type BasePartMessage,

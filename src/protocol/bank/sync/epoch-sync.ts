@@ -9,7 +9,7 @@
 
 import type { ChainState } from '../../../consortium/manifest/chain.js';
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
-import { ConcordatError } from '../../../crypto/encoding/error.js';
+import { ConcordatError } from '../../../errors/error.js';
 import type { Input, Output } from '../../effects/effects.js';
 import { MAX_RECONFIGURATION_LEAD } from '../../effects/write-ahead-log.js';
 import type { Seal } from '../../model/seal/seal.js';

@@ -2,7 +2,7 @@ import type { ChainState } from '../../../consortium/manifest/chain.js';
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../../crypto/encoding/encoding.js';
-import { ConcordatError } from '../../../crypto/encoding/error.js';
+import { ConcordatError } from '../../../errors/error.js';
 import { extendChain, type SealedEpoch, sealedEpochCodec } from '../../model/seal/sealed-epoch.js';
 import type { BankContext } from '../../steps/shared/context.js';
 import type { CheckpointOffer, HistoryRequestMessage, MessageOf } from '../../wire/messages.js';

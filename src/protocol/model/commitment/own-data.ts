@@ -10,7 +10,6 @@ import {
   uint64,
   utf8,
 } from '../../../crypto/encoding/bytes.js';
-import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { type HashDomain, keyedHash } from '../../../crypto/hashes/hash.js';
 import * as pedersen from '../../../crypto/sharing/pedersen.js';
 import type { Base } from '../../../data/base/base.js';
@@ -18,6 +17,7 @@ import type { Claims } from '../../../data/base/claims.js';
 import { getOrInsert } from '../../../data/maps.js';
 import { encodeWireRecord } from '../../../data/oprf/wire-record.js';
 import { statisticsToScalars } from '../../../data/records/statistics.js';
+import { ConcordatError } from '../../../errors/error.js';
 import {
   claimCount,
   claimsRoot,

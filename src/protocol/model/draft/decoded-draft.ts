@@ -4,9 +4,9 @@ import { computeOnce } from '../../../consortium/signing/compute-once.js';
 import type { Suite } from '../../../consortium/signing/suite.js';
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import { decode } from '../../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../../crypto/encoding/error.js';
 import type { Base, BaseRow } from '../../../data/base/base.js';
 import { getOrInsert } from '../../../data/maps.js';
+import { unlessRefused } from '../../../errors/error.js';
 import { claimIn, isBaseRowId } from '../conflict/base-version.js';
 import {
   type ConflictRow,

@@ -24,7 +24,7 @@ import {
 } from '../../../consortium/signing/statement.js';
 import type { Suite } from '../../../consortium/signing/suite.js';
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
-import { ConcordatError } from '../../../crypto/encoding/error.js';
+import { ConcordatError } from '../../../errors/error.js';
 import type { Evidence } from './format.js';
 import { badProofRefusal, falseProofRefusal } from './proof-evidence.js';
 import { type SignedStatement, verifySignedStatement } from './signed-statement.js';

@@ -16,8 +16,8 @@
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
 import type { OprfTerms } from '../../../consortium/manifest/oprf-terms.js';
 import type { IdentityScheme } from '../../../consortium/signing/suite.js';
-import { ConcordatError } from '../../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../../crypto/keys/keys.js';
+import { ConcordatError } from '../../../errors/error.js';
 
 /** The error of an OPRF client or server, or of the verification of its evidence or transcripts. */
 export interface OprfProtocolError {

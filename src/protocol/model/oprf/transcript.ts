@@ -2,11 +2,11 @@ import { MAX_BANKS, type Manifest } from '../../../consortium/manifest/manifest.
 import { commitmentsCodec } from '../../../consortium/manifest/oprf-terms.js';
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
 import { decode, fixed, list, struct, u16 } from '../../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { PROOF_LENGTH } from '../../../crypto/oprf/dleq.js';
 import { nobleRistretto } from '../../../crypto/oprf/ristretto-noble.js';
 import { blind, combine, type OprfBatch, type ShareEvaluation } from '../../../crypto/oprf/threshold.js';
 import { oprfOutputOf } from '../../../crypto/oprf/voprf.js';
+import { unlessRefused } from '../../../errors/error.js';
 import { oprfTermsOf, throwOprfProtocolError } from './oprf.js';
 
 /** An input with its proven OPRF result under the key of a manifest. */

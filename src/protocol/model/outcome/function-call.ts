@@ -3,10 +3,8 @@
  * output into the canonical bytes of an answer. The function may be the host's own closure, or run in another process.
  */
 
-import { isIterable } from '../../../crypto/encoding/argument.js';
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import { type Codec, encode, list, nullable, struct, text } from '../../../crypto/encoding/encoding.js';
-import { ConcordatError, isError } from '../../../crypto/encoding/error.js';
 import type { Base } from '../../../data/base/base.js';
 import { compareValues } from '../../../data/resolve/field-claims.js';
 import type {
@@ -25,6 +23,8 @@ import {
 } from '../../../data/schema/row.js';
 import type { Schema } from '../../../data/schema/schema.js';
 import { throwValueError, type Value } from '../../../data/schema/value.js';
+import { isIterable } from '../../../errors/argument.js';
+import { ConcordatError, isError } from '../../../errors/error.js';
 import type { KeyAnswer } from './decide.js';
 
 /** The disputed records of an epoch as plain data, which can be sent to another process. */

@@ -1,7 +1,6 @@
 // Turns the decisions of an epoch into the changes of its base.
 
 import { compareBytes, equalBytes } from '../../../crypto/encoding/bytes.js';
-import { unlessRefused } from '../../../crypto/encoding/error.js';
 import type { Base, BaseRow, DecidedRecord } from '../../../data/base/base.js';
 import { type Claims, noteWritten } from '../../../data/base/claims.js';
 import { keyElementOf, OPRF_ELEMENT_LENGTH } from '../../../data/oprf/wire-record.js';
@@ -11,6 +10,7 @@ import { MAX_RECORD_BYTES, writeRecord } from '../../../data/schema/record.js';
 import type { Schema } from '../../../data/schema/schema.js';
 import type { Value } from '../../../data/schema/value.js';
 import type { Steps } from '../../../data/steps.js';
+import { unlessRefused } from '../../../errors/error.js';
 import type { RowDecision } from './breaks.js';
 
 /** Returns the whole record that a decision gives its key, or null if it gives none that a base can hold. */

@@ -5,7 +5,7 @@ import type { Manifest } from '../../../consortium/manifest/manifest.js';
 import { inRun, runOf } from '../../../consortium/signing/run.js';
 import { equalBytes, toHex } from '../../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../../crypto/encoding/encoding.js';
-import { ConcordatError } from '../../../crypto/encoding/error.js';
+import { ConcordatError } from '../../../errors/error.js';
 import { agreedValue, draftDigest } from '../draft/draft.js';
 import {
   type ResolutionSummary,

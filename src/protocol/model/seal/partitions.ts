@@ -8,11 +8,11 @@ import { type Manifest, type ManifestBody, manifestDigest } from '../../../conso
 import { runOf, scheduledTimeOf } from '../../../consortium/signing/run.js';
 import type { Suite } from '../../../consortium/signing/suite.js';
 import { equalBytes, fromHex, toHex } from '../../../crypto/encoding/bytes.js';
-import { ConcordatError, isConcordatError } from '../../../crypto/encoding/error.js';
 import { expectDocumentVersion } from '../../../crypto/encoding/versions.js';
 import { hash } from '../../../crypto/hashes/hash.js';
 import { formatTimestamp } from '../../../data/schema/date.js';
 import { allPartitions } from '../../../data/schema/partition.js';
+import { ConcordatError, isConcordatError } from '../../../errors/error.js';
 import type { Totals } from '../outcome/totals.js';
 import { readSeal, type SealDocument } from './documents.js';
 import { checkSeal, type VerifiedSeal } from './seal.js';

@@ -15,9 +15,9 @@ import { firstSkippedEpoch, isVoid, recoveryCodec } from '../../../consortium/re
 import type { Suite } from '../../../consortium/signing/suite.js';
 import { equalBytes, fromHex, toHex } from '../../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../../crypto/encoding/encoding.js';
-import { ConcordatError, unlessRefused } from '../../../crypto/encoding/error.js';
 import { expectDocumentVersion } from '../../../crypto/encoding/versions.js';
 import { quoteText } from '../../../data/schema/value.js';
+import { ConcordatError, unlessRefused } from '../../../errors/error.js';
 import { ConfigurationHistory } from './configuration-history.js';
 import { readSeal } from './documents.js';
 import { checkSeal } from './seal.js';

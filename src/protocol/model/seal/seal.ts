@@ -28,8 +28,8 @@ import {
   struct,
   varint,
 } from '../../../crypto/encoding/encoding.js';
-import { ConcordatError } from '../../../crypto/encoding/error.js';
 import type { BaseSummary } from '../../../data/base/base.js';
+import { ConcordatError } from '../../../errors/error.js';
 import {
   type AgreedSlices,
   agreedCodec,

@@ -2,8 +2,8 @@ import { type ChainContext, type ChainState, nextChain } from '../../../consorti
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
 import { type Codec, struct } from '../../../crypto/encoding/encoding.js';
-import { ConcordatError } from '../../../crypto/encoding/error.js';
 import type { BaseSummary } from '../../../data/base/base.js';
+import { ConcordatError } from '../../../errors/error.js';
 import { leaderOutputOf } from '../draft/new-view.js';
 import { checkSeal, type Seal, sealCodec } from './seal.js';
 

@@ -9,11 +9,11 @@
 
 import { copyBytes, equalBytes, joinBytes, utf8 } from '../../../crypto/encoding/bytes.js';
 import { bytes, type Codec, decode, encode, list, u32 } from '../../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { expectVersion } from '../../../crypto/encoding/versions.js';
 import { rootOfLeaves } from '../../../crypto/merkle/layers.js';
 import { hashEncodedLeaves, MAX_LEAF_BYTES, rowOf } from '../../../data/base/leaf.js';
 import type { WireRecordFormat } from '../../../data/oprf/wire-record.js';
+import { unlessRefused } from '../../../errors/error.js';
 import { type Result, type ResultList, resultListCodec, type StoredRow } from '../outcome/result.js';
 import { resultRoot } from '../outcome/result-tree.js';
 import { resultRootOf, type Seal } from './seal.js';

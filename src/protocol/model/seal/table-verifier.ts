@@ -1,14 +1,14 @@
 // The body of `verifyTable`, which is imported on demand so that verifying a seal or a receipt does not load it.
 
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
-import { expectObject, isIterable, isObject, throwWrongType } from '../../../crypto/encoding/argument.js';
 import { copyBytes, joinBytes } from '../../../crypto/encoding/bytes.js';
-import { ConcordatError, typeName } from '../../../crypto/encoding/error.js';
 import { decodeRecord } from '../../../data/schema/record.js';
 import { isRowObject, toFieldValue } from '../../../data/schema/row.js';
 import type { Schema } from '../../../data/schema/schema.js';
 import type { Instant } from '../../../data/schema/schema-types.js';
 import type { Value } from '../../../data/schema/value.js';
+import { expectObject, isIterable, isObject, throwWrongType } from '../../../errors/argument.js';
+import { ConcordatError, typeName } from '../../../errors/error.js';
 import { throwReceiptError } from './receipts/receipt.js';
 import type { Seal } from './seal.js';
 import { readFormatLine, type TreeInput, TreeReader } from './sealed-tree.js';

@@ -7,9 +7,9 @@ import { readManifest } from '../../../consortium/manifest/documents.js';
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
 import type { SignatureSuite } from '../../../consortium/signing/suite.js';
 import { loadBls } from '../../../crypto/bls/load.js';
-import { expectList, expectObject, throwWrongType } from '../../../crypto/encoding/argument.js';
-import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { identity } from '../../../crypto/keys/identity.js';
+import { expectList, expectObject, throwWrongType } from '../../../errors/argument.js';
+import { ConcordatError } from '../../../errors/error.js';
 
 /**
  * The options for verifying a seal or a receipt.

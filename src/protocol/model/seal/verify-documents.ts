@@ -2,9 +2,9 @@
 
 import { readManifest } from '../../../consortium/manifest/documents.js';
 import { findSignedSchema } from '../../../consortium/manifest/manifest.js';
-import { expectList, expectObject, isObject, throwWrongType } from '../../../crypto/encoding/argument.js';
-import { ConcordatError } from '../../../crypto/encoding/error.js';
 import type { Schema } from '../../../data/schema/schema.js';
+import { expectList, expectObject, isObject, throwWrongType } from '../../../errors/argument.js';
+import { ConcordatError } from '../../../errors/error.js';
 import { readSeal } from './documents.js';
 import type { PartitionsDocument, VerifiedPartitions } from './partitions.js';
 import { checkReceiptWith, type VerifiedReceipt } from './receipts/claim.js';

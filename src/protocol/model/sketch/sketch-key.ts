@@ -1,5 +1,4 @@
 import { expectBytes } from '../../../crypto/encoding/bytes.js';
-import { ConcordatError, messageOf } from '../../../crypto/encoding/error.js';
 import { hash } from '../../../crypto/hashes/hash.js';
 import {
   littleEndian32,
@@ -7,6 +6,7 @@ import {
   sipHashKey,
   sipHashLanes,
 } from '../../../crypto/hashes/siphash.js';
+import { ConcordatError, messageOf } from '../../../errors/error.js';
 
 /** The length of a key id in bytes. */
 export const KEY_ID_LENGTH = 8;

@@ -1,9 +1,9 @@
 /** The encoding of the records in a payload and in a `records` message, the only bytes of an epoch that are compressed. */
 
-import { throwWrongType } from '../../../crypto/encoding/argument.js';
 import { decompress } from '../../../crypto/encoding/decompression.js';
 import { bool, bytes, type Codec, decode, encode, list } from '../../../crypto/encoding/encoding.js';
 import { MAX_WIRE_RECORD_BYTES } from '../../../data/oprf/wire-record.js';
+import { throwWrongType } from '../../../errors/argument.js';
 
 /** Records on their way to another bank. */
 export interface RecordList {

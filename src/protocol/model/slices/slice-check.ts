@@ -2,10 +2,10 @@ import type { Manifest } from '../../../consortium/manifest/manifest.js';
 import { statisticsWidth } from '../../../consortium/manifest/payload-size.js';
 import type { Suite } from '../../../consortium/signing/suite.js';
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
-import { unlessRefused } from '../../../crypto/encoding/error.js';
 import type { SharingCommitments } from '../../../crypto/sharing/verifiable-sharing.js';
 import type { Dispersal, DispersalShape, Slice } from '../../../crypto/slices/dispersal.js';
 import { checkSlice, open } from '../../../crypto/slices/open.js';
+import { unlessRefused } from '../../../errors/error.js';
 import {
   type AvidFragment,
   type ClaimedVersions,

@@ -8,10 +8,10 @@ import {
 } from '../../../consortium/manifest/payload-size.js';
 import { concatBytes, equalBytes } from '../../../crypto/encoding/bytes.js';
 import { type Codec, decode, encode, throwEncodingError, varint } from '../../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { decodeWireRecord, oprfElementBytes } from '../../../data/oprf/wire-record.js';
 import type { Entry } from '../../../data/records/dataset.js';
 import { longestRecord } from '../../../data/schema/record.js';
+import { unlessRefused } from '../../../errors/error.js';
 import { isBaseRowId } from '../conflict/base-version.js';
 import { KEY_ID_LENGTH, SketchKey } from '../sketch/sketch-key.js';
 import { type RecordList, recordListCodec } from './record-list.js';

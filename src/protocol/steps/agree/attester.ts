@@ -7,7 +7,7 @@ import { deltaIn } from '../../../consortium/consensus/pacemaker.js';
 import { leaderOf } from '../../../consortium/manifest/chain.js';
 import { compareSlots, type Slot } from '../../../consortium/signing/slot.js';
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
-import { refusalOf } from '../../../crypto/encoding/error.js';
+import { refusalOf } from '../../../errors/error.js';
 import { attestationBallot, type EpochConsensus } from '../../model/draft/attestations.js';
 import type { DecodedDraft } from '../../model/draft/decoded-draft.js';
 import {

@@ -1,6 +1,6 @@
 import { LAST_DRAFT_INDEX } from '../../../consortium/signing/slot.js';
 import { equalBytes, toHex } from '../../../crypto/encoding/bytes.js';
-import { unlessRefused } from '../../../crypto/encoding/error.js';
+import { unlessRefused } from '../../../errors/error.js';
 import { isSignedCommitment, type SignedCommitment } from '../../model/commitment/commitment.js';
 import { restoreTable } from '../../model/conflict/abridged.js';
 import { claimIn } from '../../model/conflict/base-version.js';

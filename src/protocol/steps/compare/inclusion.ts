@@ -15,7 +15,7 @@
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
 import { compareSlots } from '../../../consortium/signing/slot.js';
 import { concatBytes, equalBytes, equalOrAbsent, toHex } from '../../../crypto/encoding/bytes.js';
-import { isConcordatError } from '../../../crypto/encoding/error.js';
+import { isConcordatError } from '../../../errors/error.js';
 import type { SignedCommitment } from '../../model/commitment/commitment.js';
 import type { VersionDifferences } from '../../model/commitment/data-tree.js';
 import type { OwnData } from '../../model/commitment/own-data.js';

@@ -9,8 +9,8 @@
 import { leaderOf } from '../../../consortium/manifest/chain.js';
 import { runOf } from '../../../consortium/signing/run.js';
 import { equalBytes, fromHex, joinBytes, toHex } from '../../../crypto/encoding/bytes.js';
-import { refusalOf } from '../../../crypto/encoding/error.js';
 import { tableSize } from '../../../data/base/claims.js';
+import { refusalOf } from '../../../errors/error.js';
 import type { SignedCommitment } from '../../model/commitment/commitment.js';
 import type { VersionDifferences } from '../../model/commitment/data-tree.js';
 import type { KeyedClaims } from '../../model/commitment/keyed-claims.js';

@@ -1,9 +1,9 @@
 import type { CommitCertificate } from '../../../consortium/consensus/certificate.js';
-import { invariant } from '../../../consortium/signing/invariant.js';
 import { LAST_DRAFT_INDEX, lastSlotIndex, slotKey } from '../../../consortium/signing/slot.js';
 import { equalBytes, toHex } from '../../../crypto/encoding/bytes.js';
 import type { Slice } from '../../../crypto/slices/dispersal.js';
 import type { Reveal } from '../../../crypto/slices/format.js';
+import { invariant } from '../../../errors/invariant.js';
 import type { StoredFragment } from '../../effects/write-ahead-log.js';
 import { commitmentIn, type DecodedDraft, dealerVersions } from '../../model/draft/decoded-draft.js';
 import { type AgreedSlices, agreedValue, type Holding } from '../../model/draft/draft.js';

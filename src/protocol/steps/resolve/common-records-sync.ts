@@ -1,8 +1,8 @@
 import { equalBytes, toHex } from '../../../crypto/encoding/bytes.js';
-import { isConcordatError } from '../../../crypto/encoding/error.js';
 import { decodeWireRecord } from '../../../data/oprf/wire-record.js';
 import type { Entry } from '../../../data/records/dataset.js';
 import { withEntries } from '../../../data/records/merge.js';
+import { isConcordatError } from '../../../errors/error.js';
 import { isReserved } from '../../model/conflict/base-version.js';
 import type { DecodedDraft } from '../../model/draft/decoded-draft.js';
 import { draftSalt, saltedRoot } from '../../model/draft/draft.js';

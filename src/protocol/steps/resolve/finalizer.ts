@@ -13,11 +13,11 @@
 import type { CommitCertificate } from '../../../consortium/consensus/certificate.js';
 import { CONSENSUS_TIMERS } from '../../../consortium/consensus/pacemaker.js';
 import type { ChainState } from '../../../consortium/manifest/chain.js';
-import { invariant } from '../../../consortium/signing/invariant.js';
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
-import { unlessRefused } from '../../../crypto/encoding/error.js';
 import type { BaseSummary } from '../../../data/base/base.js';
 import type { Entry } from '../../../data/records/dataset.js';
+import { unlessRefused } from '../../../errors/error.js';
+import { invariant } from '../../../errors/invariant.js';
 import type { LogEntry } from '../../effects/write-ahead-log.js';
 import type { ConflictRow } from '../../model/conflict/conflict.js';
 import { usesBaseVersion } from '../../model/conflict/disclosure.js';

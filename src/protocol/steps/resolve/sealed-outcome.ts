@@ -1,6 +1,6 @@
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
-import { ConcordatError } from '../../../crypto/encoding/error.js';
+import { ConcordatError } from '../../../errors/error.js';
 import type { SealedOutput } from '../../effects/effects.js';
 import { notComparedIn } from '../../model/outcome/not-compared.js';
 import type { Outcome } from '../../model/outcome/outcome.js';

@@ -4,12 +4,12 @@
  */
 
 import { joinBytes, toHex } from '../../../crypto/encoding/bytes.js';
-import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { lagrange } from '../../../crypto/oprf/interpolation.js';
 import { ORDER, unpack } from '../../../crypto/oprf/ristretto.js';
 import { hashToGroup } from '../../../crypto/oprf/voprf.js';
 import { Dataset } from '../../../data/records/dataset.js';
 import { encodeRecord, recordDigest } from '../../../data/schema/record.js';
+import { unlessRefused } from '../../../errors/error.js';
 import {
   batchId,
   isOprfRequest,

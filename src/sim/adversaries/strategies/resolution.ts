@@ -1,9 +1,9 @@
 /** Strategies against the reconcile function and the certificate of its output. They need a manifest that names one. */
 
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
-import { refusalOf } from '../../../crypto/encoding/error.js';
 import { hash } from '../../../crypto/hashes/hash.js';
 import { checkValue } from '../../../data/schema/value.js';
+import { refusalOf } from '../../../errors/error.js';
 import { type ResolutionClaim, resolutionStatement } from '../../../protocol/model/seal/resolution.js';
 import { type AttackContext, defineAdversary } from '../adversary.js';
 import { flipBit, honestBanks, rewriteMessages } from '../toolkit/attack-steps.js';

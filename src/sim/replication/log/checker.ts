@@ -5,8 +5,8 @@
 
 import { equalBytes, toHex } from '../../../crypto/encoding/bytes.js';
 import { decode, u53 } from '../../../crypto/encoding/encoding.js';
-import { errorMessage } from '../../../crypto/encoding/error.js';
 import { getOrInsert } from '../../../data/maps.js';
+import { errorMessage } from '../../../errors/error.js';
 import { decodeEntry } from '../../../replication/operations/entry.js';
 import {
   BATCH_WINDOW,

@@ -1,4 +1,4 @@
-import type { ConcordatError } from '../../../crypto/encoding/error.js';
+import type { ConcordatError } from '../../../errors/error.js';
 import type { Submission } from '../../../replication/client/submission.js';
 import {
   type HostEffects,

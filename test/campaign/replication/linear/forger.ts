@@ -9,7 +9,7 @@ import type { Voters } from '../../../../src/consortium/consensus/committee.js';
 import { statementDigest } from '../../../../src/consortium/signing/statement.js';
 import { toHex } from '../../../../src/crypto/encoding/bytes.js';
 import { type Codec, decode, encode } from '../../../../src/crypto/encoding/encoding.js';
-import { unlessRefused } from '../../../../src/crypto/encoding/error.js';
+import { unlessRefused } from '../../../../src/errors/error.js';
 import {
   type Block,
   type CertifiedBlock,

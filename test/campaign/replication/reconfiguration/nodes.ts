@@ -2,7 +2,7 @@
 
 import { concatBytes, equalBytes } from '../../../../src/crypto/encoding/bytes.js';
 import { encode, list } from '../../../../src/crypto/encoding/encoding.js';
-import { isConcordatError } from '../../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../../src/errors/error.js';
 import type { HostEffects } from '../../../../src/replication/hosted/hosted-replica.js';
 import type { Successor } from '../../../../src/replication/hosted/reconfiguration.js';
 import type { LogConfiguration } from '../../../../src/replication/operations/configuration.js';

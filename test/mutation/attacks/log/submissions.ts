@@ -1,6 +1,6 @@
 import { deepEqual, equal, match, notEqual, ok, throws } from 'node:assert/strict';
 import { decode, u53 } from '../../../../src/crypto/encoding/encoding.js';
-import type { ConcordatError } from '../../../../src/crypto/encoding/error.js';
+import type { ConcordatError } from '../../../../src/errors/error.js';
 import type { Submission } from '../../../../src/replication/client/submission.js';
 import { decodeAudit } from '../../../../src/replication/operations/audit.js';
 import { BATCH_WINDOW, MAX_OPERATION } from '../../../../src/replication/operations/operation.js';

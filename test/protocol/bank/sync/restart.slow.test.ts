@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { ballotStatement } from '../../../../src/consortium/consensus/certificate.js';
 import { toHex } from '../../../../src/crypto/encoding/bytes.js';
-import { isConcordatError } from '../../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../../src/errors/error.js';
 import { Bank } from '../../../../src/protocol/bank/bank.js';
 import type { Effects, Input } from '../../../../src/protocol/effects/effects.js';
 import { draftSalt, symbolsDigest } from '../../../../src/protocol/model/draft/draft.js';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compareBytes, toHex } from '../../../../src/crypto/encoding/bytes.js';
-import { isConcordatError } from '../../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../../src/errors/error.js';
 import { abridgeTable, isAbridged, restoreTable } from '../../../../src/protocol/model/conflict/abridged.js';
 import {
   isBaseRowId,

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decode } from '../../../../src/crypto/encoding/encoding.js';
-import { isConcordatError } from '../../../../src/crypto/encoding/error.js';
 import type { AbsencePolicy } from '../../../../src/data/schema/schema.js';
+import { isConcordatError } from '../../../../src/errors/error.js';
 import {
   buildConflictTable,
   type ConflictTable,

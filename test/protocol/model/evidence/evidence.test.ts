@@ -8,7 +8,7 @@ import {
   type StatementType,
 } from '../../../../src/consortium/signing/statement.js';
 import { decode, encode } from '../../../../src/crypto/encoding/encoding.js';
-import { isConcordatError } from '../../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../../src/errors/error.js';
 import {
   checkEvidence,
   type StatementDetector,

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Statement } from '../../../../src/consortium/signing/statement.js';
 import { decode, encode } from '../../../../src/crypto/encoding/encoding.js';
-import { isConcordatError } from '../../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../../src/errors/error.js';
 import { commitmentStatement } from '../../../../src/protocol/model/commitment/commitment.js';
 import { newViewStatement } from '../../../../src/protocol/model/draft/new-view.js';
 import { checkEvidence } from '../../../../src/protocol/model/evidence/evidence.js';

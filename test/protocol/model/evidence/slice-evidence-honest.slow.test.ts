@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decode, encode } from '../../../../src/crypto/encoding/encoding.js';
-import { isConcordatError } from '../../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../../src/errors/error.js';
 import { type Evidence, evidenceCodec } from '../../../../src/protocol/model/evidence/format.js';
 import { badShares } from '../../../../src/protocol/model/evidence/slice-evidence.js';
 import { slicesStatement } from '../../../../src/protocol/model/slices/slice-header.js';

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../../src/crypto/encoding/encoding.js';
-import { isConcordatError } from '../../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../../src/errors/error.js';
 import { reconcileByRules } from '../../../../src/protocol/model/outcome/outcome.js';
 import { sortedRows } from '../../../../src/protocol/model/outcome/result.js';
 import { totalsCodec } from '../../../../src/protocol/model/outcome/totals.js';

@@ -5,7 +5,7 @@ import {
   readManifest,
 } from '../../../../src/consortium/manifest/documents.js';
 import { toHex } from '../../../../src/crypto/encoding/bytes.js';
-import { isConcordatError } from '../../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../../src/errors/error.js';
 import { readSeal, type SealDocument, sealDocument } from '../../../../src/protocol/model/seal/documents.js';
 import { checkSeal } from '../../../../src/protocol/model/seal/seal.js';
 import { verifySeal } from '../../../../src/protocol/model/seal/verify-seal.js';

@@ -8,7 +8,7 @@ import {
 import { parentOf } from '../../../../src/consortium/manifest/chain.js';
 import { toHex } from '../../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../../src/crypto/encoding/encoding.js';
-import { isConcordatError } from '../../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../../src/errors/error.js';
 import { agreedValue, type DraftHeader, draftDigest } from '../../../../src/protocol/model/draft/draft.js';
 import {
   checkSeal,

@@ -1,4 +1,4 @@
-import { isConcordatError } from '../../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../../src/errors/error.js';
 import type { Sketch } from '../../../../src/protocol/model/sketch/sketch.js';
 import { SketchDecoder } from '../../../../src/protocol/model/sketch/sketch-decoder.js';
 import { FIRST_SYMBOLS, symbolsFor } from '../../../../src/protocol/model/sketch/sketch-estimate.js';

@@ -1,6 +1,6 @@
 /** Attacks on the resolution. `function-certifier.test.ts` runs them on the sources, and the mutation tests on mutated ones. */
 
-import { refusalOf, unlessRefused } from '../../../../src/crypto/encoding/error.js';
+import { refusalOf, unlessRefused } from '../../../../src/errors/error.js';
 import { checkReceipt } from '../../../../src/protocol/model/seal/receipts/check-receipt.js';
 import { ReceiptIssuer } from '../../../../src/protocol/model/seal/receipts/issuer.js';
 import type { ResolutionCertificate } from '../../../../src/protocol/model/seal/resolution.js';

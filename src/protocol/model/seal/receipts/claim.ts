@@ -6,7 +6,6 @@ import { inRun, runOf } from '../../../../consortium/signing/run.js';
 import type { SignatureSuite } from '../../../../consortium/signing/suite.js';
 import { compareBytes, equalBytes, fromHex, toHex } from '../../../../crypto/encoding/bytes.js';
 import { decode, u32 } from '../../../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../../../crypto/encoding/error.js';
 import { leafHash } from '../../../../crypto/merkle/layers.js';
 import { verifyInclusion } from '../../../../crypto/merkle/verify.js';
 import { oprfOutputOf } from '../../../../crypto/oprf/voprf.js';
@@ -15,6 +14,7 @@ import { writeRecord } from '../../../../data/schema/record.js';
 import { type PartialRow, type Row, type RowKey, toKey, toRow } from '../../../../data/schema/row.js';
 import type { Schema } from '../../../../data/schema/schema.js';
 import type { Value } from '../../../../data/schema/value.js';
+import { unlessRefused } from '../../../../errors/error.js';
 import {
   classContent,
   LEAF,

@@ -1,13 +1,13 @@
 import type { Manifest } from '../../../../consortium/manifest/manifest.js';
 import { compareBytes, equalBytes, toHex } from '../../../../crypto/encoding/bytes.js';
 import { encode } from '../../../../crypto/encoding/encoding.js';
-import { ConcordatError } from '../../../../crypto/encoding/error.js';
 import { MerkleTree } from '../../../../crypto/merkle/merkle.js';
 import type { Base } from '../../../../data/base/base.js';
 import type { LeafProof } from '../../../../data/base/opening.js';
 import { throwOptionError } from '../../../../data/option-error.js';
 import { partitionPoint } from '../../../../data/schema/integer.js';
 import { formatValue } from '../../../../data/schema/value.js';
+import { ConcordatError } from '../../../../errors/error.js';
 import { findRow, type OutcomeRow, type Result, type UndecidedKey } from '../../outcome/result.js';
 import { ResultTree } from '../../outcome/result-tree.js';
 import { keyIdUnder } from '../../sketch/sketch-key.js';

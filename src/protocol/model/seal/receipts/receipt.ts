@@ -8,8 +8,6 @@ import * as v from 'valibot';
 import { hexOf } from '../../../../consortium/manifest/document-shapes.js';
 import { formatProblem } from '../../../../consortium/manifest/documents.js';
 import type { Manifest } from '../../../../consortium/manifest/manifest.js';
-import { isObject } from '../../../../crypto/encoding/argument.js';
-import { ConcordatError } from '../../../../crypto/encoding/error.js';
 import { expectDocumentVersion } from '../../../../crypto/encoding/versions.js';
 import { BASE_ENTRY_LENGTH } from '../../../../data/base/opening.js';
 import type { Field } from '../../../../data/schema/field.js';
@@ -24,6 +22,8 @@ import {
   throwValueError,
   type Value,
 } from '../../../../data/schema/value.js';
+import { isObject } from '../../../../errors/argument.js';
+import { ConcordatError } from '../../../../errors/error.js';
 import { ENTRY_LENGTH } from '../../outcome/result-tree.js';
 import { needsResolution, type Seal } from '../seal.js';
 

@@ -1,7 +1,6 @@
 import type { Manifest } from '../../../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../../../crypto/encoding/bytes.js';
 import { decode } from '../../../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../../../crypto/encoding/error.js';
 import { ORDER } from '../../../../crypto/groups/babyjubjub.js';
 import { figuresOf } from '../../../../crypto/proofs/chunk.js';
 import type { Claim, Verifier } from '../../../../crypto/proofs/groth16.js';
@@ -14,6 +13,7 @@ import {
 import { getOrInsert } from '../../../../data/maps.js';
 import type { Entry } from '../../../../data/records/entry.js';
 import { statisticsFields } from '../../../../data/records/statistics.js';
+import { unlessRefused } from '../../../../errors/error.js';
 import type { OwnData } from '../../../model/commitment/own-data.js';
 import type { ConflictRow } from '../../../model/conflict/conflict-row.js';
 import { commitmentIn, type DecodedDraft } from '../../../model/draft/decoded-draft.js';

@@ -1,6 +1,5 @@
 import { LAST_DRAFT_INDEX, type Slot, slotKey } from '../../../../consortium/signing/slot.js';
 import type { Statement } from '../../../../consortium/signing/statement.js';
-import { throwWrongType } from '../../../../crypto/encoding/argument.js';
 import { equalBytes, eraseBytes, joinBytes, toHex, uint64, utf8 } from '../../../../crypto/encoding/bytes.js';
 import { encode } from '../../../../crypto/encoding/encoding.js';
 import { hash } from '../../../../crypto/hashes/hash.js';
@@ -12,6 +11,7 @@ import {
   type StatisticsProof,
   statisticsProofCodec,
 } from '../../../../crypto/proofs/statistics-proof.js';
+import { throwWrongType } from '../../../../errors/argument.js';
 import type { DecodedDraft } from '../../../model/draft/decoded-draft.js';
 import { claimStatement } from '../../../model/evidence/proof-evidence.js';
 import type { AcceptedSlices } from '../../../model/slices/slice-check.js';

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../../../src/crypto/encoding/bytes.js';
-import { refusalOf } from '../../../../../src/crypto/encoding/error.js';
 import { MerkleTree } from '../../../../../src/crypto/merkle/merkle.js';
 import { AT, digestAt, entryOfLeaf } from '../../../../../src/data/base/leaf.js';
+import { refusalOf } from '../../../../../src/errors/error.js';
 import { type Outcome, reconcileByRules } from '../../../../../src/protocol/model/outcome/outcome.js';
 import { findRow } from '../../../../../src/protocol/model/outcome/result.js';
 import { ResultTree } from '../../../../../src/protocol/model/outcome/result-tree.js';
