@@ -16,12 +16,18 @@ const VERBATIM = /^(\||```|biome-ignore|@ts-)/;
 const WORD = /(?:`[^`]*`|\{@[^}]*\}|\S)+/g;
 /** A word that would begin a list, a heading, a quotation or a tag if it began a line. */
 const MARKUP = /^([-+*>|#]|\d+[.)]|@.*)$/;
+/** An operator in a formula such as `n − f`, which stays on one line with both its operands. */
+const OPERATOR = /^[+−×·=<>≤≥]$/;
 
 /** Wraps a text. Its first line gets the margin `first`, and the others `rest`. */
 function wrap(text, first, rest) {
   const words = [];
+  let previous = null;
   for (const word of text.match(WORD)) {
-    words.push(words.length > 0 && MARKUP.test(word) ? `${words.pop()} ${word}` : word);
+    const isJoined =
+      previous !== null && (MARKUP.test(word) || OPERATOR.test(word) || OPERATOR.test(previous));
+    words.push(isJoined ? `${words.pop()} ${word}` : word);
+    previous = word;
   }
   const lines = [first + words.shift()];
   for (const word of words) {
