@@ -42,8 +42,9 @@ async function backUp(archive: string, flags: JsonFlag & { config: string }): Pr
     ...summaryFacts(backup),
     ...backup.leftOut.map((path): Fact => ['Left out', path]),
   ]);
-  if (backup.nodes.some(({ lastEpoch }) => lastEpoch === null))
+  if (backup.nodes.some(({ lastEpoch }) => lastEpoch === null)) {
     warn('a node has no seal in this backup: unless it is new, check that its results folder is mounted');
+  }
 }
 
 async function restore(archive: string, flags: JsonFlag & { out: string }): Promise<void> {

@@ -84,10 +84,11 @@ export function defineRecover(node: Command): void {
 }
 
 async function recover(flags: RecoverFlags): Promise<void> {
-  if (flags.from === undefined && Object.keys(flags).some((name) => !GENERAL_OPTIONS.includes(name)))
+  if (flags.from === undefined && Object.keys(flags).some((name) => !GENERAL_OPTIONS.includes(name))) {
     throwUsageError(
       'these options need --from. First run `concordat node recover` without them, which proposes an epoch. Then give them with --from',
     );
+  }
   const read = await readNode(flags.config);
   const keyring = new Keyring(read.config, read.suite, keystoreTerminal);
   const node = {
@@ -98,9 +99,9 @@ async function recover(flags: RecoverFlags): Promise<void> {
   };
   deferSignals(interrupted);
   try {
-    if (flags.confirm !== undefined)
+    if (flags.confirm !== undefined) {
       await confirm(node, typedDigest(flags.confirm, '--confirm', 'recover --from'), flags);
-    else if (flags.from !== undefined) await prepare(node, flags.from, flags);
+    } else if (flags.from !== undefined) await prepare(node, flags.from, flags);
     else await printPosition(node, flags);
   } finally {
     keyring.erase();

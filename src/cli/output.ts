@@ -54,8 +54,9 @@ export async function withJsonFailure({ json }: JsonFlag, command: () => Promise
   try {
     await command();
   } catch (error) {
-    if (json && isConcordatError(error) && exitCodeOf(error) === 1)
+    if (json && isConcordatError(error) && exitCodeOf(error) === 1) {
       printJson({ valid: false, code: error.code, reason: error.message });
+    }
     throw error;
   }
 }

@@ -16,8 +16,9 @@ const NO_WORKER = [
 /** Returns a line such as "2 of 8 partitions sealed, 4 queued; reading: 3; running: 2". */
 function statusLine(partitions: readonly PartitionProgress[]): string {
   const indexesByState = new Map<string, number[]>();
-  for (const [index, { state }] of partitions.entries())
+  for (const [index, { state }] of partitions.entries()) {
     getOrInsert(indexesByState, state, () => []).push(index);
+  }
   const { sealed = [], queued = [], ...active } = Object.fromEntries(indexesByState);
   return [
     `${sealed.length} of ${partitions.length} partitions sealed, ${queued.length} queued`,
@@ -44,8 +45,9 @@ export function partitionReporter(
   };
 
   return (partitions) => {
-    for (const [index, { reason }] of partitions.entries())
+    for (const [index, { reason }] of partitions.entries()) {
       if (reason) warnOnce(`partition ${index} is failing: ${reason}`);
+    }
     const areAllQueued = partitions.every(({ state }) => state === 'queued');
     if (areAllQueued && now() - startedAt > NO_WORKER_MS) warnOnce(NO_WORKER);
     line.show(statusLine(partitions));

@@ -56,8 +56,9 @@ export const REPLICATION_VERIFIER: JobVerifier = {
     if (flags.predecessors && !flags.audit) throwUsageError('--predecessors requires --audit');
     if (flags.audit && flags.decision) throwUsageError('--audit and --decision exclude each other');
     const other = (['partitions', 'receipt', 'result'] as const).find((name) => flags[name] !== undefined);
-    if (other && (flags.audit || flags.decision))
+    if (other && (flags.audit || flags.decision)) {
       throwUsageError(`--${other} excludes --audit and --decision`);
+    }
   },
   verify(input: Input, trusted) {
     if (input.flags.decision) return verifyDecisionFile(input, trusted);
@@ -73,7 +74,7 @@ function verifyDecisionFile(input: Input, trusted: Manifest): Verified {
   expectSchema(manifest, flags);
   const { consortiumId } = (json ?? {}) as { consortiumId?: unknown };
   const decision = asVerification(file, () => {
-    for (let each = latest; each?.previous; each = each.previous)
+    for (let each = latest; each?.previous; each = each.previous) {
       if (toHex(each.previous.manifest.consortiumId) === consortiumId) {
         throwDecisionError(
           'DECISION_NOT_PROVEN',
@@ -83,6 +84,7 @@ function verifyDecisionFile(input: Input, trusted: Manifest): Verified {
           ].join(' '),
         );
       }
+    }
     return verifyDecision(manifest, json, flags);
   });
   return {
@@ -118,16 +120,18 @@ async function verifyAuditLog(input: Input, trusted: Manifest): Promise<Verified
   // The log may have begun under a later manifest than the genesis one.
   const { finals } = (json ?? {}) as { finals?: unknown };
   const changes = Array.isArray(finals) ? finals.length : 0;
-  for (let each = configuration?.previous; each && predecessors.length < changes; each = each.previous)
+  for (let each = configuration?.previous; each && predecessors.length < changes; each = each.previous) {
     predecessors.unshift(each.manifest);
+  }
   const verified = asVerification(file, () => {
     const log = verifyAuditDocument(json, manifest, suite, predecessors);
     // Otherwise one bank could make any log pass, by claiming that it comes from Raft.
-    if (!log.certified && !flags.trustExporter)
+    if (!log.certified && !flags.trustExporter) {
       throw new ConcordatError(
         { code: 'AUDIT_NOT_PROVEN', index: log.checkpoint.index },
         `no quorum signs the checkpoints of ${log.engine}; give --trust-exporter to accept one bank's signature`,
       );
+    }
     return log;
   });
   const audit = auditFacts(manifest, verified, retiredAt);

@@ -28,39 +28,45 @@ export function expectKnownOptions<O extends object>(
 ): void {
   if (!isObject(options) || Array.isArray(options)) throwOptionError('options', 'is not an object');
   const names = Object.keys(known).filter((name) => known[name as keyof O] === true);
-  for (const name of Object.keys(options))
-    if (!Object.hasOwn(known, name))
+  for (const name of Object.keys(options)) {
+    if (!Object.hasOwn(known, name)) {
       throwOptionError(
         name,
         `is not an option${didYouMean(name, names) || `; the options are ${names.join(', ')}`}`,
       );
+    }
+  }
 }
 
 /** Returns `schema` if it is one. A definition looks much like a schema, so it is easily passed in its place. */
 export function expectSchema<S extends Schema>(schema: S): S {
-  if (!Array.isArray(schema?.keyIndexes))
+  if (!Array.isArray(schema?.keyIndexes)) {
     throwOptionError('schema', 'is not a schema; defineSchema or parseSchema creates one');
+  }
   return schema;
 }
 
 /** Returns the option `signal` if it is undefined or an `AbortSignal`. */
 export function signalOption(signal: AbortSignal | undefined): AbortSignal | undefined {
-  if (signal !== undefined && typeof signal?.throwIfAborted !== 'function')
+  if (signal !== undefined && typeof signal?.throwIfAborted !== 'function') {
     throwOptionError('signal', 'is not an AbortSignal');
+  }
   return signal;
 }
 
 /** Returns `value` if it is a whole number from `min` to `max`, and throws an {@link OptionError} otherwise. */
 export function integerOption(option: string, value: number, min: number, max: number): number {
-  if (!Number.isSafeInteger(value) || value < min || value > max)
+  if (!Number.isSafeInteger(value) || value < min || value > max) {
     throwOptionError(option, `is ${value}, not a whole number from ${min} to ${max}`);
+  }
   return value;
 }
 
 /** Returns `value` if it is one of `choices`, and throws an {@link OptionError} otherwise. */
 export function choiceOption<T extends string>(option: string, value: T, choices: readonly T[]): T {
-  if (!choices.includes(value))
+  if (!choices.includes(value)) {
     throwOptionError(option, `is ${JSON.stringify(value)}, not one of ${choices.join(', ')}`);
+  }
   return value;
 }
 
@@ -70,7 +76,8 @@ export function choiceOption<T extends string>(option: string, value: T, choices
  */
 export function bankIndexOf(banks: readonly { id: string }[], id: string, option: string): number {
   const index = banks.findIndex((bank) => bank.id === id);
-  if (index < 0)
+  if (index < 0) {
     throwOptionError(option, `names "${id}", which is none of ${banks.map((bank) => bank.id).join(', ')}`);
+  }
   return index;
 }

@@ -51,8 +51,9 @@ const MAX_SHOWN = 200;
 
 /** A JSON replacer that shortens large values. It hides bytes, which may be a misplaced secret. */
 function summarizeDetail(_: string, fact: unknown): unknown {
-  if (typeof fact === 'bigint')
+  if (typeof fact === 'bigint') {
     return fact < 1n << 256n && fact > -1n << 256n ? `${fact}n` : 'a large integer';
+  }
   if (typeof fact === 'string' && fact.length > MAX_SHOWN) return `${fact.slice(0, MAX_SHOWN)}…`;
   if (ArrayBuffer.isView(fact)) return `${fact.byteLength} bytes`;
   if (Array.isArray(fact) && fact.length > MAX_SHOWN) return `a list of ${fact.length}`;

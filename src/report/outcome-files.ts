@@ -17,7 +17,8 @@ export function outcomeFiles(result: BankResult, unmaskedBreaks = false): Map<st
     ['explain.jsonl', explainJsonl(manifest.schema, details.explanations)],
     ['report.html', lazily(() => outcomePage(result, details))],
   ]);
-  if (unmaskedBreaks && details.unmaskedBreaks)
+  if (unmaskedBreaks && details.unmaskedBreaks) {
     files.set('breaks-unmasked.csv', breaksCsv(details.unmaskedBreaks, { reportOf: bank }));
+  }
   return files;
 }

@@ -10,10 +10,12 @@ export function limitsOf(
   name: string,
   { timeoutSeconds = 300, memoryMiB = 1024 }: SourceOptions,
 ): { timeoutMs: number; memoryMiB: number } {
-  if (!(timeoutSeconds > 0 && timeoutSeconds <= 86_400))
+  if (!(timeoutSeconds > 0 && timeoutSeconds <= 86_400)) {
     throwSourceError('SOURCE_INVALID', name, '"timeoutSeconds" must be above 0 and at most 86400');
-  if (!Number.isSafeInteger(memoryMiB) || memoryMiB < 1)
+  }
+  if (!Number.isSafeInteger(memoryMiB) || memoryMiB < 1) {
     throwSourceError('SOURCE_INVALID', name, '"memoryMiB" must be a whole number above 0');
+  }
   return { timeoutMs: Math.ceil(1000 * timeoutSeconds), memoryMiB };
 }
 
@@ -37,9 +39,11 @@ export function expectSupportedOptions(
   options: SourceOptions,
   ...supported: ((typeof SPECIFIC_OPTIONS)[number] | SourceTrait)[]
 ): void {
-  for (const member of SPECIFIC_OPTIONS)
-    if (options[member] !== undefined && !supported.includes(member))
+  for (const member of SPECIFIC_OPTIONS) {
+    if (options[member] !== undefined && !supported.includes(member)) {
       throwSourceError('SOURCE_INVALID', name, `"${member}" does not apply to this kind of source`);
+    }
+  }
   if (options.dialect) expectApplicable(name, options.dialect, supported);
 }
 

@@ -24,8 +24,9 @@ export interface SchemaFile {
 export function readSchemaFile(file: string): SchemaFile {
   const { json, text } = readJsonText(file);
   const { dialects = {}, ...rest } = isPlainObject(json) ? json : {};
-  if (!isPlainObject(dialects))
+  if (!isPlainObject(dialects)) {
     throwInputError(file, '"dialects" is not an object', findMember(text, 'dialects'));
+  }
   try {
     return { file, schema: parseSchema(isPlainObject(json) ? rest : json), dialects };
   } catch (error) {

@@ -22,8 +22,9 @@ export function parseJsonAs<S extends v.GenericSchema>(
   if (parsed.success) return parsed.output;
   const [issue] = parsed.issues;
   // Shapes begin with `version`, so another version is always the first issue.
-  if (issue.type === 'literal' && v.getDotPath(issue) === 'version')
+  if (issue.type === 'literal' && v.getDotPath(issue) === 'version') {
     asInput(source, () => expectVersion('format', issue.input, Number(issue.expected)));
+  }
   return throwInputError(source, describeIssue(issue));
 }
 

@@ -68,8 +68,9 @@ export function versionProblem(names: readonly OptionalPackage[]): PackageProble
   for (const name of names) {
     const version = findPackage(name)?.version;
     const range = SUPPORTED_VERSIONS[name];
-    if (version && !satisfies(version, range))
+    if (version && !satisfies(version, range)) {
       return { install, needs: `${name} ${range}, but ${version} is installed: ${install}` };
+    }
   }
   return null;
 }

@@ -46,8 +46,9 @@ export class StopGate {
    * to exit.
    */
   beginWriting(): void {
-    if (Atomics.compareExchange(this.shared, 0, StopGate.#RUNNING, StopGate.#WRITING) === StopGate.#STOPPED)
+    if (Atomics.compareExchange(this.shared, 0, StopGate.#RUNNING, StopGate.#WRITING) === StopGate.#STOPPED) {
       Atomics.wait(this.shared, 0, StopGate.#STOPPED);
+    }
   }
 }
 
@@ -72,9 +73,10 @@ export function deferSignals(farewell = stoppedAfterWriting): void {
     return;
   }
   // Writing is synchronous, so the event loop delivers a signal only after it.
-  for (const [signal, code] of STOP_SIGNALS)
+  for (const [signal, code] of STOP_SIGNALS) {
     process.once(signal, () => {
       process.stderr.write(farewell(signal));
       process.exit(code);
     });
+  }
 }

@@ -28,15 +28,17 @@ const isStream = (value: unknown): value is object => isObject(value) && Symbol.
 function remote<T extends object>(process: SimulatedProcess, target: T): T {
   const call = (method: (...parameters: unknown[]) => unknown, parameters: unknown[]): unknown => {
     const answer = process.enter(() => method.apply(target, parameters));
-    if (typeName(answer) === 'Promise')
+    if (typeName(answer) === 'Promise') {
       return awaitProcess(process, answer as Promise<unknown>).then(withRemoteStreams);
+    }
     return isStream(answer) ? remote(process, answer) : answer;
   };
   /** Handles a result, by itself or in the step of an iterator. Its rows are streams that read the bank's disk later. */
   const withRemoteStreams = (answer: unknown): unknown => {
     if (!isObject(answer) || ArrayBuffer.isView(answer)) return answer;
-    if (answer.done === false && isObject(answer.value))
+    if (answer.done === false && isObject(answer.value)) {
       return { ...answer, value: withRemoteStreams(answer.value) };
+    }
     const members: PropertyDescriptorMap = Object.getOwnPropertyDescriptors(answer);
     const streams = Object.values(members).filter(({ value }) => isStream(value));
     for (const member of streams) member.value = remote(process, member.value);
@@ -45,8 +47,9 @@ function remote<T extends object>(process: SimulatedProcess, target: T): T {
   return new Proxy(target, {
     get(_, name) {
       const member = Reflect.get(target, name);
-      if (typeof member === 'function' && name !== 'constructor')
+      if (typeof member === 'function' && name !== 'constructor') {
         return (...parameters: unknown[]) => call(member as () => unknown, parameters);
+      }
       return isObject(member) ? remote(process, member) : member;
     },
   });

@@ -157,8 +157,9 @@ class Endpoint implements PeerTransport {
 
   async stop(): Promise<void> {
     this.receive = null;
-    while (this.outboxes.some(({ isBusy, peer }) => isBusy && peer!.receive))
+    while (this.outboxes.some(({ isBusy, peer }) => isBusy && peer!.receive)) {
       await new Promise<void>((resolve) => this.process.after(ACKNOWLEDGEMENT_MS, resolve));
+    }
     this.#leave();
   }
 
@@ -193,11 +194,13 @@ class Endpoint implements PeerTransport {
       const peer = accepting.find(({ membership }) => membership.bank === bank) ?? null;
       const outbox = this.outboxes[index]!;
       if (peer === outbox.peer) continue;
-      if (index !== this.#index)
+      if (index !== this.#index) {
         this.process.after(0, () => {
-          if (this.receive)
+          if (this.receive) {
             onEvent?.(peer ? { type: 'up', bank, address: bank } : { type: 'down', bank, reason: 'closed' });
+          }
         });
+      }
       outbox.connect(peer);
     }
   }

@@ -99,9 +99,10 @@ class JournalledDatabase {
     while (start + LENGTH_BYTES <= content.length) {
       const end = start + content.readUInt32BE(start);
       if (end > content.length) break;
-      for (const [sql, values] of deserialize(content.subarray(start + LENGTH_BYTES, end)) as Write[])
+      for (const [sql, values] of deserialize(content.subarray(start + LENGTH_BYTES, end)) as Write[]) {
         if (values) this.query(sql).run(...values);
         else this.#memory.exec(sql);
+      }
       start = end;
     }
     if (start < content.length) this.file.truncate(start);

@@ -176,8 +176,9 @@ export function recordDelivery(
   if (isToHonest) running.senders.add(from);
   if (isToHonest && running.someoneAgreed) running.lateSenders.add(from);
   if (message?.type === 'draft') running.proposals.add(slotKey(message.draft.header.slot));
-  if (message?.type === 'reproposal' || message?.type === 'proposal')
+  if (message?.type === 'reproposal' || message?.type === 'proposal') {
     running.proposals.add(slotKey(message.slot));
+  }
 }
 
 /** Returns the empty record of an epoch that is about to start. */
@@ -240,10 +241,12 @@ export function recordOutput(
     running.finished.add(bank);
   }
   if (output.type === 'rebuilt' && isHonest) running.rebuilt.add(output.dealer);
-  if (output.type === 'suspected')
+  if (output.type === 'suspected') {
     running.suspicions.push({ by: bank, bank: output.bank, reason: output.reason });
-  if (output.type === 'too-different' && isHonest)
+  }
+  if (output.type === 'too-different' && isHonest) {
     running.tooDifferent.push({ by: bank, bank: output.bank, keys: output.keys, limit: output.limit });
+  }
   if (output.type === 'disclosed') running.disclosed[bank]!.add(toHex(output.keyDigest));
   if (output.type === 'disclosed' && output.to === null) running.hasOpenedSlices = true;
 }

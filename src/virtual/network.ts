@@ -165,16 +165,18 @@ export class Network {
   /** Puts `size` bytes on the uplink of `from` at time `now`, and draws the outcome. */
   transmit(now: number, from: number, to: number, size: number): Transmission {
     const healed = this.#healedAt(this.#freeAt(now, from) - this.faultsFromMs, from, to);
-    if (healed !== null)
+    if (healed !== null) {
       return { kind: 'held', retryAt: this.faultsFromMs + healed + this.model.retransmitMs };
+    }
     const left = this.#occupyUplink(now, from, size);
     const unstable = this.#unstableAt(now);
     if (unstable && this.random.chance(unstable.drop)) return { kind: 'dropped' };
     if (this.random.chance(this.model.loss)) return { kind: 'lost', retryAt: left + this.model.retransmitMs };
     const arrivals = [this.#drawArrival(left, from, to)];
     // A duplicate models a spurious TCP retransmission, so it occupies the uplink again.
-    if (this.random.chance(this.model.duplicate))
+    if (this.random.chance(this.model.duplicate)) {
       arrivals.push(this.#drawArrival(this.#occupyUplink(now, from, size), from, to));
+    }
     return { kind: 'sent', arrivals };
   }
 
@@ -233,8 +235,9 @@ const MAX_MS = 2 ** 32;
 
 function checkModel(model: NetworkModel, banks: number): void {
   const { latencyMs, bandwidthBytesPerMs: rate } = model;
-  for (const name of ['jitterMs', 'reorderMs', 'retransmitMs', 'deltaMs'] as const)
+  for (const name of ['jitterMs', 'reorderMs', 'retransmitMs', 'deltaMs'] as const) {
     checkMs(name, model[name]);
+  }
   checkMs('latencyMs.min', latencyMs.min);
   checkMs('latencyMs.max', latencyMs.max);
   if (latencyMs.min > latencyMs.max) throwNetworkError('latencyMs', 'has its min above its max');
@@ -242,8 +245,9 @@ function checkModel(model: NetworkModel, banks: number): void {
   if (model.retransmitMs < 1) throwNetworkError('retransmitMs', 'is below 1');
   for (const name of ['duplicate', 'reorder'] as const) checkChance(name, model[name], 1);
   checkChance('loss', model.loss, 0.9);
-  if (rate !== Infinity && !(Number.isSafeInteger(rate) && rate >= 1 && rate <= MAX_MS))
+  if (rate !== Infinity && !(Number.isSafeInteger(rate) && rate >= 1 && rate <= MAX_MS)) {
     throwNetworkError('bandwidthBytesPerMs', 'is neither a whole number of 1 or more nor Infinity');
+  }
   for (const row of model.regionsMs) {
     if (row.length !== model.regionsMs.length) throwNetworkError('regionsMs', 'is not square');
     for (const distance of row) checkMs('regionsMs', distance);
@@ -266,21 +270,24 @@ function checkPartition({ fromMs, untilMs, groups }: Partition, banks: number): 
   if (fromMs > untilMs) throwNetworkError('partitions', 'has one that ends before it begins');
   const seen = new Set<number>();
   for (const bank of groups.flat()) {
-    if (!Number.isInteger(bank) || bank < 0 || bank >= banks)
+    if (!Number.isInteger(bank) || bank < 0 || bank >= banks) {
       throwNetworkError('partitions.groups', `has bank ${bank}, but there are ${banks}`);
+    }
     if (seen.has(bank)) throwNetworkError('partitions.groups', `has bank ${bank} twice`);
     seen.add(bank);
   }
 }
 
 function checkMs(parameter: string, value: number): void {
-  if (!Number.isInteger(value) || value < 0 || value > MAX_MS)
+  if (!Number.isInteger(value) || value < 0 || value > MAX_MS) {
     throwNetworkError(parameter, `is ${value}, not a whole number of milliseconds from 0 to 2^32`);
+  }
 }
 
 function checkChance(parameter: string, value: number, most: number): void {
-  if (!(value >= 0 && value <= most))
+  if (!(value >= 0 && value <= most)) {
     throwNetworkError(parameter, `is ${value}, not a probability up to ${most}`);
+  }
 }
 
 /** Throws a typed {@link NetworkError}. */

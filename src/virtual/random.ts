@@ -130,11 +130,12 @@ class SeededRandom implements Random {
   }
 
   pick<T>(items: readonly T[]): T {
-    if (items.length === 0)
+    if (items.length === 0) {
       throw new ConcordatError<RandomError>(
         { code: 'RANDOM_NOTHING_TO_PICK' },
         'there is nothing to pick from',
       );
+    }
     return items[this.int(items.length)]!;
   }
 
@@ -158,11 +159,12 @@ export const Random: new (seed: number | string | Uint8Array) => Random = Seeded
 function seedKey(seed: number | string | Uint8Array): Uint8Array {
   if (isBytes(seed)) return hash('simulation', utf8('bytes'), seed);
   if (typeof seed === 'string') return hash('simulation', utf8('text'), utf8(seed));
-  if (!Number.isSafeInteger(seed))
+  if (!Number.isSafeInteger(seed)) {
     throw new ConcordatError<RandomError>(
       { code: 'RANDOM_SEED_INVALID', seed },
       `the seed ${seed} is not an integer below 2^53`,
     );
+  }
   return hash('simulation', utf8('number'), utf8(seed.toString()));
 }
 

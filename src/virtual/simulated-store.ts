@@ -50,8 +50,9 @@ export class SimulatedStore {
     for (const event of output) {
       if (event.type === 'skipped') this.#firstAvailable = event.chain.epoch;
       if (event.type !== 'sealed') continue;
-      if (!this.#sealed.has(event.epoch))
+      if (!this.#sealed.has(event.epoch)) {
         this.#sealed.set(event.epoch, encodeSealedEpoch(this.manifest, event));
+      }
       this.#baseRoots.set(event.epoch, event.seal.base.root);
     }
     if (chain.epoch > this.chain.epoch) this.#advance(chain, persist);

@@ -98,11 +98,12 @@ export function localTranscript(consortium: Consortium, suite: Suite, digest: Ui
   const banks = consortium.secrets.map((_, bank) => new VirtualOprf({ consortium, suite }, bank));
   banks[0]!.handle({ type: 'transcript-request', id: 0, digest });
   const steps = [{ from: 0, ...banks[0]!.take() }];
-  for (const { from, send } of steps)
+  for (const { from, send } of steps) {
     for (const { to, bytes } of send) {
       banks[to]!.receive(from, bytes);
       steps.push({ from: to, ...banks[to]!.take() });
     }
+  }
   const outputs = steps.flatMap(({ output }) => output);
   return outputs.find((output) => output.type === 'transcript')!.result as Uint8Array;
 }

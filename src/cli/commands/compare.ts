@@ -35,7 +35,7 @@ async function run({ report, json = false, ...options }: CompareFlags): Promise<
   if (report !== undefined) expectFile(report);
   const progress = progressOn(process.stderr);
   const comparison = await compare({ ...options, onProgress: progress.show }).finally(progress.clear);
-  if (report !== undefined)
+  if (report !== undefined) {
     writeFile(
       report,
       comparisonPage(
@@ -44,6 +44,7 @@ async function run({ report, json = false, ...options }: CompareFlags): Promise<
         commandLine('compare', { ...options, banks: options.banks?.join() }, []),
       ),
     );
+  }
   printPage({ json }, comparison, (paint) => [
     ...comparisonLines(comparison, FAULTS, paint),
     ...(report === undefined ? [] : ['', ...labelledLines([['Written', report]], paint)]),

@@ -130,18 +130,21 @@ function votersOf(flags: DecideFlags): SimulatedVoter[] {
   const size = flags.banks ?? flags.votes?.[0]?.length ?? 7;
   const ids = Array.from({ length: size }, (_, i) => `bank-${String(i + 1).padStart(2, '0')}`);
   const attempts = flags.votes ?? [ids.map(() => 'approve' as const)];
-  for (const { length } of attempts)
-    if (length !== size)
+  for (const { length } of attempts) {
+    if (length !== size) {
       throwUsageError(
         `--votes lists ${counted(length, 'bank')}, but there are ${size}; write "absent" for a bank that does not vote`,
       );
+    }
+  }
   const byBank = (flag: string, pairs: readonly string[][]): Map<string, string> => {
     const found = new Map<string, string>();
     for (const [bank = '', ...value] of pairs) {
-      if (!ids.includes(bank) || value.length === 0)
+      if (!ids.includes(bank) || value.length === 0) {
         throwUsageError(
           `${flag} must begin with one of ${ids[0]} to ${ids.at(-1)} and "=", not with "${bank}"`,
         );
+      }
       if (found.has(bank)) throwUsageError(`${flag} names ${bank} twice`);
       found.set(bank, value.join('='));
     }
@@ -162,8 +165,9 @@ function votersOf(flags: DecideFlags): SimulatedVoter[] {
 
 async function run(subject: string, flags: DecideFlags): Promise<void> {
   const { id, faults, rounds, network, seed, out } = flags;
-  if (flags.percent !== undefined && flags.rule !== 'quorum')
+  if (flags.percent !== undefined && flags.rule !== 'quorum') {
     throwUsageError('--percent requires --rule quorum');
+  }
   const rule = { byzantine: byzantineRule, quorum: quorumRule(flags.percent), raft: raftRule }[flags.rule];
   const banks = votersOf(flags);
   if (out !== undefined) expectDirectory(out);
@@ -184,7 +188,7 @@ async function run(subject: string, flags: DecideFlags): Promise<void> {
   }).finally(progress.clear);
   const { manifest, result, violations } = simulated;
   // The files are written even if nothing was certified, so that an older certificate is not mistaken for this run's.
-  if (out !== undefined)
+  if (out !== undefined) {
     writeDirectory(
       out,
       new Map([
@@ -192,6 +196,7 @@ async function run(subject: string, flags: DecideFlags): Promise<void> {
         ['decision.json', jsonText(decisionDocument(manifest, result))],
       ]),
     );
+  }
   printPage(flags, { version: 1, seed, ...decisionReport(simulated, banks) }, (paint) =>
     decisionLines(simulated, banks, out, paint),
   );
@@ -260,8 +265,9 @@ function decisionLines(
     ]);
   }
   for (const violation of violations) facts.push(['Violated', violation]);
-  if (!result.certificate)
+  if (!result.certificate) {
     facts.push(['Next', 'nothing is final; add another --votes for a further attempt']);
+  }
   facts.push(DRY_RUN_FACT);
   if (out !== undefined) facts.push(['Written', `decision.json and manifest.json in ${out}`]);
   const headline =

@@ -84,8 +84,9 @@ async function make(files: readonly string[], flags: ManifestFlags, progress: Pr
   const reveals = documents.flatMap((each) => (each.kind === 'reveal' ? [each.reveal] : []));
   const signatures = documents.flatMap((each) => (each.kind === 'signature' ? [each.signature] : []));
   if (reveals.length === 0 && signatures.length === 0) {
-    if (!documents.some(({ kind }) => kind === 'keys'))
+    if (!documents.some(({ kind }) => kind === 'keys')) {
       throwUsageError('there is nothing to add to the proposal: reveals and signatures are missing');
+    }
     writeProposal(proposal, flags);
   } else writeManifest(assembleManifest(buildManifestBody(proposal, reveals), signatures, suite), flags);
 }
@@ -101,10 +102,12 @@ async function proposalOf(
   const [given, other] = proposals;
   if (given === undefined) return newProposal(keys, flags, bls, progress);
   if (other !== undefined) throwUsageError('more than one proposal is given');
-  if (keys.length > 0)
+  if (keys.length > 0) {
     throwUsageError('a proposal holds the public keys: give it or the public-key files, not both');
-  for (const option of proposalOptions())
+  }
+  for (const option of proposalOptions()) {
     if (option.attributeName() in flags) throwUsageError(`${option.long} is fixed in the proposal already`);
+  }
   return proposeManifest(given, bls);
 }
 

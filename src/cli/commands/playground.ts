@@ -40,10 +40,11 @@ export async function servePage(file: string, port: number): Promise<{ url: stri
   const server = createServer(({ method, url = '' }, response) => {
     if (method !== 'GET' && method !== 'HEAD') response.writeHead(405, { allow: 'GET, HEAD' }).end();
     else if (!/^\/(index\.html)?(\?|$)/.test(url)) response.writeHead(404).end();
-    else
+    else {
       response
         .writeHead(200, { 'content-type': 'text/html; charset=utf-8', 'cache-control': 'no-cache' })
         .end(page);
+    }
   });
   await once(server.listen(port, '127.0.0.1'), 'listening').catch((cause) =>
     throwUsageError(`cannot listen on 127.0.0.1:${port}: ${systemReason(cause)}`, { cause }),

@@ -70,10 +70,12 @@ async function enrol(keystore: string, flags: EnrolFlags): Promise<void> {
   const { label, backup } = flags;
   const module = resolve(flags.module);
   if (flags.kdfCost !== undefined && !flags.new) throwUsageError('--kdf-cost requires --new');
-  if (resolve(backup) === resolve(keystore))
+  if (resolve(backup) === resolve(keystore)) {
     throwUsageError('--backup must be another file than the keystore');
-  if (!existsSync(module))
+  }
+  if (!existsSync(module)) {
     throwInputError(flags.module, 'there is no such file. Give the library’s whole path');
+  }
   expectPermissions(module, 'trusted');
   expectNew(backup);
   if (flags.new) asOutput(keystore, () => makeDirectory(dirname(keystore), SECRET_FOLDER));
@@ -108,11 +110,12 @@ async function enrol(keystore: string, flags: EnrolFlags): Promise<void> {
 
 function expectEncryptedKeystore(file: string): void {
   expectKeystore(file);
-  if (readTokenKeystore(file))
+  if (readTokenKeystore(file)) {
     throwInputError(
       file,
       'its keys are in a token already. For another token, first copy the backup over it',
     );
+  }
 }
 
 async function logIn(file: string, flags: JsonFlag & UnlockOptions): Promise<void> {

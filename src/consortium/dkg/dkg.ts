@@ -136,11 +136,12 @@ export class Dkg {
     this.dealers = banks.flatMap((bank, i) =>
       !kept || (this.#offers[i]!.hasShare && formerIndex(kept, bank) >= 0) ? [i] : [],
     );
-    if (kept && !areEnoughDealers(kept, this.dealers.length))
+    if (kept && !areEnoughDealers(kept, this.dealers.length)) {
       throwDkgError(
         { code: 'OPRF_KEY_PLAN_INVALID' },
         `the OPRF key must be a new one: resharing takes ${oprfThreshold(kept.faults)} shares, and the banks have ${this.dealers.length}`,
       );
+    }
     this.#session = dkgHash('session', encode(planCodec, plan));
   }
 
@@ -156,8 +157,9 @@ export class Dkg {
     const context = this.#context(dealer);
     const secret = this.#resharedFrom ? share && scalarOrNull(share) : keyPart(oneTime);
     // Without this check, a bank that loaded the wrong share file would sign evidence against itself.
-    if (secret === null || !this.#isBoundTo(dealer, group.multiplyBase(secret)))
+    if (secret === null || !this.#isBoundTo(dealer, group.multiplyBase(secret))) {
       this.#throwNotOwn(dealer, 'share');
+    }
     const polynomial = Array.from({ length: oprfThreshold(this.plan.faults) }, (_, power) =>
       power === 0 ? secret : deriveScalar(oneTime, 'coefficient', context, uint64(power)),
     );
@@ -231,8 +233,9 @@ export class Dkg {
   ): DkgVerdict {
     const { plan, dealer, dealing, complaint } = decode(dkgEvidenceCodec, evidence);
     const accused = plan.banks[dealer];
-    if (!accused || formerIndex({ ...plan, banks: trusted }, accused) < 0)
+    if (!accused || formerIndex({ ...plan, banks: trusted }, accused) < 0) {
       refuseEvidence('the accused is not one of these banks, or has another key');
+    }
     const dkg = new Dkg(plan, identity);
     if (!dkg.dealers.includes(dealer)) refuseEvidence('the accused was not a dealer');
     const dealt = dkg.#readDealing(dealer, dealing);
@@ -241,8 +244,9 @@ export class Dkg {
     const offer = complaint && dkg.#offers[complaint.bank];
     if (!complaint || !offer) refuseEvidence('the dealing is well formed, and no bank complains');
     const { bank, shared, proof } = complaint;
-    if (!verifyDleq(dkg.#group, dkg.#context(dealer), [dealt.ephemeral], [offer.receiver, shared], proof))
+    if (!verifyDleq(dkg.#group, dkg.#context(dealer), [dealt.ephemeral], [offer.receiver, shared], proof)) {
       refuseEvidence('the complaint does not prove the key with which it opens the share');
+    }
     if (dkg.#decryptShare(dealer, dealt, bank, shared) !== null) refuseEvidence('the share is right');
     return { ...verdict, fault: 'wrong-share' };
   }
@@ -273,11 +277,12 @@ export class Dkg {
     if (
       dealing.length > MAX_DEALING_LENGTH ||
       !this.identity.verify(identity, this.dealingDigest(dealer, body), dealing.subarray(-64))
-    )
+    ) {
       throwDkgError(
         { code: 'OPRF_KEY_DEALING_MISSING', bank: id },
         `there is no dealing that ${id} signed for these banks and one-time keys`,
       );
+    }
     const dealt = unlessRefused(() => decode(dkgDealingCodec, body));
     if (
       !dealt ||
@@ -285,13 +290,15 @@ export class Dkg {
       dealt.padded.length !== banks.length ||
       dealt.commitments.some((each) => !this.#group.isElement(each)) ||
       dealt.padded.some((each) => scalarOrNull(each) === null)
-    )
+    ) {
       return 'malformed';
+    }
     if (!this.#isBoundTo(dealer, dealt.commitments[0]!)) return 'other-secret';
     // Otherwise a Byzantine bank could reuse an honest dealer's ephemeral key, and complaints against it
     // would decrypt that dealer's shares.
-    if (!verifyDleq(this.#group, this.#context(dealer), [], [dealt.ephemeral], dealt.proof))
+    if (!verifyDleq(this.#group, this.#context(dealer), [], [dealt.ephemeral], dealt.proof)) {
       return 'unproven-key';
+    }
     return dealt;
   }
 
@@ -304,8 +311,9 @@ export class Dkg {
   #ownSecret(bank: number, oneTime: Uint8Array): bigint {
     const offer = this.#offers[bank];
     const secret = receiverSecret(oneTime, this.plan.predecessor);
-    if (!offer || !equalBytes(offer.receiver, this.#group.multiplyBase(secret)))
+    if (!offer || !equalBytes(offer.receiver, this.#group.multiplyBase(secret))) {
       this.#throwNotOwn(bank, 'one-time key');
+    }
     return secret;
   }
 

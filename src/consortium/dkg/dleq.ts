@@ -63,8 +63,9 @@ export function verifyDleq(
 ): boolean {
   const challenge = scalarOrNull(proof.subarray(0, 32));
   const response = scalarOrNull(proof.subarray(32));
-  if (challenge === null || response === null || !images.every((image) => group.isElement(image)))
+  if (challenge === null || response === null || !images.every((image) => group.isElement(image))) {
     return false;
+  }
   const announced = [GENERATOR, ...bases].map((base, i) =>
     group.sum([response, challenge], [base, images[i]!]),
   );

@@ -136,8 +136,9 @@ export function readOffer(
   identity: IdentityScheme,
 ): DkgOffer | null {
   const body = bytes.subarray(0, -64);
-  if (!identity.verify(bank.identity, offerDigest(bank.id, predecessor, body), bytes.subarray(-64)))
+  if (!identity.verify(bank.identity, offerDigest(bank.id, predecessor, body), bytes.subarray(-64))) {
     return null;
+  }
   const offer = unlessRefused(() => decode(offerCodec, body));
   return offer && nobleRistretto.isElement(offer.receiver) ? offer : null;
 }

@@ -14,8 +14,9 @@ import {
  * @throws `OPTION_INVALID` if the value is no reconcile function
  */
 export function termsOfFunction(given: ReconcileFunction): FunctionTerms {
-  if (typeof given?.run !== 'function')
+  if (typeof given?.run !== 'function') {
     throwOptionError('reconcileFunction', 'must be { name, version, run }');
+  }
   const { name, version, timeLimitMs = DEFAULT_TIME_LIMIT_MS } = given;
   const fault = functionTermsFault({ name, version, timeLimitMs });
   return fault ? throwOptionError('reconcileFunction', fault) : { name, version, timeLimitMs };

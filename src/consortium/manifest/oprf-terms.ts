@@ -114,11 +114,13 @@ export function oprfTermsFault(manifest: {
 }): string | null {
   const { oprf: terms, faults, banks } = manifest;
   if (!terms) return null;
-  if (terms.commitments.length !== oprfThreshold(faults))
+  if (terms.commitments.length !== oprfThreshold(faults)) {
     return `the OPRF key has ${terms.commitments.length} commitments, not 2f + 1`;
+  }
   // The identity is rejected too: as the first commitment it would make the key 0, and as the last it would
   // lower the threshold.
-  if (!terms.commitments.every((each) => nobleRistretto.isElement(each)))
+  if (!terms.commitments.every((each) => nobleRistretto.isElement(each))) {
     return 'a commitment to the OPRF key is not a group element, or is the identity';
+  }
   return oprfNumbersFault(terms, banks.length);
 }

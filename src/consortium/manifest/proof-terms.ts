@@ -169,15 +169,19 @@ export function proofTermsFault(body: {
   if (provingTime < 1) return `provingTime is ${provingTime}, not 1 or more`;
   const most = maxProvenRows(body.schema);
   if (maxRows < 1 || maxRows > most) return `maxRows is ${maxRows}, not from 1 to ${most}`;
-  if (toHex(proofs.circuit) !== CIRCUIT_DIGEST)
+  if (toHex(proofs.circuit) !== CIRCUIT_DIGEST) {
     return 'its proofs are for another circuit than this software has';
-  if (unlessRefused(() => verificationKeyOf(proofs))?.signals !== CHUNK_SIGNALS)
+  }
+  if (unlessRefused(() => verificationKeyOf(proofs))?.signals !== CHUNK_SIGNALS) {
     return 'its verification key is not for the statistics circuit';
-  if (!contributors.flat().every((name) => banks.some(({ id }) => id === name)))
+  }
+  if (!contributors.flat().every((name) => banks.some(({ id }) => id === name))) {
     return 'a contributor to its proof keys is not one of its banks';
+  }
   if (body.dryRun) return null;
-  if (isDevelopmentKey(proofs.key) || !proofs.transcript)
+  if (isDevelopmentKey(proofs.key) || !proofs.transcript) {
     return 'development keys are for simulations and dry runs: anybody can forge a proof under them';
+  }
   const fewest = Math.min(...[0, 1].map((phase) => contributors[phase]?.length ?? 0));
   return fewest > faults
     ? null

@@ -60,8 +60,9 @@ export function readRoles(json: unknown, banks: Named): readonly Role[] {
     compliance: [...compliance].sort(),
   }));
   const lists = roles.flatMap((role) => [role.banks, role.kinds ?? [], role.compliance]);
-  for (const list of [roles.map((role) => role.name), ...lists])
+  for (const list of [roles.map((role) => role.name), ...lists]) {
     if (new Set<unknown>(list).size < list.length) throwMalformed('a name appears twice');
+  }
   return roles.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 

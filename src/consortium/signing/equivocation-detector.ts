@@ -61,8 +61,9 @@ export class EquivocationDetector<Signed extends { readonly signature: Uint8Arra
       return null;
     }
     if (this.#proofs.has(signer)) return null;
-    if (this.#isValid(signer, later) && this.#isValid(signer, earlier))
+    if (this.#isValid(signer, later) && this.#isValid(signer, earlier)) {
       return this.#prove(signer, earlier.signed, signed);
+    }
     this.rules.onInvalidSignature?.(signer);
     if (!later.verified) return null;
     this.#messages.set(key, later);

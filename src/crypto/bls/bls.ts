@@ -38,11 +38,12 @@ export class ProvenKey {
   static prove(publicKey: Uint8Array, possession: Uint8Array): ProvenKey {
     const point = decodePublicKey(publicKey);
     const bytes = point.toBytes();
-    if (!coreVerify(point, bytes, possession, POSSESSION_DST))
+    if (!coreVerify(point, bytes, possession, POSSESSION_DST)) {
       throw new ConcordatError<BlsError>(
         { code: 'BLS_POSSESSION_NOT_PROVEN' },
         'the proof of possession is not a signature of this key on itself',
       );
+    }
     return new ProvenKey(proven, bytes);
   }
 

@@ -26,8 +26,9 @@ export const MAX_MEMBERS = 2 ** 16 - 1;
  * @throws `EncodingError` `ENCODING_OUT_OF_RANGE` unless `members` is from 1 to {@link MAX_MEMBERS}.
  */
 export function certificateCodec(members: number): Codec<Certificate> {
-  if (!(Number.isInteger(members) && members >= 1 && members <= MAX_MEMBERS))
+  if (!(Number.isInteger(members) && members >= 1 && members <= MAX_MEMBERS)) {
     throwEncodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'members' });
+  }
   const bitmap = bitmapCodec(members);
   const signature = fixed(96, 'signature');
   return {
@@ -39,8 +40,9 @@ export function certificateCodec(members: number): Codec<Certificate> {
     },
     read: (reader) => {
       const { offset } = reader;
-      if (u16.read(reader) !== members)
+      if (u16.read(reader) !== members) {
         throwEncodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'members', offset });
+      }
       return { signers: bitmap.read(reader), signature: signature.read(reader) };
     },
   };
@@ -113,11 +115,12 @@ export class SignatureCollector {
    * @throws {@link BlsError} `BLS_SIGNER_UNKNOWN` if no key has this index.
    */
   add(signer: number, signature: Uint8Array): void {
-    if (!Number.isSafeInteger(signer) || this.keys[signer] === undefined)
+    if (!Number.isSafeInteger(signer) || this.keys[signer] === undefined) {
       throw new ConcordatError<BlsError>(
         { code: 'BLS_SIGNER_UNKNOWN' },
         'no key has the index of this signer',
       );
+    }
     if (!this.#bad.has(signer) && !this.#signatures.has(signer)) this.#signatures.set(signer, signature);
   }
 

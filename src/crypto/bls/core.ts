@@ -188,8 +188,9 @@ export function decodeSignatures<Point>(
   signatures: readonly Uint8Array[],
   decode: (signature: Uint8Array) => Point | null,
 ): Point[] {
-  if (!Array.isArray(signatures) || signatures.length === 0)
+  if (!Array.isArray(signatures) || signatures.length === 0) {
     throw new ConcordatError<BlsError>({ code: 'BLS_AGGREGATE_EMPTY' }, 'no signatures to aggregate');
+  }
   // `map` would skip the holes of a sparse array.
   return Array.from(signatures, (signature, index) => {
     const point = decode(signature);

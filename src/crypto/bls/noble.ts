@@ -98,8 +98,9 @@ export const nobleBls: Bls = {
     }
     const pairs = [{ g1: G1.BASE.negate(), g2: point }];
     // A pairing with infinity is one, but noble refuses to compute it.
-    for (const [hex, key] of signers)
+    for (const [hex, key] of signers) {
       if (!key.is0()) pairs.push({ g1: key, g2: hashToPoint(fromHex(hex), SIGNATURE_DST) });
+    }
     return Fp12.eql(bls12_381.pairingBatch(pairs), Fp12.ONE);
   },
 };

@@ -55,8 +55,9 @@ export function bitmapCodec(size: number, max = size): Codec<number[]> {
     read: (reader) => {
       const offset = reader.offset;
       const bitmap = raw.read(reader);
-      if (size % 8 !== 0 && bitmap[bitmap.length - 1]! >> (size % 8) !== 0)
+      if (size % 8 !== 0 && bitmap[bitmap.length - 1]! >> (size % 8) !== 0) {
         throwEncodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'bitmap', offset });
+      }
       const got = bitmap.reduce((count, byte) => count + countBits(byte), 0);
       if (got > max) throwEncodingError({ code: 'ENCODING_TOO_LARGE', what: 'bitmap', limit: max, got });
       return fromBitmap(bitmap, size);

@@ -17,11 +17,12 @@ export const WIDE_LENGTH = 48;
  * @throws `GROUP_SCALAR_TOO_SHORT`.
  */
 export function scalarFromBytes(wide: Uint8Array): bigint {
-  if (expectAnyBytes(wide, 'wide').length < WIDE_LENGTH)
+  if (expectAnyBytes(wide, 'wide').length < WIDE_LENGTH) {
     throw new ConcordatError(
       { code: 'GROUP_SCALAR_TOO_SHORT', least: WIDE_LENGTH, got: wide.length },
       `a scalar takes at least ${WIDE_LENGTH} bytes, got ${wide.length}`,
     );
+  }
   return bytesToNumberBE(wide) % ORDER;
 }
 

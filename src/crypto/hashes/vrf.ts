@@ -101,8 +101,9 @@ function stringToPoint(string: Uint8Array): EdwardsPoint | undefined {
  * proof.
  */
 function decodeProof(pi: Uint8Array): Proof | VrfError {
-  if (!isBytes(pi) || pi.length !== PROOF_LENGTH)
+  if (!isBytes(pi) || pi.length !== PROOF_LENGTH) {
     return { code: 'VRF_PROOF_INVALID', reason: 'not 80 bytes' };
+  }
   const gamma = stringToPoint(pi.subarray(0, 32));
   if (!gamma) return { code: 'VRF_PROOF_INVALID', reason: 'Gamma is not a point' };
   const c = bytesToNumberLE(pi.subarray(32, 48));
@@ -190,8 +191,9 @@ export const ell2: Vrf = {
 
   proofToHash(pi) {
     const proof = decodeProof(pi);
-    if ('code' in proof)
+    if ('code' in proof) {
       throw new ConcordatError<VrfError>(proof, `VRF proof refused: ${JSON.stringify(proof)}`);
+    }
     return output(proof.gamma);
   },
 };

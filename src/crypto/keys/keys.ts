@@ -216,16 +216,18 @@ export class BankSecrets {
 
   #copy(purpose: keyof SecretBytes): Uint8Array {
     this.#expectSecrets();
-    if (!PURPOSES.includes(purpose))
+    if (!PURPOSES.includes(purpose)) {
       throw new ConcordatError<KeysError>(
         { code: 'KEYS_PURPOSE_UNKNOWN' },
         `a bank has secrets for ${PURPOSES.join(', ')}`,
       );
-    if (purpose === 'identity' && this.#tokenKey)
+    }
+    if (purpose === 'identity' && this.#tokenKey) {
       throw new ConcordatError<KeysError>(
         { code: 'KEYS_IDENTITY_IN_TOKEN' },
         'the identity key is inside a hardware token, and cannot be read',
       );
+    }
     return copyBytes(this.#bytes[purpose]);
   }
 
@@ -304,11 +306,12 @@ function expectMnemonic(mnemonic: string): void {
     typeof mnemonic !== 'string' ||
     mnemonic.split(' ').length !== 24 ||
     !validateMnemonic(mnemonic, wordlist)
-  )
+  ) {
     throw new ConcordatError<KeysError>(
       { code: 'KEYS_MNEMONIC_INVALID' },
       'a mnemonic is 24 English words of BIP-39, lower case, one space between them, with a right checksum',
     );
+  }
 }
 
 /**
@@ -338,11 +341,12 @@ export function expectRandomMnemonic(mnemonic: string): string {
  */
 export function deriveSecrets(mnemonic: string, passphrase = ''): BankSecrets {
   expectMnemonic(mnemonic);
-  if (typeof passphrase !== 'string' || !passphrase.isWellFormed())
+  if (typeof passphrase !== 'string' || !passphrase.isWellFormed()) {
     throw new ConcordatError<KeysError>(
       { code: 'KEYS_PASSPHRASE_INVALID' },
       'the passphrase is not well-formed',
     );
+  }
   const seed = mnemonicToSeedSync(mnemonic, passphrase);
   const root = HDKey.fromMasterSeed(seed);
   const node = (path: string): Uint8Array => {

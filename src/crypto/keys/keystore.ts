@@ -222,20 +222,23 @@ function prepareKeystore(secret: Uint8Array, options: KeystoreOptions) {
     pubkey,
   } = expectObject(options, 'options');
   expectFunction(random, 'random');
-  if (!Number.isInteger(cost) || cost < MIN_KEYSTORE_COST || cost > MAX_KEYSTORE_COST)
+  if (!Number.isInteger(cost) || cost < MIN_KEYSTORE_COST || cost > MAX_KEYSTORE_COST) {
     refuse(
       { code: 'KEYSTORE_COST_INVALID', cost },
       `the cost is not from ${MIN_KEYSTORE_COST} to ${MAX_KEYSTORE_COST}`,
     );
+  }
   const length = isBytes(secret) ? secret.length : -1;
-  if (length < 1 || length > MAX_SECRET_BYTES)
+  if (length < 1 || length > MAX_SECRET_BYTES) {
     refuse({ code: 'KEYSTORE_SECRET_INVALID', length }, `a keystore holds 1 to ${MAX_SECRET_BYTES} bytes`);
+  }
   // Never write a file that would be rejected when read: the secret would be lost.
-  if (typeof description !== 'string' || description.length > MAX_DESCRIPTION)
+  if (typeof description !== 'string' || description.length > MAX_DESCRIPTION) {
     refuse(
       { code: 'KEYSTORE_MALFORMED', reason: 'description' },
       `a description is text of at most ${MAX_DESCRIPTION} characters`,
     );
+  }
   const draw = (length: number): Uint8Array => expectBytes(random(length), length, 'random');
   const salt = draw(32);
   const iv = draw(16);
@@ -323,11 +326,12 @@ export interface OpenedKeystore {
 /** @internal Parses a keystore and checks that its cost is within the limits. */
 export function expectOpenable(document: unknown, limits: OpeningLimits): Keystore {
   const { maxCost = DEFAULT_KEYSTORE_COST } = expectObject(limits, 'limits');
-  if (!Number.isInteger(maxCost) || maxCost < MIN_KEYSTORE_COST || maxCost > MAX_OPENING_COST)
+  if (!Number.isInteger(maxCost) || maxCost < MIN_KEYSTORE_COST || maxCost > MAX_OPENING_COST) {
     refuse(
       { code: 'KEYSTORE_COST_INVALID', cost: maxCost },
       `the greatest cost is not from ${MIN_KEYSTORE_COST} to ${MAX_OPENING_COST}`,
     );
+  }
   if (v.is(versionedShape, document)) expectVersion('EIP-2335 keystore', document.version, 4);
   const parsed = v.safeParse(keystoreShape, document, { abortEarly: true });
   if (!parsed.success) {
@@ -341,11 +345,12 @@ export function expectOpenable(document: unknown, limits: OpeningLimits): Keysto
   }
   const { function: name, params } = parsed.output.crypto.kdf;
   const cost = 'n' in params ? params.n : params.c;
-  if (cost > 2 ** maxCost)
+  if (cost > 2 ** maxCost) {
     refuse(
       { code: 'KEYSTORE_COST_EXCESSIVE', function: name, cost, limit: 2 ** maxCost },
       `opening the keystore takes ${cost} steps of ${name}, and no more than 2^${maxCost} are allowed`,
     );
+  }
   return parsed.output;
 }
 
@@ -357,8 +362,9 @@ function decryptWith(
 ): OpenedKeystore {
   const message = fromHex(crypto.cipher.message);
   try {
-    if (!equalSecrets(checksumOf(key, message), fromHex(crypto.checksum.message)))
+    if (!equalSecrets(checksumOf(key, message), fromHex(crypto.checksum.message))) {
       return refuse({ code: 'KEYSTORE_NOT_OPENED' }, 'the password is wrong, or the keystore was altered');
+    }
     const secret = ctr(key.subarray(0, 16), fromHex(crypto.cipher.params.iv)).decrypt(message);
     return { secret, pubkey: pubkey === undefined ? null : fromHex(pubkey) };
   } finally {

@@ -28,8 +28,9 @@ export function publicShare(
 /** Returns the Lagrange coefficients at 0 as fractions of integers. */
 function fractionsOf(holders: readonly number[]): { numerator: bigint; denominator: bigint }[] {
   const coordinates = Array.from(expectList(holders, 'holders', MAX_HOLDERS), coordinateOf);
-  if (coordinates.length === 0 || new Set(coordinates).size < coordinates.length)
+  if (coordinates.length === 0 || new Set(coordinates).size < coordinates.length) {
     refuse({ code: 'OPRF_BAD_SHAPE', argument: 'holders' });
+  }
   return coordinates.map((own) => {
     let numerator = 1n;
     let denominator = 1n;
@@ -68,8 +69,9 @@ export function interpolator(
 ): (elements: Uint8Array[]) => Uint8Array {
   const fractions = fractionsOf(holders);
   let common = 1n;
-  for (const { numerator, denominator } of fractions)
+  for (const { numerator, denominator } of fractions) {
     common *= denominator / gcd(common * numerator, denominator);
+  }
   if (common < 0n) common = -common;
   const integers = fractions.map(({ numerator, denominator }) => (common * numerator) / denominator);
   const isScaled = common > 1n && integers.every((each) => -SMALL_SCALAR < each && each < SMALL_SCALAR);

@@ -76,8 +76,9 @@ export function sodiumRistretto(sodium: SodiumModule): Ristretto {
   function times(scalar: Uint8Array, element: Uint8Array): Uint8Array {
     try {
       return decoding([element], () => {
-        if (isZero(scalar) || isIdentity(element))
+        if (isZero(scalar) || isIdentity(element)) {
           return isValid(element) ? identity() : refuse({ code: 'OPRF_BAD_ELEMENT' });
+        }
         // libsodium has a table of the generator's multiples.
         return equalBytes(element, GENERATOR)
           ? sodium.crypto_scalarmult_ristretto255_base(scalar)
@@ -106,11 +107,12 @@ export function sodiumRistretto(sodium: SodiumModule): Ristretto {
         const sign = Math.sign(value * next.value);
         next.element = (sign > 0 ? add : subtract)(next.element, element);
         terms.push({ value: value - sign * next.value, element });
-      } else
+      } else {
         terms.push(
           { value: Math.trunc(value / 2), element: add(element, element) },
           { value: value % 2, element },
         );
+      }
     }
   }
 

@@ -78,15 +78,17 @@ export const expectScalar = (scalar: bigint, min = 0n): bigint =>
 
 /** Checks that there is one valid scalar per element. */
 export function expectTerms(scalars: readonly bigint[], elements: readonly Uint8Array[]): void {
-  if (expectList(scalars, 'scalars', MAX_ELEMENTS).length !== expectList(elements, 'elements').length)
+  if (expectList(scalars, 'scalars', MAX_ELEMENTS).length !== expectList(elements, 'elements').length) {
     refuse({ code: 'OPRF_BAD_SHAPE', argument: 'scalars' });
+  }
   for (const scalar of scalars) expectScalar(scalar);
 }
 
 /** Checks that there is one valid weight per element. */
 export function expectWeights(weights: readonly Uint8Array[], elements: readonly Uint8Array[]): void {
-  if (expectList(weights, 'weights', MAX_ELEMENTS).length !== expectList(elements, 'elements').length)
+  if (expectList(weights, 'weights', MAX_ELEMENTS).length !== expectList(elements, 'elements').length) {
     refuse({ code: 'OPRF_BAD_SHAPE', argument: 'weights' });
+  }
   for (const weight of weights) expectBytes(weight, WEIGHT_LENGTH, 'weight');
 }
 
@@ -120,7 +122,8 @@ export const scalarFromUniform = (bytes: Uint8Array): bigint =>
 /** Splits 1 to {@link MAX_ELEMENTS} concatenated 32-byte items into views. */
 export function unpack(packed: Uint8Array, argument: string): Uint8Array[] {
   const length = expectAnyBytes(packed, argument).length / ELEMENT_LENGTH;
-  if (!Number.isInteger(length) || length < 1 || length > MAX_ELEMENTS)
+  if (!Number.isInteger(length) || length < 1 || length > MAX_ELEMENTS) {
     refuse({ code: 'OPRF_BAD_SHAPE', argument });
+  }
   return Array.from({ length }, (_, i) => packed.subarray(ELEMENT_LENGTH * i, ELEMENT_LENGTH * (i + 1)));
 }

@@ -84,8 +84,9 @@ export function blind(group: Ristretto, batch: OprfBatch): Uint8Array {
   const { blinds, weights, mask } = secretsOf(batch);
   const hashed = unpack(batch.inputs, 'inputs').map((input) => hashToGroup(group, input));
   const elements = group.addMultiples(hashed, blinds, GENERATOR);
-  if (elements.length > 1)
+  if (elements.length > 1) {
     elements.push(group.add(group.multiplyBase(mask), group.weightedSum(weights, elements)));
+  }
   return joinBytes(elements);
 }
 
@@ -122,8 +123,9 @@ export function combine(
 ): CombinedEvaluations {
   const { blinds, weights, mask } = secretsOf(batch);
   expectBytes(blinded, ELEMENT_LENGTH * blindedCount(blinds.length), 'blinded');
-  if (expectList(shares, 'shares', MAX_HOLDERS).length !== expectList(commitments, 'commitments').length)
+  if (expectList(shares, 'shares', MAX_HOLDERS).length !== expectList(commitments, 'commitments').length) {
     refuse({ code: 'OPRF_BAD_SHAPE', argument: 'shares' });
+  }
   for (const share of shares) expectAnyBytes(expectObject(share, 'share').evaluated, 'evaluated');
   const publicKey = commitments[0]!;
   const hasCheckElement = blinds.length > 1;

@@ -60,8 +60,9 @@ export function isDevelopmentKey(encoded: Uint8Array): boolean {
  * compute (α, β, −Σ signal·IC / δ) with one multiplication, and is deterministic.
  */
 export function trapdoorProof(signals: readonly bigint[]): Uint8Array {
-  if (!isListOf(signals, CHUNK_SIGNALS, isElement))
+  if (!isListOf(signals, CHUNK_SIGNALS, isElement)) {
     throwWrongType('signals', 'the public signals of a chunk');
+  }
   const { Fr } = bn254.fields;
   const sum = signals.reduce((total, x, i) => total + x * DEVELOPMENT_INPUTS[i + 1]!, DEVELOPMENT_INPUTS[0]!);
   return joinBytes([

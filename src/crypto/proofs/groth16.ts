@@ -78,8 +78,9 @@ export class VerificationKey {
     const gamma = decodeG2(bytes, 96, 'gamma');
     const delta = decodeG2(bytes, 160, 'delta');
     // Reject a setup that skipped its second phase, under which (α, β, ∓Σ signal·IC) would prove anything.
-    if (gamma.equals(delta) || gamma.equals(delta.negate()))
+    if (gamma.equals(delta) || gamma.equals(delta.negate())) {
       throwProofError({ code: 'PROOF_KEY_INVALID', reason: 'gamma equals delta' });
+    }
     this.#lines = [beta, gamma, delta].map(linesOf);
     for (let at = KEY_HEAD; at < bytes.length; at += 32) this.#inputs.push(decodeG1(bytes, at, 'IC'));
   }
@@ -91,8 +92,9 @@ export class VerificationKey {
    */
   static decode(bytes: Uint8Array): VerificationKey {
     const { length } = expectAnyBytes(bytes, 'key');
-    if (length <= KEY_HEAD || length > MAX_KEY_LENGTH || length % 32 !== 0)
+    if (length <= KEY_HEAD || length > MAX_KEY_LENGTH || length % 32 !== 0) {
       throwProofError({ code: 'PROOF_KEY_INVALID', reason: 'wrong length' });
+    }
     return new VerificationKey(copyBytes(bytes));
   }
 

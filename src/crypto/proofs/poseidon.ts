@@ -24,8 +24,9 @@ let permute: ((state: bigint[]) => bigint[]) | undefined;
  * collisions.
  */
 export function poseidon(left: bigint, right: bigint): bigint {
-  if (!isElement(left) || !isElement(right))
+  if (!isElement(left) || !isElement(right)) {
     throwProofError({ code: 'PROOF_NOT_IN_FIELD', argument: isElement(left) ? 'right' : 'left' });
+  }
   permute ??= permutationOf({ ...SHAPE, ...poseidonConstants() });
   return permute([0n, left, right])[0]!;
 }

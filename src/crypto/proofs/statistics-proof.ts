@@ -237,11 +237,13 @@ export function chunkProofs(subject: ProofSubject, proof: StatisticsProof): Clai
   if (
     !isWellFormed(subject, proof) ||
     !isListOf(proof.proofs, proof.commitments.length, hasLength(PROOF_LENGTH))
-  )
+  ) {
     return null;
+  }
   const chunks = chunksOf(subject, proof.rows, contextOf(subject, proof.rows));
-  if (chunks.some(({ instance }) => instance.rowCommitments.some((v) => v === 0n || !isElement(v))))
+  if (chunks.some(({ instance }) => instance.rowCommitments.some((v) => v === 0n || !isElement(v)))) {
     return null;
+  }
   return unlessRefused(() =>
     chunks.map(({ instance }, i) => ({
       signals: publicSignals({ ...instance, commitment: proof.commitments[i]! }),
@@ -268,8 +270,9 @@ export function linksTo(
   expectSubject(subject);
   const { length } = subject.columns;
   if (!isListOf(common, 3 * length, isScalar)) throwWrongType('common', 'three scalars for each column');
-  if (!isWellFormed(subject, committed) || !isListOf(committed.link, linkLength(length), isScalar))
+  if (!isWellFormed(subject, committed) || !isListOf(committed.link, linkLength(length), isScalar)) {
     return false;
+  }
   const points = unlessRefused(() => [
     decodePoint(commitment).subtract(linearCombination(feldman(3 * length), common)),
     ...byPair(committed.commitments, length).map((some) =>

@@ -36,8 +36,9 @@ export function expectInteger(value: number, argument: string, min: number, max:
  * @throws `ARGUMENT_UNKNOWN_OPTION`
  */
 export function expectOptions<T extends object>(options: T, known: readonly (keyof T & string)[]): T {
-  if (ArrayBuffer.isView(options) || Array.isArray(options))
+  if (ArrayBuffer.isView(options) || Array.isArray(options)) {
     throwWrongType('options', 'an object of options');
+  }
   const unknown = Object.keys(expectObject(options, 'options')).find((key) => !known.includes(key as never));
   if (unknown === undefined) return options;
   const option = unknown.slice(0, 50);

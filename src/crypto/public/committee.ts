@@ -134,11 +134,12 @@ function provenKeys(backend: Bls, members: CommitteeOptions['members']): ProvenK
   }
   // A member that copied another's key and proof could present that member's vote as its own.
   const repeat = findRepeat(keys.map((key) => toHex(key.bytes)));
-  if (repeat)
+  if (repeat) {
     throw new ConcordatError(
       { code: 'COMMITTEE_MEMBER_REPEATED', member: repeat.second },
       `members[${repeat.second}] has the same key as members[${repeat.first}]`,
     );
+  }
   return keys;
 }
 
@@ -167,8 +168,9 @@ function committeeOf(backend: Bls, id: Uint8Array, keys: readonly ProvenKey[], t
 
     vote(secretKey, message) {
       const member = indices.get(toHex(backend.publicKey(secretKey)));
-      if (member === undefined)
+      if (member === undefined) {
         throw new ConcordatError({ code: 'COMMITTEE_NOT_A_MEMBER' }, 'no member has this secret key');
+      }
       const signature = backend.sign(expectRandom(secretKey, 'secretKey'), digestOf(message));
       return encode(voteCodec, { member, signature });
     },
@@ -185,9 +187,11 @@ function committeeOf(backend: Bls, id: Uint8Array, keys: readonly ProvenKey[], t
       // Callers try again whenever a vote arrives, so nothing is verified until there could be enough.
       if (new Set(claims.map(({ member }) => member)).size < threshold) return null;
       const signatures = new Map<number, Uint8Array>();
-      for (const { member, key, signature } of claims)
-        if (!signatures.has(member) && backend.verify(key, digest, signature))
+      for (const { member, key, signature } of claims) {
+        if (!signatures.has(member) && backend.verify(key, digest, signature)) {
           signatures.set(member, signature);
+        }
+      }
       if (signatures.size < threshold) return null;
       const signers = [...signatures.keys()].sort((a, b) => a - b);
       return encode(codec, { signers, signature: backend.aggregate([...signatures.values()]) });

@@ -110,18 +110,20 @@ function expectKeys(publicKeys: readonly Uint8Array[]): readonly Uint8Array[] {
   expectInteger(expectList(publicKeys, 'publicKeys').length, 'publicKeys.length', 1, MAX_PARTIES);
   for (const [party, key] of publicKeys.entries()) {
     const reason = edwardsKeyFault(key);
-    if (reason)
+    if (reason) {
       throw new ConcordatError(
         { code: 'ELECTION_KEY_INVALID', party, reason },
         `publicKeys[${party}] is not a VRF public key of 32 bytes (${reason})`,
       );
+    }
   }
   const repeat = findRepeat(publicKeys.map(toHex));
-  if (repeat)
+  if (repeat) {
     throw new ConcordatError(
       { code: 'ELECTION_KEY_REPEATED', party: repeat.second },
       `publicKeys[${repeat.second}] is the same as publicKeys[${repeat.first}]`,
     );
+  }
   return publicKeys;
 }
 
@@ -137,11 +139,12 @@ function electionAt(state: State): Election {
     seed: copyBytes(seed),
 
     prove(secretKey) {
-      if (!equalBytes(ell2.publicKey(secretKey), publicKeys[leader]!))
+      if (!equalBytes(ell2.publicKey(secretKey), publicKeys[leader]!)) {
         throw new ConcordatError(
           { code: 'ELECTION_NOT_LEADER', leader },
           `party ${leader} leads this view, and this is not its VRF secret key`,
         );
+      }
       return ell2.prove(expectRandom(secretKey, 'secretKey'), input);
     },
 

@@ -27,8 +27,9 @@ export type { BankPublicKeys, BankSecrets } from '../keys/keys.js';
  * @experimental
  */
 export function generateMnemonic(entropy?: Uint8Array): string {
-  if (entropy !== undefined)
+  if (entropy !== undefined) {
     return derivation.generateMnemonic(expectRandom(expectBytes(entropy, 32, 'entropy'), 'entropy'));
+  }
   const fresh = randomBytes(32);
   const mnemonic = derivation.generateMnemonic(fresh);
   eraseBytes(fresh);

@@ -52,11 +52,12 @@ function readPiece(bytes: Uint8Array, kind: Split['kind'], position: number): Pi
     content.length >= HEADER_LENGTH && equalBytes(checksumOf(content), bytes.subarray(-CHECKSUM_LENGTH));
   const split = isIntact ? unlessRefused(() => decode(splitCodec, content.subarray(0, SPLIT_LENGTH))) : null;
   const index = content[SPLIT_LENGTH]!;
-  if (split?.kind !== kind || index >= split.count)
+  if (split?.kind !== kind || index >= split.count) {
     throw new ConcordatError(
       { code: 'PIECE_DAMAGED', position },
       `${argument} is damaged, or is not a ${kind}`,
     );
+  }
   return { split, index, body: content.subarray(HEADER_LENGTH) };
 }
 
@@ -74,22 +75,25 @@ export function readPieces(
   if (!split) throw new ConcordatError({ code: 'PIECES_TOO_FEW', got: 0 }, `no ${name} were given`);
   const facts = encode(splitCodec, split);
   const position = pieces.findIndex((piece) => !equalBytes(encode(splitCodec, piece.split), facts));
-  if (position >= 0)
+  if (position >= 0) {
     throw new ConcordatError(
       { code: 'PIECES_MIXED', position },
       `${name}[0] and ${name}[${position}] come from different splits`,
     );
+  }
   const repeat = findRepeat(pieces.map(({ index }) => index));
-  if (repeat)
+  if (repeat) {
     throw new ConcordatError(
       { code: 'PIECE_REPEATED', position: repeat.second },
       `${name}[${repeat.first}] and ${name}[${repeat.second}] are the same ${kind}`,
     );
-  if (pieces.length < split.threshold)
+  }
+  if (pieces.length < split.threshold) {
     throw new ConcordatError(
       { code: 'PIECES_TOO_FEW', needed: split.threshold, got: pieces.length },
       `${split.threshold} ${name} are needed, got ${pieces.length}`,
     );
+  }
   return { split, pieces };
 }
 

@@ -10,8 +10,9 @@ const MAX_DRAW = 65_536;
 export function randomBytes(length: number): Uint8Array {
   // The check needs 32 bytes, so shorter requests draw more.
   const bytes = new Uint8Array(Math.max(length, 32));
-  for (let from = 0; from < bytes.length; from += MAX_DRAW)
+  for (let from = 0; from < bytes.length; from += MAX_DRAW) {
     globalThis.crypto.getRandomValues(bytes.subarray(from, from + MAX_DRAW));
+  }
   expectRandom(bytes.subarray(0, 32), 'crypto.getRandomValues');
   return bytes.subarray(0, length);
 }

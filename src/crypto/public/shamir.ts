@@ -83,8 +83,9 @@ export function split(secret: Uint8Array, options: SplitOptions): Uint8Array[] {
   for (let block = 0; block < blocks; block++) {
     const coefficients = randomBytes((threshold - 1) * WIDE_LENGTH);
     const value = bytesToNumberBE(blockOf(payload, block, BLOCK_LENGTH));
-    for (const { x, y } of splitScalar(value, { threshold, shares, coefficients }))
+    for (const { x, y } of splitScalar(value, { threshold, shares, coefficients })) {
       bodies[x - 1]!.set(numberToBytesBE(y, SCALAR_LENGTH), block * SCALAR_LENGTH);
+    }
     eraseBytes(coefficients);
   }
   eraseBytes(payload);

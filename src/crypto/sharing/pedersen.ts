@@ -55,11 +55,12 @@ export interface Generators {
  * @throws {@link PedersenError} `PEDERSEN_TOO_MANY_VALUES` above {@link MAX_VALUES}.
  */
 export function generators(count: number): Generators {
-  if (!Number.isSafeInteger(count) || count < 0 || count > MAX_VALUES)
+  if (!Number.isSafeInteger(count) || count < 0 || count > MAX_VALUES) {
     throw new ConcordatError<PedersenError>(
       { code: 'PEDERSEN_TOO_MANY_VALUES', limit: MAX_VALUES, got: count },
       `a commitment takes 0 to ${MAX_VALUES} values`,
     );
+  }
   blindingGenerator ??= hashToGroup(BLINDING_LABEL).precompute(WINDOW);
   for (let index = valueGenerators.length; index < count; index++) {
     const generator = hashToGroup(valueLabel(index));
@@ -86,16 +87,18 @@ export function generators(count: number): Generators {
 export function commit(values: readonly bigint[], blinding: bigint): Uint8Array {
   const { blinding: h, values: g } = generators(expectList(values, 'values').length);
   const bad = values.findIndex((value) => !isScalar(value));
-  if (bad >= 0)
+  if (bad >= 0) {
     throw new ConcordatError<PedersenError>(
       { code: 'PEDERSEN_VALUE_OUT_OF_RANGE', index: bad },
       `value ${bad} is not an integer in [0, group order)`,
     );
-  if (!isScalar(blinding))
+  }
+  if (!isScalar(blinding)) {
     throw new ConcordatError<PedersenError>(
       { code: 'PEDERSEN_BLINDING_OUT_OF_RANGE' },
       'the blinding is not an integer in [0, group order)',
     );
+  }
   return encodePoint(linearCombination([h, ...g], [blinding, ...values]));
 }
 

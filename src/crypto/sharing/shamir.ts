@@ -64,8 +64,9 @@ export const isCoordinate = (x: unknown): x is number =>
  */
 export function expectThreshold(threshold: number, shares: number): void {
   const fits = Number.isSafeInteger(threshold) && Number.isSafeInteger(shares);
-  if (!fits || threshold < 1 || threshold > shares || shares > MAX_SHARES)
+  if (!fits || threshold < 1 || threshold > shares || shares > MAX_SHARES) {
     throwShamirError({ code: 'SHAMIR_BAD_THRESHOLD', threshold, shares, limit: MAX_SHARES });
+  }
 }
 
 /**
@@ -106,8 +107,9 @@ export function split(secret: bigint, options: SharingOptions): Share[] {
  * length.
  */
 function expectCount(got: number, threshold: number): void {
-  if (got !== threshold || got < 1 || got > MAX_SHARES)
+  if (got !== threshold || got < 1 || got > MAX_SHARES) {
     throwShamirError({ code: 'SHAMIR_WRONG_COUNT', expected: threshold, got });
+  }
 }
 
 /**

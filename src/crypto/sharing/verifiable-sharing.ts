@@ -82,8 +82,9 @@ export function deal(basis: Basis, secrets: readonly bigint[], options: SharingO
   const { threshold, shares } = expectObject(options, 'options');
 
   expectThreshold(threshold, shares);
-  if (expectList(secrets, 'secrets').length !== basis.length)
+  if (expectList(secrets, 'secrets').length !== basis.length) {
     throwSharingError({ code: 'SHARING_WRONG_WIDTH', expected: basis.length, got: secrets.length });
+  }
   const each = (threshold - 1) * WIDE_LENGTH;
   const wide = expectBytes(options.coefficients, each * basis.length, 'coefficients');
   const polynomials = secrets.map((secret, i) =>
@@ -162,8 +163,9 @@ export class SharingCommitments {
    */
   static decode(basis: Basis, threshold: number, encoded: readonly Uint8Array[]): SharingCommitments {
     const got = Array.isArray(encoded) ? encoded.length : 0;
-    if (got !== threshold || got === 0)
+    if (got !== threshold || got === 0) {
       throwSharingError({ code: 'SHARING_WRONG_DEGREE', expected: threshold, got });
+    }
     // `Array.from`, because `map` skips the holes of a sparse array.
     const points = Array.from(encoded, (bytes, which) => {
       try {
@@ -186,10 +188,12 @@ export class SharingCommitments {
     const [first, ...rest] = sharings;
     if (!first) return throwSharingError({ code: 'SHARING_NOT_SUMMABLE', reason: 'nothing to add' });
     for (const { basis, threshold } of rest) {
-      if (threshold !== first.threshold)
+      if (threshold !== first.threshold) {
         throwSharingError({ code: 'SHARING_NOT_SUMMABLE', reason: 'different thresholds' });
-      if (basis.length !== first.basis.length || basis.some((g, i) => !g.equals(first.basis[i]!)))
+      }
+      if (basis.length !== first.basis.length || basis.some((g, i) => !g.equals(first.basis[i]!))) {
         throwSharingError({ code: 'SHARING_NOT_SUMMABLE', reason: 'different bases' });
+      }
     }
     const points = first.#points.map((point, j) =>
       rest.reduce((sum, other) => sum.add(other.#points[j]!), point),
@@ -273,9 +277,11 @@ export class SharingCommitments {
    */
   #selectShares(shares: readonly VectorShare[], fits = (_: VectorShare) => true): VectorShare[] {
     const byCoordinate = new Map<number, VectorShare>();
-    for (const share of shares)
-      if (byCoordinate.size < this.threshold && !byCoordinate.has(share.x) && fits(share))
+    for (const share of shares) {
+      if (byCoordinate.size < this.threshold && !byCoordinate.has(share.x) && fits(share)) {
         byCoordinate.set(share.x, share);
+      }
+    }
     return [...byCoordinate.values()];
   }
 
@@ -298,14 +304,16 @@ const isVector = (scalars: unknown): scalars is readonly bigint[] =>
  */
 export function addShares(shares: readonly VectorShare[]): VectorShare {
   expectList(shares, 'shares', MAX_SHARES);
-  if (shares.findIndex((share) => !isCoordinate(share?.x) || !isVector(share.ys)) >= 0)
+  if (shares.findIndex((share) => !isCoordinate(share?.x) || !isVector(share.ys)) >= 0) {
     return throwWrongType('shares', 'a list of shares');
+  }
   const [first, ...rest] = shares;
   if (!first) return throwSharingError({ code: 'SHARING_NOT_SUMMABLE', reason: 'nothing to add' });
   for (const { x, ys } of rest) {
     if (x !== first.x) throwSharingError({ code: 'SHARING_NOT_SUMMABLE', reason: 'different places' });
-    if (ys.length !== first.ys.length)
+    if (ys.length !== first.ys.length) {
       throwSharingError({ code: 'SHARING_NOT_SUMMABLE', reason: 'different bases' });
+    }
   }
   return { x: first.x, ys: first.ys.map((y, i) => rest.reduce((sum, { ys }) => addScalars(sum, ys[i]!), y)) };
 }

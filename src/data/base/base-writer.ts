@@ -118,8 +118,9 @@ export class BaseWriter {
   /** Deletes the leaves from this number on, which is at least 1. */
   truncate(leaves: number): void {
     if (leaves >= this.#leaves) return;
-    for (let number = leaves; number < this.#leaves; number++)
+    for (let number = leaves; number < this.#leaves; number++) {
       this.#account(number, this.leaf(number), undefined);
+    }
     this.#flushBlocks();
     this.#leaves = leaves;
     // Writing the last leaf again shortens its block and recomputes the right edge of the tree.

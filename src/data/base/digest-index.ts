@@ -42,8 +42,9 @@ export class IndexEntries {
 
   /** Adds an entry, given the first 32 bits of the digest. */
   push(prefix: number, number: number): void {
-    if (this.#length === this.#entries.length)
+    if (this.#length === this.#entries.length) {
       this.#entries = copyInto(new BigUint64Array(2 * this.#length), this.#entries);
+    }
     this.#entries[this.#length++] = (BigInt(prefix) << 32n) | BigInt(number);
   }
 
@@ -76,8 +77,9 @@ export class DigestIndex {
       let at = lowerBound(bucket, prefix);
       at < bucket.length && readUint32(bucket, at) === prefix;
       at += ENTRY
-    )
+    ) {
       found.push(readUint32(bucket, at + 4));
+    }
     return found;
   }
 
@@ -118,8 +120,9 @@ export class DigestIndexWriter extends DigestIndex {
   flush(buckets: number): void {
     // An empty index is made in its final size, which saves all splits.
     if (this.buckets === 0 || (this.buckets === 1 && this.read(this.firstPage + 1).length === 0)) {
-      for (let node = buckets; node < 2 * buckets; node++)
+      for (let node = buckets; node < 2 * buckets; node++) {
         this.#write(this.firstPage + node, new Uint8Array(0));
+      }
       this.buckets = buckets;
     }
     while (this.buckets < buckets) this.#split(this.buckets++);

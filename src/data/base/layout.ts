@@ -58,8 +58,9 @@ export function encodeBlock({ leaves, hashes }: Block): Uint8Array {
 /** Returns views of the leaves of a block. */
 export function leavesInBlock(page: Uint8Array): Uint8Array[] {
   const leaves: Uint8Array[] = [];
-  for (let at = 0; at < page.length; at += SLOT_HEADER + readUint32(page, at))
+  for (let at = 0; at < page.length; at += SLOT_HEADER + readUint32(page, at)) {
     leaves.push(page.subarray(at + SLOT_HEADER, at + SLOT_HEADER + readUint32(page, at)));
+  }
   return leaves;
 }
 
@@ -67,8 +68,9 @@ export function leavesInBlock(page: Uint8Array): Uint8Array[] {
 export function decodeBlock(page: Uint8Array): Block {
   const leaves = leavesInBlock(page);
   const hashes = new Uint8Array(HASH_LENGTH * BLOCK_LEAVES);
-  for (let slot = 0, at = 0; slot < leaves.length; at += SLOT_HEADER + leaves[slot++]!.length)
+  for (let slot = 0, at = 0; slot < leaves.length; at += SLOT_HEADER + leaves[slot++]!.length) {
     copyAt(page, at + 4, hashes, HASH_LENGTH * slot);
+  }
   return { leaves, hashes };
 }
 

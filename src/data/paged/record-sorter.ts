@@ -60,16 +60,18 @@ export class RecordSorter {
         const at = order[from]!;
         let to = from + 1;
         while (to < order.length && compareDigests(bin.bytes, 4 * at, bin.bytes, 4 * order[to]!) === 0) to++;
-        while (waiting.length > 0 && compareDigests(waiting.at(-1)!.keyDigest, 0, bin.bytes, 4 * at) < 0)
+        while (waiting.length > 0 && compareDigests(waiting.at(-1)!.keyDigest, 0, bin.bytes, 4 * at) < 0) {
           waiting.pop();
+        }
         const hasUnreadable =
           waiting.length > 0 && compareDigests(waiting.at(-1)!.keyDigest, 0, bin.bytes, 4 * at) === 0;
         const isAlone = to === from + 1 && !hasUnreadable;
         if (
           isAlone ||
           keepKey(rowsOfKey(bin, order.subarray(from, to)), hasUnreadable ? waiting.pop() : undefined)
-        )
+        ) {
           this.#writer.add(bin.words, at, bin.record(at));
+        }
         from = to;
       }
     }

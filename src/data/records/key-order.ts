@@ -34,10 +34,11 @@ export function sortByKey(store: Keys, rows: Uint32Array): Uint32Array {
   for (let from = 0; from < sorted.length; ) {
     let to = from + 1;
     while (to < sorted.length && prefixAt(to) === prefixAt(from)) to++;
-    if (to > from + 1)
+    if (to > from + 1) {
       sorted
         .subarray(from, to)
         .sort((a, b) => compareDigests(keyDigests, DIGEST * a, keyDigests, DIGEST * b));
+    }
     from = to;
   }
   return sorted;

@@ -39,11 +39,12 @@ export function numberReader(
       if (field.optional && record[at++] === 0) continue;
       const end = valueEnd(field, record, at);
       const which = wanted[position]!;
-      if (which >= 0)
+      if (which >= 0) {
         visit(
           which,
           BigInt(smallNumber(record, at) ?? integerCodec.read(new Reader(record.subarray(at, end)))),
         );
+      }
       at = end;
     }
   };

@@ -48,8 +48,9 @@ class BucketTree {
         .map((position) => position >> 1)
         .filter((position, i, all) => i === 0 || position !== all[i - 1]);
       const pairs = new Uint8Array(2 * DIGEST * positions.length);
-      for (const [i, position] of positions.entries())
+      for (const [i, position] of positions.entries()) {
         pairs.set(this.#nodes.subarray(2 * DIGEST * position, 2 * DIGEST * (position + 1)), 2 * DIGEST * i);
+      }
       this.#put(positions, layerAbove(pairs));
     }
   }
@@ -82,8 +83,9 @@ class BucketTree {
       }
       this.#nodes.set(this.#leaves(rows, bounds), DIGEST * (count + first));
     }
-    for (let at = DIGEST * count; at > DIGEST; at /= 2)
+    for (let at = DIGEST * count; at > DIGEST; at /= 2) {
       this.#nodes.set(layerAbove(this.#nodes.subarray(at, 2 * at)), at / 2);
+    }
   }
 
   #changed(before: Uint32Array, rows: Uint32Array): StaleBuckets {

@@ -105,11 +105,12 @@ function tally(figures: bigint[], sign: 1n | -1n): (which: number, value: bigint
  */
 export function statisticsToScalars(statistics: readonly bigint[]): bigint[] {
   return statistics.map((x, index) => {
-    if (x > HALF || x < -HALF)
+    if (x > HALF || x < -HALF) {
       throw new ConcordatError<StatisticsError>(
         { code: 'STATISTICS_OUT_OF_RANGE', index },
         `statistic ${index} is beyond half of the group order`,
       );
+    }
     return x < 0n ? ORDER + x : x;
   });
 }
@@ -121,11 +122,12 @@ export function statisticsToScalars(statistics: readonly bigint[]): bigint[] {
  */
 export function scalarsToStatistics(scalars: readonly bigint[]): bigint[] {
   return scalars.map((scalar, index) => {
-    if (scalar < 0n || scalar >= ORDER)
+    if (scalar < 0n || scalar >= ORDER) {
       throw new ConcordatError<StatisticsError>(
         { code: 'STATISTICS_NOT_SCALAR', index },
         `scalar ${index} is negative or not below the group order`,
       );
+    }
     return scalar > HALF ? scalar - ORDER : scalar;
   });
 }

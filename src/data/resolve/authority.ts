@@ -20,8 +20,9 @@ export function authority(banks: readonly string[]): Resolver {
     for (const name of banks) {
       const claim = claims.find((one) => one.banks.some((bank) => context.bankIds[bank] === name));
       if (claim) return decided(`authority: ${name}`, claim.value, 0, claims, context, claim.tied);
-      if (context.withholds?.(context.bankIds.indexOf(name)))
+      if (context.withholds?.(context.bankIds.indexOf(name))) {
         return unresolved(`${name} holds it, but its version is withheld`);
+      }
     }
     return unresolved(`none of ${listedNames(banks)} holds it`);
   };

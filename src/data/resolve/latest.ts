@@ -44,8 +44,9 @@ const byNewest = (a: Dated, b: Dated): number =>
  */
 export const latest: Resolver = (claims, context) => {
   const needed = context.faults + 1;
-  if (context.withheld > context.faults)
+  if (context.withheld > context.faults) {
     return unresolved(`${context.withheld} holders are withheld, and one of them may have a newer value`);
+  }
   const dated: Dated[] = [];
   for (const claim of electable(claims, context)) {
     const instants = supportersOf(claim, claims, context.tolerance)
@@ -57,8 +58,9 @@ export const latest: Resolver = (claims, context) => {
   }
   const [newest] = dated.sort(byNewest);
   if (!newest) return unresolved(`no value is dated by ${needed} banks`);
-  if (dated.some((other) => byNewest(newest, other) === 0 && !supports(newest, other, context.tolerance)))
+  if (dated.some((other) => byNewest(newest, other) === 0 && !supports(newest, other, context.tolerance))) {
     return unresolved('two values are equally new and supported');
+  }
   const { value, tied, support, instant } = newest;
   return { ...decided('latest', value, support - needed, claims, context, tied), instant };
 };

@@ -35,11 +35,13 @@ function orderRule(rule: string, pick: (sorted: readonly bigint[], faults: numbe
     );
     // With fewer numbers, half of them could be Byzantine.
     const bound = 2 * context.faults + 1;
-    if (sorted.length >= bound)
+    if (sorted.length >= bound) {
       return decided(rule, pick(sorted, context.faults), sorted.length - bound, claims, context, tied);
+    }
     const exact = majority(claims, { ...context, tolerance: null });
-    if (exact.state === 'decided')
+    if (exact.state === 'decided') {
       return decided(exact.rule, exact.value, exact.margin, claims, context, exact.tied);
+    }
     return unresolved(`${rule} needs ${bound} numbers, ${sorted.length} are claimed`);
   };
 }

@@ -68,8 +68,9 @@ export function compileDateFormat(format: string): DateReader {
         isDigits(previous) &&
         isDigits(token) &&
         Math.min(previous.length, token.length) === 1
-      )
+      ) {
         return refuse(`"${previous}${token}" needs a separator`);
+      }
       places.set(known.part, places.size + 1);
       pattern += `(${known.pattern})`;
     }

@@ -60,13 +60,15 @@ function labelsIssue(
   limit: number,
   bytes?: number,
 ): FieldIssue | null {
-  if (!isWithin(labels.length, 1, limit))
+  if (!isWithin(labels.length, 1, limit)) {
     return issue(path, `has ${labels.length} entries, not 1 to ${limit}`);
+  }
   for (const [i, label] of labels.entries()) {
     const problem = label === '' ? 'is empty' : labelProblem(label, bytes);
     if (problem) return issue(`${path}[${i}]`, problem);
-    if (labels.indexOf(label) !== i)
+    if (labels.indexOf(label) !== i) {
       return issue(`${path}[${i}]`, `${JSON.stringify(label)} is listed twice`);
+    }
   }
   return null;
 }
@@ -140,15 +142,18 @@ export function stepsIssue(steps: readonly NormaliseStep[]): FieldIssue | null {
       continue;
     }
     if ('pad' in step) {
-      if (!isWithin(step.pad, 1, MAX_PAD))
+      if (!isWithin(step.pad, 1, MAX_PAD)) {
         return issue(`[${i}].pad`, `is not an integer from 1 to ${MAX_PAD}`);
-      if (labelProblem(step.with) || [...step.with].length !== 1)
+      }
+      if (labelProblem(step.with) || [...step.with].length !== 1) {
         return issue(`[${i}].with`, 'is not one character');
+      }
       continue;
     }
     const path = `[${i}].map`;
-    if (!isWithin(step.map.size, 1, MAX_MAP_ENTRIES))
+    if (!isWithin(step.map.size, 1, MAX_MAP_ENTRIES)) {
       return issue(path, `has ${step.map.size} entries, not 1 to ${MAX_MAP_ENTRIES}`);
+    }
     for (const [from, to] of step.map) {
       const problem = labelProblem(from) ?? labelProblem(to);
       if (problem) return issue(`${path}.${from}`, problem);
@@ -164,14 +169,17 @@ function resolveIssue(field: Field, byName: ReadonlyMap<string, Field>): FieldIs
     if (tolerance < 0n || tolerance > MAX_INTEGER) return issue('tolerance', 'is negative or out of range');
   }
   if (resolve === 'majority') return null;
-  if (typeof resolve === 'string')
+  if (typeof resolve === 'string') {
     return isOrdered(type) ? null : issue('resolve', `"${resolve}" has no meaning for a ${type}`);
+  }
   if ('with' in resolve) {
     const first = byName.get(resolve.with);
-    if (!first || tiedTo(first) !== null)
+    if (!first || tiedTo(first) !== null) {
       return issue('resolve.with', `${JSON.stringify(resolve.with)} is not a field with a rule of its own`);
-    if (datedBy(first) === field.name)
+    }
+    if (datedBy(first) === field.name) {
       return issue('resolve', 'the date of `latest` follows its value without being tied: remove this rule');
+    }
     return tolerance === null ? null : issue('tolerance', 'a tied field has no tolerance');
   }
   if ('latest' in resolve) {

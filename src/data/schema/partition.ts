@@ -12,8 +12,9 @@ import { buildSchema, expectSchemaTexts, type Schema, throwSchemaError } from '.
  * @throws `SCHEMA_INVALID` for invalid arguments, or if the schema is already a partition
  */
 export function partition<S extends Schema>(schema: S, k: number, bounds: readonly string[] = []): S[] {
-  if (schema.partition)
+  if (schema.partition) {
     throwSchemaError('partition', 'a partition cannot be divided again: divide the whole table');
+  }
   const first = buildSchema({ ...schema, partition: { index: 0, count: k, bounds } });
   expectSchemaTexts(first);
   return allPartitions(first) as S[];

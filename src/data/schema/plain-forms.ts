@@ -46,8 +46,9 @@ export function plainUnits(text: string, scale: number): number | null {
   const point = text.indexOf('.', start);
   const whole = (point < 0 ? text.length : point) - start;
   const fraction = point < 0 ? 0 : text.length - point - 1;
-  if (whole < 1 || fraction > scale || whole + scale > MAX_EXACT_DIGITS || (point >= 0 && fraction === 0))
+  if (whole < 1 || fraction > scale || whole + scale > MAX_EXACT_DIGITS || (point >= 0 && fraction === 0)) {
     return null;
+  }
   const units = digits(text, start, whole) * POWERS[scale]!;
   const magnitude =
     units + (fraction === 0 ? 0 : digits(text, point + 1, fraction) * POWERS[scale - fraction]!);

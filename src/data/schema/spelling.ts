@@ -9,7 +9,7 @@ const MAX_COMPARED = 64;
  */
 export function nearestName(candidates: readonly string[], targets: readonly string[]): string | null {
   let nearest: { name: string; share: number } | null = null;
-  for (const name of candidates)
+  for (const name of candidates) {
     for (const target of targets) {
       const a = columnKey(name).slice(0, MAX_COMPARED);
       const b = columnKey(target).slice(0, MAX_COMPARED);
@@ -17,6 +17,7 @@ export function nearestName(candidates: readonly string[], targets: readonly str
       const share = editDistance(a, b) / Math.max(a.length, b.length);
       if (share <= 0.5 && share < (nearest?.share ?? 1)) nearest = { name, share };
     }
+  }
   return nearest?.name ?? null;
 }
 
@@ -31,8 +32,9 @@ function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, i) => i);
   for (let i = 1; i <= a.length; i++) {
     const next = [i];
-    for (let j = 1; j <= b.length; j++)
+    for (let j = 1; j <= b.length; j++) {
       next.push(Math.min(row[j]! + 1, next[j - 1]! + 1, row[j - 1]! + (a[i - 1] === b[j - 1] ? 0 : 1)));
+    }
     row = next;
   }
   return row[b.length]!;

@@ -11,9 +11,11 @@ import type { Value } from './value.js';
 export function validateRow(schema: Schema, row: unknown): StandardSchemaV1.Result<Row> {
   if (!isRowObject(row)) return { issues: [{ message: `a row is an object, not of type ${typeName(row)}` }] };
   const issues: StandardSchemaV1.Issue[] = [];
-  for (const name of Object.keys(row))
-    if (!schema.fields.some((field) => field.name === name))
+  for (const name of Object.keys(row)) {
+    if (!schema.fields.some((field) => field.name === name)) {
       issues.push({ message: `"${name}" ${unknownPropertyReason(schema, name)}`, path: [name] });
+    }
+  }
   const values: Value[] = [];
   for (const field of schema.fields) {
     const refusal = refusalOf(() => values.push(readField(field, row)));

@@ -67,10 +67,12 @@ export function checkValue(field: Field, value: Value): void {
     case 'integer':
     case 'decimal':
       checkRange(field.name, value, MIN_INTEGER, MAX_INTEGER);
-      if (field.min !== undefined && (value as bigint) < field.min)
+      if (field.min !== undefined && (value as bigint) < field.min) {
         throwValueError(field.name, `is below its min, ${formatValue(field, field.min)}`);
-      if (field.max !== undefined && (value as bigint) > field.max)
+      }
+      if (field.max !== undefined && (value as bigint) > field.max) {
         throwValueError(field.name, `is above its max, ${formatValue(field, field.max)}`);
+      }
       break;
     case 'date':
       checkRange(field.name, value, MIN_DAY, MAX_DAY);
@@ -82,8 +84,9 @@ export function checkValue(field: Field, value: Value): void {
       if (typeof value !== 'boolean') throwValueError(field.name, 'is not a boolean');
       break;
     case 'enum':
-      if (typeof value !== 'string' || !field.values.includes(value))
+      if (typeof value !== 'string' || !field.values.includes(value)) {
         throwValueError(field.name, `is none of ${field.values.map(quoteText).join(', ')}`);
+      }
       break;
     case 'string':
       checkText(field.name, value, field.maxLength);
@@ -100,8 +103,9 @@ function checkText(name: string, value: Value, maxLength: number): void {
   if (value === '') throwValueError(name, 'is empty');
   if (!value.isWellFormed()) throwValueError(name, 'has a lone surrogate');
   // A UTF-16 unit takes at most three bytes, so short texts need no exact count.
-  if (3 * value.length > maxLength && utf8Length(value) > maxLength)
+  if (3 * value.length > maxLength && utf8Length(value) > maxLength) {
     throwValueError(name, `is longer than ${maxLength} bytes`);
+  }
 }
 
 /**
@@ -149,8 +153,9 @@ export function parseValue(field: Field, text: string, requiresNfc = true): Valu
   if (trimmed === '') return field.optional ? null : throwValueError(field.name, 'is empty');
   const value = readKind(field, trimmed);
   checkValue(field, value);
-  if (requiresNfc && field.type === 'string' && !isNfc(value))
+  if (requiresNfc && field.type === 'string' && !isNfc(value)) {
     throwValueError(field.name, 'is not in Unicode form C');
+  }
   return value;
 }
 
@@ -268,11 +273,12 @@ export function readDay(
     if (day === null) continue;
     const format = formats[i]!;
     if (first === null) first = { day, format };
-    else if (first.day !== day)
+    else if (first.day !== day) {
       throwValueError(
         field,
         `${quoteText(text)} is two days: ${formatDay(first.day)} as ${first.format}, ${formatDay(day)} as ${format}`,
       );
+    }
   }
   return first?.day ?? null;
 }

@@ -32,8 +32,9 @@ export function readTokenKeystore(file: string): TokenKeystore | null {
   const json = readJson(file);
   if (!v.is(v.object({ format: v.literal(FORMAT) }), json)) return null;
   const parsed = v.safeParse(shape, json);
-  if (!parsed.success)
+  if (!parsed.success) {
     throwInputError(file, `"${v.getDotPath(parsed.issues[0])}" is damaged. Restore this file from a backup`);
+  }
   // The file names code that this process will run.
   expectPermissions(file, 'secret');
   expectPermissions(parsed.output.module, 'trusted');

@@ -285,17 +285,19 @@ export class Token {
           curve: ED25519,
           sign: true,
         };
-        if (this.#find(CKO.privateKey, id).length === 0)
+        if (this.#find(CKO.privateKey, id).length === 0) {
           secrets.use('identity', (key) =>
             this.#created.push(library.C_CreateObject(session, template({ ...signing, value: view(key) }))),
           );
+        }
         // Tests the imported key now, while the operator still has the keystore. The signature is discarded.
         this.#sign(this.#key(CKO.privateKey, id), id, randomBytes(KEY));
         const wrapping = template({ ...kept, valueLength: KEY, encrypt: true, decrypt: true, wrap: false });
-        if (this.#find(CKO.secretKey, id).length === 0)
+        if (this.#find(CKO.secretKey, id).length === 0) {
           this.#created.push(
             library.C_GenerateKey(session, { mechanism: MECHANISMS.CKM_AES_KEY_GEN }, wrapping),
           );
+        }
         for (const [i, purpose] of WRAPPED.entries()) secrets.use(purpose, (key) => plain.set(key, i * KEY));
         const nonce = randomBytes(NONCE);
         library.C_EncryptInit(session, this.#gcm(nonce, id), this.#key(CKO.secretKey, id));

@@ -54,8 +54,9 @@ export const setAsidePath = (path: string, number: number): string => `${path}.d
 function setAside(path: string): void {
   let number = 1;
   while (existsSync(setAsidePath(path, number))) number++;
-  for (const suffix of ['-wal', '-shm', ''])
+  for (const suffix of ['-wal', '-shm', '']) {
     if (existsSync(path + suffix)) renameSync(path + suffix, setAsidePath(path, number) + suffix);
+  }
   rmSync(damageMarkOf(path));
 }
 

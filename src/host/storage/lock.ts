@@ -67,8 +67,9 @@ export class FileLock {
 
   /** Releases the lock, unless it was removed meanwhile and may now belong to another process. */
   async release(): Promise<void> {
-    if ((await read(this.fs, this.path)) === this.text)
+    if ((await read(this.fs, this.path)) === this.text) {
       await fileOperation(this.path, 'remove', () => this.fs.remove(this.path));
+    }
   }
 }
 
@@ -82,8 +83,9 @@ function removeStaleLock(fs: FileSystem, own: string, lock: string, processes: P
     const text = await read(fs, path);
     if (text === null) return;
     const owner = ownerOf(text);
-    if (!owner || processes.isRunning(owner) !== false)
+    if (!owner || processes.isRunning(owner) !== false) {
       throwLocked(path, owner ? `process ${owner.pid} on ${owner.host}` : 'an unknown process');
+    }
     const guard = `${lock}.clearing-${createHash('sha256').update(text).digest('hex').slice(0, 32)}`;
     if (!(await tryLink(fs, own, guard))) {
       if (guards < MAX_GUARDS) await clear(guard, guards + 1);

@@ -83,8 +83,9 @@ export function processesOf(system: OperatingSystem): Processes {
   const isSeenRunning = (name: ProcessIdentity): boolean | null => {
     if (name.host !== host || (name.machine ?? '') !== machine) return null;
     if ((name.namespace ?? '') !== namespace || (platform === 'linux' && namespace === '')) return null;
-    if (bootOf(name.started) !== bootOf(started))
+    if (bootOf(name.started) !== bootOf(started)) {
       return machine !== '' && namespace === ROOT_PID_NAMESPACE ? false : null;
+    }
     try {
       system.probe(name.pid);
     } catch (error) {

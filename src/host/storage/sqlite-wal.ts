@@ -63,11 +63,12 @@ export function isWalDamaged(path: string): boolean {
       sums = sumsOver(frame, FRAME_HEADER_BYTES, frame.byteLength, sums, isLittleEndian);
       const first = (frame.getInt32(16) - sums[0]) | 0;
       const second = (frame.getInt32(20) - sums[1]) | 0;
-      if (first !== 0 || second !== 0)
+      if (first !== 0 || second !== 0) {
         return (
           isOneBit(first, second, frame.byteLength / 4) &&
           (!beginsTransaction || (readNext(frame) && isCurrent()))
         );
+      }
       // The sums do not cover a frame's copy of the salts, but they start from the header's.
       if (!isCurrent()) return true;
       // Only the last frame of a commit states the file's size.

@@ -47,11 +47,12 @@ export class Credentials {
       endorsement: this.#endorse(key),
     };
     const peer = this.verify(hello, key, this.self);
-    if (typeof peer === 'string')
+    if (typeof peer === 'string') {
       throw linkError(
         { code: 'LINK_IDENTITY', bank },
         `these keys do not belong to ${bank} under this manifest (${peer})`,
       );
+    }
     this.#renewAt = (Date.now() + peer.expires) / 2;
     this.hello = helloFrame(hello);
     return this.hello;
@@ -69,8 +70,9 @@ export class Credentials {
   ): VerifiedPeer | LinkRefusal {
     const endorsed = verifyLinkEndorsement(this.membership.manifest, TRANSPORT, endorsement);
     if (!endorsed || Buffer.compare(endorsed.key, key) !== 0) return 'stranger';
-    if (expected === undefined ? endorsed.bank === this.self : endorsed.bank !== expected)
+    if (expected === undefined ? endorsed.bank === this.self : endorsed.bank !== expected) {
       return 'wrong-bank';
+    }
     if (Date.now() >= endorsed.expires) return 'expired';
     return { bank: endorsed.bank, expires: endorsed.expires, incarnation: toHex(incarnation) };
   }

@@ -45,8 +45,9 @@ export class FrameReader {
       if (!this.#open) {
         const byte = chunk[at++]!;
         this.#header += (byte % 128) * 128 ** this.#digits++;
-        if (byte >= 128 ? this.#digits === MAX_HEADER_BYTES : byte === 0 && this.#digits > 1)
+        if (byte >= 128 ? this.#digits === MAX_HEADER_BYTES : byte === 0 && this.#digits > 1) {
           return yield 'malformed';
+        }
         if (byte >= 128) continue;
         const kind = KINDS[this.#header % 4]!;
         const value = Math.floor(this.#header / 4);

@@ -52,8 +52,9 @@ export class LinkTransport implements PeerTransport, PortUser {
   }
 
   async start(receive: Receive): Promise<void> {
-    if (this.#started || this.#stopping)
+    if (this.#started || this.#stopping) {
       throw linkError({ code: 'LINK_STARTED' }, 'a transport can be started only once');
+    }
     this.#started = true;
     try {
       await this.#port.join(this);
@@ -97,8 +98,9 @@ export class LinkTransport implements PeerTransport, PortUser {
 
   updateAddresses(): void {
     if (!this.#dials) return;
-    for (const dialer of this.#dialers.values())
+    for (const dialer of this.#dialers.values()) {
       dialer.setAddress(this.#port.network.addressOf(dialer.peer.bank));
+    }
   }
 
   admit(hello: Hello, link: Link): LinkEndReason | null {

@@ -53,8 +53,9 @@ export class SharedPort {
 
   join(user: PortUser): Promise<void> {
     return this.#queue.run(async () => {
-      if (this.#userOf(user))
+      if (this.#userOf(user)) {
         throw linkError({ code: 'LINK_STARTED' }, 'this manifest runs on this port already');
+      }
       this.provider ??= await this.network.open((from, destroy) => this.#accept(from, destroy));
       this.#users.add(user);
       this.#heartbeatTimer ??= setInterval(() => {

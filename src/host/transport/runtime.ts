@@ -16,11 +16,12 @@ const FIRST_VERSIONS = { Bun: '1.4.4', Deno: '2.8.0' };
 export function expectTlsRuntime(versions: NodeJS.Dict<string> = process.versions): void {
   for (const [runtime, first] of Object.entries(FIRST_VERSIONS)) {
     const version = versions[runtime.toLowerCase()];
-    if (version !== undefined && version.localeCompare(first, 'en', { numeric: true }) < 0)
+    if (version !== undefined && version.localeCompare(first, 'en', { numeric: true }) < 0) {
       throw linkError(
         { code: 'LINK_RUNTIME', runtime, version },
         `${runtime} ${version} cannot make the TLS connections between banks. Use Node.js, or ${runtime} ${first} or later.`,
       );
+    }
   }
   if (getFips()) expectEd25519(versions.openssl ?? 'unknown');
 }

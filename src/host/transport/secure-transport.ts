@@ -131,6 +131,7 @@ function dial(
 }
 
 function expectByteStream(stream: ByteStream): asserts stream is Duplex {
-  if (!(stream instanceof Duplex) || stream.readableObjectMode || stream.readableEncoding)
+  if (!(stream instanceof Duplex) || stream.readableObjectMode || stream.readableEncoding) {
     throw badOption('stream', 'must be a Duplex of bytes, without an encoding and not in object mode');
+  }
 }

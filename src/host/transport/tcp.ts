@@ -88,6 +88,7 @@ function parsePeers(peers: TcpOptions['peers']): Map<string, string | null> {
 function refuseMisspeltPeer(addresses: ReadonlyMap<string, unknown>, { manifest, bank }: Membership): void {
   const unknown = [...addresses.keys()].find((id) => manifest.indexOf(id) < 0);
   const omitted = manifest.banks.find(({ id }) => id !== bank && !addresses.has(id));
-  if (unknown !== undefined && omitted)
+  if (unknown !== undefined && omitted) {
     throw badOption(`peers.${unknown}`, `is not a bank of the manifest, while ${omitted.id} has no entry`);
+  }
 }

@@ -113,18 +113,20 @@ export async function readArchive(
   try {
     for await (const { header, body } of entries) {
       const { name, type } = header;
-      if (type !== 'file' || !staysInside(name))
+      if (type !== 'file' || !staysInside(name)) {
         throwInputError(
           archive,
           `its entry ${name} is not a regular file inside the folder. ${OTHER_BACKUP}`,
         );
+      }
       if (names.has(name)) throwInputError(archive, `it has ${name} twice. ${OTHER_BACKUP}`);
       names.add(name);
-      if (name === SUMMARY_FILE && header.size > MAX_SUMMARY_BYTES)
+      if (name === SUMMARY_FILE && header.size > MAX_SUMMARY_BYTES) {
         throwInputError(
           archive,
           `its ${SUMMARY_FILE} has more than ${MAX_SUMMARY_BYTES} bytes. ${OTHER_BACKUP}`,
         );
+      }
       if (name === SUMMARY_FILE) summary = parseJsonAs(summaryShape, await text(body), archive);
       else await (onFile ? onFile(name, body) : body.pipeTo(new WritableStream()));
     }
@@ -149,10 +151,11 @@ export async function readArchive(
       ].join(' '),
     );
   }
-  if (names.size !== summary.files)
+  if (names.size !== summary.files) {
     throwInputError(
       archive,
       `it has ${names.size} files, but was written with ${summary.files}. ${OTHER_BACKUP}`,
     );
+  }
   return { summary, names };
 }

@@ -34,8 +34,9 @@ function unlessRemoved<T>(path: string, read: () => T): T | null {
 function* chunksOf(path: string, descriptor: number, size: number): Generator<Uint8Array> {
   for (let at = 0; at < size; at += CHUNK_BYTES) {
     const chunk = new Uint8Array(Math.min(CHUNK_BYTES, size - at));
-    if (!reading(path, () => readFully(descriptor, chunk, at)))
+    if (!reading(path, () => readFully(descriptor, chunk, at))) {
       throwInputError(path, 'it shrank during the backup. Run the command again');
+    }
     yield chunk;
   }
 }
@@ -60,10 +61,12 @@ export class FileCollector {
     if (kind === 'file') yield* this.#collectTogether([{ path, name }]);
     if (kind !== 'folder') return;
     // Epochs come first: their observations are written before them, and their seals are copied before they are pruned.
-    for (const folder of epochFolders(path))
+    for (const folder of epochFolders(path)) {
       yield* this.#collectEpoch(folder, posix.join(name, basename(folder)));
-    for (const other of pathsIn(path, /^(?!\d{6,15}$)/))
+    }
+    for (const other of pathsIn(path, /^(?!\d{6,15}$)/)) {
       yield* this.collect(other, posix.join(name, basename(other)));
+    }
   }
 
   /** Yields all files of an epoch's folder, or none if the node prunes it first. */
@@ -86,10 +89,11 @@ export class FileCollector {
       for (const { path, name, descriptor } of opened) {
         const other = this.sources.get(name);
         if (other === path) continue;
-        if (other)
+        if (other) {
           throwUsageError(
             `${other} and ${path} would both be restored as ${name}. Rename one, also in node.json`,
           );
+        }
         this.sources.set(name, path);
         const { size } = fstatSync(descriptor);
         yield { name, size, chunks: chunksOf(path, descriptor, size) };

@@ -13,7 +13,8 @@ export function ownIndex(manifest: Manifest, bank: string, secrets: BankSecrets,
   if (index < 0) throw nodeError({ code: 'NODE_BANK_UNKNOWN', bank }, `the manifest has no bank ${bank}`);
   const entry = manifest.banks[index]!;
   const bls = secrets.use('bls', (key) => suite.bls.publicKey(key));
-  if (!equalBytes(bls, entry.bls) || !equalBytes(secrets.publicIdentity(), entry.identity))
+  if (!equalBytes(bls, entry.bls) || !equalBytes(secrets.publicIdentity(), entry.identity)) {
     throw nodeError({ code: 'NODE_KEYS_MISMATCH', bank }, `the secrets do not belong to ${bank}`);
+  }
   return index;
 }

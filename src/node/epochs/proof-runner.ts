@@ -78,8 +78,9 @@ export class ProofRunner {
       const made = await this.options.prover!.prove(batch);
       // Never trusts the prover: an invalid proof, once signed, is evidence against this bank.
       const claims = batch.map((witness, i) => ({ signals: publicSignals(witness), proof: made[i]! }));
-      if (this.#findFalse(claims) !== null)
+      if (this.#findFalse(claims) !== null) {
         throw nodeError({ code: 'NODE_PROVER_UNFIT' }, "the prover's proofs do not verify");
+      }
       proofs.push(...claims.map(({ proof }) => proof));
     }
     return { type: 'proved', job, proofs };

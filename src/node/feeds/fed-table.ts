@@ -124,8 +124,9 @@ export class FedTable {
   get #problem(): string | null {
     if (this.#isBypassed) return 'its feed cannot begin yet';
     if (this.#hasFailed) return 'its feed has failed';
-    if (this.#overdue !== null)
+    if (this.#overdue !== null) {
       return `its feed is late: it has not reached ${new Date(this.#overdue).toJSON()}`;
+    }
     if (this.#isStale) return 'its feed is late: it has no watermark from the last minute';
     return this.#doubt && 'its feed has not passed the last check against its source';
   }
@@ -380,8 +381,12 @@ export class FedTable {
     for (let hasAsked = false; this.#claims; hasAsked = true) {
       source = rebase(source, this.#claims.base);
       keys = 0;
-      for (const _ of differingKeys(changeClaims(source, changes), changeClaims(this.#claims, this.#pending)))
+      for (const _ of differingKeys(
+        changeClaims(source, changes),
+        changeClaims(this.#claims, this.#pending),
+      )) {
         keys++;
+      }
       if (keys === 0) return;
       if (hasAsked) break;
       this.feed.requestWatermark?.();

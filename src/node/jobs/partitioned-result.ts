@@ -57,8 +57,9 @@ export function storedEpoch(
 ): StoredEpoch {
   const { manifest } = configurationAt(consortium, epoch);
   const folder = epochFolder(config.results, epoch);
-  if (!existsSync(folder))
+  if (!existsSync(folder)) {
     throwInputError(config.results, `it has no epoch ${epoch}, which is not sealed yet or is no longer kept`);
+  }
   const file = join(folder, 'seal.json');
   const document = readJson(file);
   const seal = asVerification(file, () => readSeal(document, manifest));
@@ -77,8 +78,9 @@ export function* outcomesOf(
     const { file, results } = openResultFolder(folder, manifest, config.directory);
     try {
       const outcome = results.outcome(file.result);
-      if (!equalBytes(resultRoot(outcome), resultRootOf(seal)))
+      if (!equalBytes(resultRoot(outcome), resultRootOf(seal))) {
         throwInputError(folder, 'its rows are not the sealed ones');
+      }
       yield { ...epoch, outcome };
     } finally {
       results.close();
@@ -95,8 +97,9 @@ export async function readPartitions(
   epoch: number,
 ): Promise<StoredTable> {
   const parts: StoredEpoch[] = [];
-  for (let partition = 0; partition < count; partition++)
+  for (let partition = 0; partition < count; partition++) {
     parts.push(storedEpoch(await readNode(partitionConfig(folder, partition)), epoch));
+  }
   const { suite } = await readNode(partitionConfig(folder, 0));
   const partitions = parts.map(({ manifest, seal }) => ({
     manifest: manifestDocument(manifest),

@@ -51,16 +51,19 @@ export class LedgerJournal {
    */
   add(manifest: Manifest, action: JournalAction, signed: SignedStatementText, persist = () => {}): void {
     if (action.bank !== this.bank) throwLedgerError('the statement is of another bank');
-    if (action.previous !== this.head || action.epoch < this.#epoch)
+    if (action.previous !== this.head || action.epoch < this.#epoch) {
       throwLedgerError(
         'the statement does not follow the last one. Try again, or restore missing journal files',
       );
+    }
     if (action.type === 'policy') {
       const identity = manifest.banks.find(({ id }) => id === action.bank)?.identity;
       expectSigned(this.suite, identity, signed, action.bank);
-      for (const member of ['name', 'key'] as const)
-        if (new Set(action.people.map((each) => each[member])).size < action.people.length)
+      for (const member of ['name', 'key'] as const) {
+        if (new Set(action.people.map((each) => each[member])).size < action.people.length) {
           throwLedgerError(`two people have the same ${member}`);
+        }
+      }
       persist();
       this.people = action.people;
     } else {
@@ -94,26 +97,31 @@ export class LedgerJournal {
     { name, key, may }: Person,
     digest: string,
   ): Partial<BreakWork> {
-    if (action.type === 'assign')
+    if (action.type === 'assign') {
       return this.people.some((each) => each.name === action.owner)
         ? { owner: action.owner, assignedAt: this.length }
         : throwLedgerError(`${action.owner} is not in the bank’s policy`);
+    }
     if (action.type === 'comment') return {};
     const right = action.type === 'propose' ? 'propose' : 'approve';
     if (!may.includes(right)) throwLedgerError(`${name} may not ${action.type}`);
     if (action.type === 'propose') {
-      if (!reasonsOf(manifest.schema).includes(action.reason))
+      if (!reasonsOf(manifest.schema).includes(action.reason)) {
         throwLedgerError(`the reason must be one of ${reasonsOf(manifest.schema).join(', ')}`);
+      }
       return { proposal: { ...action, digest, key } };
     }
     if (action.type !== 'approve') return { proposal: undefined };
     const { proposal } = this.work.get(action.break) ?? {};
-    if (proposal?.digest !== action.proposal || proposal.approver || proposal.facts !== action.facts)
+    if (proposal?.digest !== action.proposal || proposal.approver || proposal.facts !== action.facts) {
       throwLedgerError('no such proposal waits for approval');
-    if (proposal.by === name || proposal.key === key)
+    }
+    if (proposal.by === name || proposal.key === key) {
       throwLedgerError('the proposer of a resolution cannot approve it');
-    if (!this.people.some((each) => each.key === proposal.key && each.may.includes('propose')))
+    }
+    if (!this.people.some((each) => each.key === proposal.key && each.may.includes('propose'))) {
       throwLedgerError(`${proposal.by} may not propose any more. Have somebody else propose the resolution`);
+    }
     return { proposal: { ...proposal, approver: name } };
   }
 }

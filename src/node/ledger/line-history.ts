@@ -43,8 +43,9 @@ interface Header {
 
 function* piecesOf(header: Header, lines: readonly string[]): Generator<Uint8Array> {
   yield Buffer.from(JSON.stringify(header));
-  for (let from = 0; from < lines.length; from += LINES_PER_PIECE)
+  for (let from = 0; from < lines.length; from += LINES_PER_PIECE) {
     yield Buffer.from(lines.slice(from, from + LINES_PER_PIECE).join('\n'));
+  }
 }
 
 class VersionsFile extends StateFile {
@@ -75,9 +76,10 @@ function compare(before: readonly string[], after: readonly string[]) {
   const counts = countOccurrences(after);
   const kept: string[] = [];
   const removed: number[] = [];
-  for (const [position, line] of before.entries())
+  for (const [position, line] of before.entries()) {
     if (takeOccurrence(counts, line)) kept.push(line);
     else removed.push(position);
+  }
   return { kept, removed, added: after.filter((line) => takeOccurrence(counts, line)) };
 }
 
@@ -176,10 +178,11 @@ export class LineHistory {
         file.close();
         asOutput(file.path, () => renameSync(file.path, `${file.path}.damaged-${epoch}`));
         // A delta has lost its chain with the file. The next attempt writes the version whole.
-        if (header.since !== null)
+        if (header.since !== null) {
           throwOutputError(file.path, 'it was damaged, so the node moves it and makes another', {
             cause: error,
           });
+        }
         file.setPieces(`${epoch}`, piecesOf(header, lines));
       }
     });

@@ -82,8 +82,10 @@ export function expectSigned(
   who: string,
 ): void {
   // With a duplicate member, people and programs could read the statement differently.
-  if (JSON.stringify(JSON.parse(text)) !== text)
+  if (JSON.stringify(JSON.parse(text)) !== text) {
     throwLedgerError('the statement is not compact JSON with each member once');
-  if (!key || !suite.identity.verify(key, utf8(STATEMENT_PREFIX + text), fromHex(signature)))
+  }
+  if (!key || !suite.identity.verify(key, utf8(STATEMENT_PREFIX + text), fromHex(signature))) {
     throwLedgerError(`the signature is not that of ${who}`);
+  }
 }

@@ -19,18 +19,21 @@ export const TICKET_MS = 60_000;
  * @throws `INPUT_UNREADABLE` if the token is too short or all users can access it; `OUTPUT_FAILED`
  */
 export function readToken(file: string): string {
-  if (!existsSync(file))
+  if (!existsSync(file)) {
     asOutput(file, () =>
       writeFileSync(file, `${randomBytes(32).toString('hex')}\n`, { flag: 'wx', mode: 0o600 }),
     );
+  }
   const token = new TextDecoder().decode(readInput(file, 1024)).trim();
-  if (process.platform !== 'win32' && statSync(file).mode & 0o007)
+  if (process.platform !== 'win32' && statSync(file).mode & 0o007) {
     throwInputError(file, 'other users have access to the token. Run chmod 600 on it');
-  if (!/^[\w.~+/=-]{32,}$/.test(token))
+  }
+  if (!/^[\w.~+/=-]{32,}$/.test(token)) {
     throwInputError(
       file,
       'a token has 32 or more characters of hex or base64, and this file does not. Remove it, and the node makes a new token',
     );
+  }
   return token;
 }
 

@@ -14,14 +14,16 @@ const responseShape = v.union([v.object({ transcript: v.string() }), v.object({ 
  */
 export async function requestOprfTranscript(config: string, keyDigest: Uint8Array): Promise<Uint8Array> {
   const json = readJson(config);
-  if (!v.is(httpConfigShape, json))
+  if (!v.is(httpConfigShape, json)) {
     throwInputError(config, 'it has no "http". Add that, and restart the node');
+  }
   const address = json.http.listen.replace(/^0\.0\.0\.0:/, '127.0.0.1:').replace(/^\[::\]:/, '[::1]:');
-  if (!/^(localhost|127(\.\d+){3}|\[::1\]):\d+$/.test(address))
+  if (!/^(localhost|127(\.\d+){3}|\[::1\]):\d+$/.test(address)) {
     throwInputError(
       config,
       'the node does not listen on loopback. Use 127.0.0.1 or 0.0.0.0 in "http.listen"',
     );
+  }
   const token = new TextDecoder()
     .decode(readInput(resolve(dirname(config), json.http.tokenFile), 1024))
     .trim();

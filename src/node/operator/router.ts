@@ -68,11 +68,12 @@ export function createRouter(
   const app = new Hono<Environment>({ getPath: (_, options) => pathOf(options!.env!.incoming) });
   for (const [method, path, rule, handle] of routes) app.on(method, path, guard(rule, handle));
   // The first handler that matches gives the answer, so the following ones get only what no route serves.
-  for (const [, path, rule] of routes)
+  for (const [, path, rule] of routes) {
     app.all(
       path,
       guard(rule, () => wrongMethod(routes, path)),
     );
+  }
   app.all(
     '*',
     guard('token', () => NOT_FOUND),

@@ -132,8 +132,9 @@ export class OprfElementFile {
     if (found === 'other-key') await this.#removeArchives();
     this.#file =
       found instanceof LogFile ? found : await LogFile.overwrite(fs, path, identity, this.#records());
-    if (found === 'damaged' || found === 'other-key')
+    if (found === 'damaged' || found === 'other-key') {
       this.emit({ type: 'cache-dropped', reason: found, kept: this.cache.size });
+    }
   }
 
   /** Adds the elements of these claims that need no evaluation: those of the base's keys, and archived ones. */
@@ -177,8 +178,9 @@ export class OprfElementFile {
   /** Evaluations are expensive, so one day's truncated or wrong export must not evict the elements of the real table. */
   async #pruneTable(records: Dataset): Promise<void> {
     const isUsual = records.size >= 0.9 * this.largest;
-    if (this.cache.size > (isUsual ? 3 : 6) * this.largest + SLACK)
+    if (this.cache.size > (isUsual ? 3 : 6) * this.largest + SLACK) {
       await this.#prune(records, Math.ceil(this.largest / 2));
+    }
     if (isUsual) await this.#removeArchives();
   }
 
@@ -236,10 +238,11 @@ export class OprfElementFile {
   #apply(entry: Entry): void {
     if (entry.type === 'elements') this.cache.load(entry.rows);
     else if (entry.type === 'largest') this.largest = entry.records;
-    else
+    else {
       this.begun = [...this.begun.filter((each) => !equalBytes(each, entry.inputs)), entry.inputs].slice(
         -MAX_BEGUN,
       );
+    }
   }
 
   async #append(entry: Entry): Promise<void> {
@@ -250,8 +253,9 @@ export class OprfElementFile {
 
   *#records(): Iterable<Uint8Array> {
     yield encode(elementRecordCodec, { type: 'largest', records: this.largest });
-    for (let from = 0; from < this.cache.size; from += SEGMENT)
+    for (let from = 0; from < this.cache.size; from += SEGMENT) {
       yield encode(elementRecordCodec, { type: 'elements', rows: this.cache.toBytes(from, from + SEGMENT) });
+    }
     for (const inputs of this.begun) yield encode(elementRecordCodec, { type: 'begun', inputs });
   }
 }

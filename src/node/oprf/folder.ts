@@ -104,8 +104,9 @@ export class OprfFolder {
    */
   async write(steps: readonly Extract<MachineStep, { channel: 'oprf' }>[]): Promise<void> {
     const persist = steps.flatMap((step) => step.persist);
-    for (const each of steps.flatMap((step) => step.output))
+    for (const each of steps.flatMap((step) => step.output)) {
       if (each.type === 'begun' || each.type === 'elements') await this.elements.record(each);
+    }
     if (persist.length === 0) return;
     const file = await LogFile.overwrite(
       this.#location.fs,

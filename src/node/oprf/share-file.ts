@@ -92,11 +92,12 @@ export function readSecret(path: string, secrets: BankSecrets): Uint8Array {
   expectPermissions(dirname(path), 'trusted');
   expectPermissions(path, 'secret');
   const parsed = v.safeParse(shape, readJson(path));
-  if (!parsed.success)
+  if (!parsed.success) {
     throwInputError(
       path,
       'it is damaged, or is not a share file. Move it away, and run `concordat node check`',
     );
+  }
   const cipher = cipherOf(secrets, parsed.output.salt, parsed.output.after);
   try {
     return cipher.decrypt(parsed.output.encrypted);
@@ -168,11 +169,12 @@ export function readShare(
   }
   const share = readSecret(path, secrets);
   const index = banks.findIndex(({ id }) => id === bank);
-  if (!isShareOf(oprf, index, share))
+  if (!isShareOf(oprf, index, share)) {
     throwInputError(
       path,
       `it is not the share of ${bank} under this manifest. Move it away, and run \`concordat node check\``,
     );
+  }
   return share;
 }
 

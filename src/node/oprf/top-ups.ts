@@ -59,8 +59,9 @@ export function takeTopUp(stateFolder: string, manifest: Manifest): TopUp | null
   const file = renamed('.refused.json');
   renameSync(join(folder, pending), file);
   const { success, output } = v.safeParse(topUpShape, readJson(file));
-  if (!success || manifest.indexOf(output.bank) < 0)
+  if (!success || manifest.indexOf(output.bank) < 0) {
     throwInputError(file, 'it is damaged, or names no member. Run `concordat node top-up` again');
+  }
   renameSync(file, renamed('.taken.json'));
   return output;
 }

@@ -118,11 +118,12 @@ export class OprfStatusTracker {
         });
         break;
       case 'funded':
-        if (event.isLow)
+        if (event.isLow) {
           log.alert('warn', 'OPRF budget low', {
             left: event.left,
             reason: 'less than one daily allowance will remain, so a busy day can make this bank wait',
           });
+        }
         break;
       case 'waiting': {
         const { lacking, refusedBy, shortfall } = event;
@@ -153,10 +154,11 @@ export class OprfStatusTracker {
         break;
       case 'cache-dropped':
         if (event.reason === 'other-key') log.write('info', 'OPRF cache cleared', {});
-        else
+        else {
           log.alert('warn', 'OPRF cache damaged', {
             reason: `${event.kept} outputs are kept, and the others are requested again`,
           });
+        }
     }
   }
 }

@@ -237,8 +237,9 @@ export class DecisionHost {
       },
       realEnvironment((to, bytes) => transport.send(to, bytes), clock),
     );
-    for (const question of restore(this.#voter, logged, options.timeoutMs).map(questionOf))
+    for (const question of restore(this.#voter, logged, options.timeoutMs).map(questionOf)) {
       this.#questions.set(question.key, question);
+    }
   }
 
   /**
@@ -272,9 +273,11 @@ export class DecisionHost {
       const run = () => [refusal(from, '', 'too many of its messages are waiting')];
       if (receive(from, bytes) === 'full') this.#host.add({ type: 'request', run });
     });
-    for (const question of this.#questions.values())
-      if (!question.decision.result.certificate)
+    for (const question of this.#questions.values()) {
+      if (!question.decision.result.certificate) {
         this.#host.add({ type: 'request', run: () => [this.#step(question, { type: 'resume' })] });
+      }
+    }
     this.#host.add({ type: 'request', run: () => this.#continueHandover() });
     this.#host.setTimer(ROTATION_TIMER, ROTATION_MS);
   }
@@ -311,24 +314,27 @@ export class DecisionHost {
     const known = bound.find(({ terms }) => terms.subject === subject);
     // An inherited lock makes a question known, but says nothing about this bank's own votes.
     const isFirstVote = !known?.decision.result.certificate && !known?.decision.result.attempt;
-    if (isFirstVote && bound.some((other) => other !== known))
+    if (isFirstVote && bound.some((other) => other !== known)) {
       throw hostError({ code: 'DECISION_ID_USED', id }, `"${id}" is already the id of another question`);
-    if (isFirstVote && this.isLost && vote.neverVoted !== true)
+    }
+    if (isFirstVote && this.isLost && vote.neverVoted !== true) {
       throw hostError(
         { code: 'DECISION_VOTES_LOST', id },
         `this bank has lost the log of its votes, and a second vote could prove it faulty; if it has never voted on "${id}", vote with neverVoted`,
       );
+    }
     const question = known ?? this.#question(id, subject);
     const { attempt: last, certificate, votes } = question.decision.result;
     const { attempt = question.invited } = vote;
     const own = votes.find((vote) => vote.bank === this.#voter.bank);
     const isRepeated = own?.choice === choice && (vote.attempt ?? Math.max(attempt, last)) === last;
     if (!certificate && !isRepeated) {
-      if (attempt <= last && last > 0)
+      if (attempt <= last && last > 0) {
         throw hostError(
           { code: 'DECISION_ALREADY_VOTED', id, attempt: last },
           `this bank has already voted on "${id}" in attempt ${last}; to vote again, name attempt ${last + 1}`,
         );
+      }
       const effects = question.decision.step({ type: 'vote', attempt, choice, reason });
       question.sender = null;
       this.#questions.set(question.key, question);
@@ -446,12 +452,13 @@ export class DecisionHost {
   #receiveQuestion(from: number, { id, subject, message }: QuestionMessage): Step {
     const key = toHex(message.subarray(0, 32));
     const question = this.#questions.get(key) ?? unlessRefused(() => this.#question(id, subject));
-    if (!question?.decision.isOwn(message))
+    if (!question?.decision.isOwn(message)) {
       return refusal(
         from,
         id,
         'the message is malformed, or its sender uses another rule or number of rounds',
       );
+    }
     if (!this.#questions.has(question.key)) this.#remember(question, from);
     return this.#step(question, { type: 'message', from, bytes: message });
   }
@@ -520,12 +527,14 @@ export class DecisionHost {
     for (const question of steps.flatMap((step) => step.question ?? [])) {
       const { terms, unwritten } = question;
       const entries = question.sender === null ? unwritten.splice(0) : [];
-      if (entries.length > 0)
+      if (entries.length > 0) {
         await this.file.append(encode(recordCodec, { type: 'entries', terms, entries }));
+      }
     }
     // These come last, because they rely on the quorums above.
-    for (const position of steps.flatMap((step) => step.completed ?? []))
+    for (const position of steps.flatMap((step) => step.completed ?? [])) {
       await this.file.append(encode(recordCodec, { type: 'handover', position }));
+    }
   }
 
   #report({ id, output }: Step): void {
@@ -554,8 +563,9 @@ async function openLog(
   if (log === 'lost') await setAside(fs, directory);
   const records = log === 'lost' ? [encode(recordCodec, { type: 'lost' })] : [];
   const isMissing = log === 'init' && !(await exists(fs, path));
-  if (log === 'new' || log === 'lost' || isMissing)
+  if (log === 'new' || log === 'lost' || isMissing) {
     return { file: await LogFile.create(fs, path, identity, records), records };
+  }
   return { file: (await LogFile.open(fs, path, identity, (record) => records.push(record))).log, records };
 }
 

@@ -58,11 +58,12 @@ async function checkReplica(
   files: ReplicaFiles,
   { log, thorough }: InspectOptions,
 ): Promise<void> {
-  if (!log && !hasReplica(files) && isUsable(checked, 'directory'))
+  if (!log && !hasReplica(files) && isUsable(checked, 'directory')) {
     checked.report(
       'directory',
       `${files.store} is missing or empty: start once with --log new if this bank has never run the replicated log, else with --log lost`,
     );
+  }
   // A node that starts finds this when it opens the store.
   if (thorough) await checked.check('directory', () => expectReplicaIntact(files.store));
 }

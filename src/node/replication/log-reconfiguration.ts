@@ -70,9 +70,11 @@ export function nodeReplicaSetup(
  * @throws `SUCCESSOR_UNFIT`
  */
 export function expectNewManifest(consortium: ConsortiumConfiguration, successor: Manifest): void {
-  for (const { manifest } of configurationsUpTo(consortium))
-    if (equalBytes(manifest.consortiumId, successor.consortiumId))
+  for (const { manifest } of configurationsUpTo(consortium)) {
+    if (equalBytes(manifest.consortiumId, successor.consortiumId)) {
       throw unfitSuccessor('the consortium has already run under it');
+    }
+  }
 }
 
 /**
@@ -127,11 +129,12 @@ export class LogReconfiguration {
   propose(successor: Manifest | null): string | null {
     const { manifest, chain } = this.node.consortium;
     if (this.#move) return null;
-    if (successor && successor !== this.#proposal?.manifest)
+    if (successor && successor !== this.#proposal?.manifest) {
       this.#proposal = {
         manifest: successor,
         attempt: new Attempt(this.replica.reconfigure(successor), this.wake),
       };
+    }
     if (successor && this.#proposal?.attempt.failure) throw this.#proposal.attempt.failure;
     if (this.#proposal && this.#proposal.attempt.doneAt !== null) {
       const reconfiguration = logReconfiguration(this.#proposal.manifest, this.replica.finalCheckpoint!);
@@ -167,8 +170,9 @@ export class LogReconfiguration {
     if (doneAt === null) return false;
     const { manifest: old } = this.node.consortium;
     // The session's end disconnects the callers, so their submissions get a moment to finish under the successor.
-    if (stays)
+    if (stays) {
       return this.replica.status.pending.batches === 0 || monotonicTime() >= doneAt + old.parameters.delta;
+    }
     // A removed bank may be the only one that has the final checkpoint, so it stays for the others to get it.
     const isAlone = this.node.links.linked().length === 0;
     return isAlone || monotonicTime() >= doneAt + lingerMs(old);

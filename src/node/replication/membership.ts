@@ -38,11 +38,13 @@ export const MEMBER_OPTIONS = { manifest: true, bank: true, secrets: true, trans
  * @throws `OPTION_INVALID`, `NODE_BANK_UNKNOWN`, `NODE_KEYS_MISMATCH`
  */
 export function memberIndex({ manifest, bank, secrets, transport }: MemberOptions, suite: Suite): number {
-  if (!isBytes(manifest?.consortiumId))
+  if (!isBytes(manifest?.consortiumId)) {
     throwOptionError('manifest', 'is not a verified manifest; loadManifest creates one from JSON');
+  }
   if (typeof secrets?.use !== 'function') throwOptionError('secrets', "is not a bank's secret keys");
-  if (typeof transport?.links !== 'function')
+  if (typeof transport?.links !== 'function') {
     throwOptionError('transport', 'is not a transport; tlsTransport creates one');
+  }
   return ownIndex(manifest, bank, secrets, suite);
 }
 

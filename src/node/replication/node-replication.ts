@@ -94,11 +94,12 @@ export async function loadMachine(file: string): Promise<StateMachine> {
     throwInputError(file, `it cannot be imported: ${cause?.message ?? cause}`, {}, { cause }),
   );
   const versions = Object.values(machine?.kinds ?? {});
-  if (typeof machine?.execute !== 'function' || versions.length === 0 || !versions.every(Array.isArray))
+  if (typeof machine?.execute !== 'function' || versions.length === 0 || !versions.every(Array.isArray)) {
     throwInputError(
       file,
       'it must export `machine`, an object such as { kinds: { payment: [1] }, execute() {} }',
     );
+  }
   return machine;
 }
 
@@ -139,8 +140,9 @@ export class NodeReplication {
       return replication;
     } catch (error) {
       await replication.close();
-      if (isConcordatError(error, 'STORE_CORRUPT'))
+      if (isConcordatError(error, 'STORE_CORRUPT')) {
         throwInputError(store, `it is damaged: ${replaceAdvice(store)}`, {}, { cause: error });
+      }
       throw diskError(error, store) ?? error;
     }
   }
@@ -230,13 +232,15 @@ export class NodeReplication {
     });
     this.#noteSlowFailover();
     if (this.replica) clearLostLogs(directory, ['replica']);
-    if (this.replica && !this.failure)
+    if (this.replica && !this.failure) {
       this.reconfiguration = new LogReconfiguration(this.options, this.replica, dependencies.wake);
-    if (this.replica?.status.joining)
+    }
+    if (this.replica?.status.joining) {
       dependencies.log.write('info', 'log joining', {
         reason:
           'it waits for a peer to send the final checkpoint of the previous manifest; if the log begins under this manifest, set replication.firstEpoch',
       });
+    }
   }
 
   /** Says what a Δ that was chosen for reconciliation costs the log, before a leader fails for the first time. */
@@ -273,13 +277,15 @@ export class NodeReplication {
 
   #onReplica(event: ReplicaOutput): void {
     const { log } = this.options.dependencies;
-    if (event.type === 'leader')
+    if (event.type === 'leader') {
       log.throttled('info', 'log leader', { view: event.view, peer: this.#name(event.leader) });
-    else if (event.type === 'restored') log.write('info', 'log restored', { index: event.checkpoint.index });
-    else if (event.type === 'proven')
+    } else if (event.type === 'restored') {
+      log.write('info', 'log restored', { index: event.checkpoint.index });
+    } else if (event.type === 'proven') {
       log.alert('error', 'log evidence', { peer: this.#name(event.replica), code: event.fault });
-    else if (event.type === 'refused')
+    } else if (event.type === 'refused') {
       log.throttled('info', 'log message refused', { peer: this.#name(event.from), code: event.code });
+    }
   }
 
   #onDecision(event: DecisionOutput & { readonly id: string }): void {
@@ -287,15 +293,16 @@ export class NodeReplication {
     const { id } = event;
     if (event.type === 'outcome') log.write('info', 'decision', { id, outcome: event.outcome });
     else if (event.type === 'invited') log.write('info', 'decision retried', { id, attempt: event.attempt });
-    else if (event.type === 'contested')
+    else if (event.type === 'contested') {
       log.alert('error', 'decision contested', {
         id,
         reason: 'another manifest has certified the opposite outcome: ask the other banks before you act',
       });
-    else if (event.type === 'faulty')
+    } else if (event.type === 'faulty') {
       log.alert('error', 'vote changed', { id, peer: this.#name(event.bank) });
-    else if (event.type === 'refused')
+    } else if (event.type === 'refused') {
       log.throttled('info', 'vote refused', { peer: this.#name(event.from), reason: event.reason });
+    }
   }
 
   #name(bank: number | null): string | null {
@@ -316,10 +323,12 @@ function diskError(error: unknown, path: string): ConcordatError<LogError> | nul
 
 /** Returns what the operator should do about a replica that stopped with this code. */
 function adviceFor(code: string, store: string): string {
-  if (code === 'ENTRY_UNKNOWN_SCHEMA')
+  if (code === 'ENTRY_UNKNOWN_SCHEMA') {
     return 'install the state machine that the other banks run, and restart';
-  if (code === 'STATE_DIVERGED')
+  }
+  if (code === 'STATE_DIVERGED') {
     return `make the state machine deterministic and equal at all banks; then stop, ${replaceAdvice(store)}`;
+  }
   if (code === 'REPLICA_ROLLED_BACK') return 'restart once with --log lost';
   return `stop, ${replaceAdvice(store)}`;
 }

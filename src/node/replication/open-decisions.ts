@@ -99,8 +99,9 @@ export async function openDecisions(options: OpenDecisionsOptions): Promise<Deci
     onFailure: true,
   });
   const { directory, log = 'existing' } = options;
-  if (typeof directory !== 'string' || directory === '')
+  if (typeof directory !== 'string' || directory === '') {
     throwOptionError('directory', 'is not the path of a folder');
+  }
   choiceOption('log', log, ['new', 'existing', 'lost']);
   const suite = await loadSuite();
   return DecisionHost.open({

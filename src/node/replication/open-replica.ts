@@ -236,14 +236,17 @@ function checkOptions(options: OpenReplicaOptions): void {
     onEvent: true,
   });
   const { machine, store, engine = 'linear', log = 'existing' } = options;
-  if (typeof machine?.execute !== 'function' || typeof machine.kinds !== 'object')
+  if (typeof machine?.execute !== 'function' || typeof machine.kinds !== 'object') {
     throwOptionError('machine', 'is not a state machine: it needs `kinds` and `execute`');
-  if (typeof store?.transact !== 'function')
+  }
+  if (typeof store?.transact !== 'function') {
     throwOptionError('store', 'is not a store, such as `await SqliteStore.open(file)`');
+  }
   choiceOption('engine', engine, ENGINE_NAMES);
   choiceOption('log', log, ['new', 'existing', 'lost']);
-  for (const name of ['checkpointInterval', 'keyRetention'] as const)
+  for (const name of ['checkpointInterval', 'keyRetention'] as const) {
     integerOption(name, options[name] ?? 1, 1, Number.MAX_SAFE_INTEGER);
+  }
 }
 
 function eventOf(output: ReplicaOutput, { banks }: Manifest): ReplicaEvent | null {

@@ -293,9 +293,11 @@ export class ReplicaHost {
   }
 
   #onOutput(output: readonly HostOutput[]): void {
-    for (const event of output)
-      if (event.type === 'to-successor')
+    for (const event of output) {
+      if (event.type === 'to-successor') {
         this.#successors.get(event.manifest)?.transport.send(event.to, event.bytes);
+      }
+    }
     if (this.#hosted.hasWork) this.#enqueue({ type: 'work' });
     this.#report(output);
   }

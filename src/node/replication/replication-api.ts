@@ -122,8 +122,9 @@ function expectWellEncoded(path: string): void {
 function integerParameter(query: URLSearchParams, name: string, fallback: number, max: number): number {
   const given = query.get(name);
   if (given === null) return fallback;
-  if (!/^\d{1,15}$/.test(given) || Number(given) > max)
+  if (!/^\d{1,15}$/.test(given) || Number(given) > max) {
     refuse('REQUEST_INVALID', `${name} must be a whole number from 0 to ${max}`);
+  }
   return Number(given);
 }
 
@@ -204,10 +205,12 @@ const submissionShape = v.strictObject({
 function operationOf(given: v.InferOutput<typeof submissionShape>['operations'][number]): OperationInput {
   const { payload, payloadHex, ...rest } = given;
   const { schema } = rest;
-  if (schema !== undefined && !(Number.isInteger(schema) && schema >= 0 && schema <= MAX_SCHEMA))
+  if (schema !== undefined && !(Number.isInteger(schema) && schema >= 0 && schema <= MAX_SCHEMA)) {
     refuse('REQUEST_INVALID', `schema is the payload's version, a whole number from 0 to ${MAX_SCHEMA}`);
-  if ((payload === undefined) === (payloadHex === undefined))
+  }
+  if ((payload === undefined) === (payloadHex === undefined)) {
     refuse('REQUEST_INVALID', 'an operation needs either payload or payloadHex');
+  }
   if (payloadHex !== undefined) return { ...rest, payload: fromHex(payloadHex, 'payloadHex') };
   try {
     return { ...rest, payload: utf8(JSON.stringify(payload, refuseRounded)) };
@@ -219,11 +222,12 @@ function operationOf(given: v.InferOutput<typeof submissionShape>['operations'][
 
 /** A JSON replacer that refuses large numbers, whose digits parsing may have changed. */
 function refuseRounded(_: string, value: unknown): unknown {
-  if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER)
+  if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER) {
     refuse(
       'REQUEST_INVALID',
       'a payload has a number beyond 2^53, which would be rounded: send it as a string',
     );
+  }
   return value;
 }
 
@@ -236,11 +240,12 @@ const outcomesJson = (outcomes: readonly OperationOutcome[], query: URLSearchPar
 async function submit({ access, request, query }: Call): Promise<HttpResponse> {
   const waitMs = integerParameter(query, 'waitMs', WAIT_MS, MAX_WAIT_MS);
   const idempotencyKey = request.headers['idempotency-key'];
-  if (typeof idempotencyKey !== 'string')
+  if (typeof idempotencyKey !== 'string') {
     refuse(
       'IDEMPOTENCY_KEY_INVALID',
       'a submission needs the header Idempotency-Key, so that it can be repeated safely',
     );
+  }
   const { operations, atomic } = await readBody(request, submissionShape);
   const submission = runningReplica(access).submit(operations.map(operationOf), { idempotencyKey, atomic });
   const pending = `there is no outcome after ${waitMs} ms; ${MAY_STILL_RUN}`;
@@ -257,17 +262,19 @@ function within<T>(waitMs: number, result: Promise<T>, message: string): Promise
 
 /** Rethrows the error of a submission, with advice for a caller over HTTP where that differs from the library's. */
 function rethrowSubmissionError(error: unknown): never {
-  if (isConcordatError(error, 'SUBMISSION_UNKNOWN'))
+  if (isConcordatError(error, 'SUBMISSION_UNKNOWN')) {
     refuse(error.code, `the replica has stopped; ${MAY_STILL_RUN}`);
+  }
   if (
     isConcordatError(error, 'SUBMISSION_REFUSED') &&
     'reason' in error.detail &&
     error.detail.reason === 'busy'
-  )
+  ) {
     refuse(
       'TOO_MANY_SUBMISSIONS',
       'too many submissions are waiting, so this one was not accepted: try again',
     );
+  }
   throw error;
 }
 
@@ -361,7 +368,8 @@ async function getDecision(call: Call): Promise<HttpResponse> {
 async function getDocument(call: Call): Promise<HttpResponse> {
   const result = await findDecision(call);
   const manifest = call.access.decisions.manifestOf(result);
-  if (!result.certificate && result.proofs.length === 0)
+  if (!result.certificate && result.proofs.length === 0) {
     refuse('DECISION_NOT_FINAL', `the decision has no certificate yet: its state is ${result.outcome}`);
+  }
   return ok(decisionDocument(manifest, result));
 }

@@ -19,8 +19,9 @@ function accessOf(bank: HandleContext): ReplicationAccess {
   bank.expectOpen();
   const access = bank.job<ReplicationJob>('replication')?.access;
   if (!access) throwUsageError('this bank has no "replication" in its configuration');
-  if (access === 'unavailable')
+  if (access === 'unavailable') {
     throw bankError({ code: 'BANK_UNAVAILABLE' }, 'the bank is not in service: try again');
+  }
   return access;
 }
 
@@ -49,8 +50,9 @@ export function decisionCalls(bank: HandleContext): Omit<DecisionsHandle, 'close
           return await accessOf(bank).decisions.decided(id);
         } catch (error) {
           // The question outlasts the session. Once the bank is closed, `accessOf` throws another error.
-          if (!isConcordatError(error, 'DECISIONS_CLOSED') && !isConcordatError(error, 'BANK_UNAVAILABLE'))
+          if (!isConcordatError(error, 'DECISIONS_CLOSED') && !isConcordatError(error, 'BANK_UNAVAILABLE')) {
             throw error;
+          }
         }
         await sleep(TICK_MS);
       }

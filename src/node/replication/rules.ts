@@ -63,15 +63,18 @@ function readLogReconfiguration(inForce: Manifest, json: unknown, file: string, 
     version !== 1 ||
     typeof manifest !== 'string' ||
     typeof checkpoint !== 'string'
-  )
+  ) {
     throwInputError(file, 'it is not a reconfiguration file of a consortium without a table');
+  }
   asInput(file, () => expectNoOtherMembers(others));
   const final = asInput(file, () => decode(anchorCodec, fromHex(checkpoint, 'checkpoint')));
-  if (!isCertified(votersOf(inForce), suite.bls, checkpointOf(final)))
+  if (!isCertified(votersOf(inForce), suite.bls, checkpointOf(final))) {
     throwInputError(file, 'no quorum of the manifest in force signed its checkpoint');
+  }
   const successor = asInput(file, () => Manifest.decode(fromHex(manifest, 'manifest'), suite));
-  if (!equalOrAbsent(final.header.successor, successor.consortiumId))
+  if (!equalOrAbsent(final.header.successor, successor.consortiumId)) {
     throwInputError(file, 'its checkpoint does not close the log for its manifest');
+  }
   asInput(file, () => expectCompatibleSuccessor(inForce, successor));
   return { successor, final };
 }

@@ -23,8 +23,9 @@ export async function replicationSections(
   if (replica) sections.push({ id: 'log', title: 'Replicated log', content: logSection(access, replica) });
   // The session may end during the call. The top of the page then gives the reason.
   const results = await decisions.list().catch(() => null);
-  if (results)
+  if (results) {
     sections.push({ id: 'decisions', title: 'Decisions', content: decisionsSection(decisions, results) });
+  }
   return sections;
 }
 

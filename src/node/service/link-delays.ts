@@ -65,8 +65,9 @@ export class LinkDelays {
       const hasDelivered = acknowledged + counts.received > counts.delivered;
       const waitedMs = Math.round(counts.probe?.waitedMs ?? 0);
       counts.delivered = acknowledged + counts.received;
-      if (acknowledged >= (counts.probe?.number ?? 0))
+      if (acknowledged >= (counts.probe?.number ?? 0)) {
         counts.probe = queuedMessages > 0 ? { number: counts.sent, waitedMs: 0 } : null;
+      }
       if (!hasDelivered || waitedMs <= 2 * this.delta + MARGIN_MS) return [];
       counts.slowUntil = now + MEMORY_MS;
       return [{ peer: bank, waitedMs }];

@@ -113,11 +113,12 @@ function readStoredDialect(stored: string, others: readonly DeclaredDialect[], s
   // A dialect that the operator has stored by hand has no list.
   const known = [json, ...(existsSync(list) ? readJsonAs(v.array(v.unknown()), list) : [])];
   const edited = others.find((other) => !known.some((each) => isDeepStrictEqual(each, other.json)));
-  if (edited)
+  if (edited) {
     throwInputError(
       stored,
       `it has replaced ${edited.file}, which differs. Write the right dialect into this file, remove the other, and restart the node`,
     );
+  }
   return parseDialect(schema, stored, '', json);
 }
 
@@ -145,12 +146,14 @@ export function dialectInForce(data: DataSettings, schema: Schema, epoch: number
     );
   }
   const dialect = parseDialect(schema, file ?? source, setting ? 'data.dialect: ' : '', json);
-  for (const other of files)
-    if (!isDeepStrictEqual(parseDialect(schema, other, '', readJson(other)), dialect))
+  for (const other of files) {
+    if (!isDeepStrictEqual(parseDialect(schema, other, '', readJson(other)), dialect)) {
       throwInputError(
         other,
         `it differs from the dialect in ${file}. Write the right one into node.json as "data.dialect", remove this file, and restart the node`,
       );
+    }
+  }
   return { dialect, declaredIn: file };
 }
 
@@ -172,8 +175,9 @@ export function chooseDialect(
   const first = data.replaceAll('{partition}', '0');
   const beside = latestDialectFile(first).file ?? dialectFileOf(data);
   const chosen = declaredIn(dialect ?? beside);
-  if (beside && !isDeepStrictEqual(chosen.json, readJson(beside)))
+  if (beside && !isDeepStrictEqual(chosen.json, readJson(beside))) {
     throwUsageError(`--dialect differs from ${beside}. Remove the one that is wrong`);
+  }
   if (chosen.file || !schemaFile || Object.keys(schemaFile.dialects).length === 0) return chosen;
   const json = entryOfBank(schemaFile, bank, first);
   if (json !== undefined) return { file: schemaFile.file, json };

@@ -30,14 +30,16 @@ export async function ceremonyKeys(
     { folder, progress: (text) => progress?.show(text) },
     banks,
   ).finally(() => progress?.clear());
-  if (practice)
+  if (practice) {
     throwUsageError(
       `--ceremony: ${folder} is one for practice, whose keys prove no statistics. Give the folder of the consortium’s own ceremony`,
     );
-  if (!key)
+  }
+  if (!key) {
     throwUsageError(
       `--ceremony: ${folder} is not finished. Finish it first: see \`concordat ceremony --help\``,
     );
+  }
   const contributors = phases.map((phase) => [...phase.contributors].sort());
   return { circuit: fromHex(circuit), key: key.bytes, transcript: fromHex(head), contributors };
 }
@@ -53,15 +55,18 @@ export async function expectCeremony(
 ): Promise<void> {
   const { proofs, banks } = proposal;
   if (!proofs) {
-    if (folder !== undefined)
+    if (folder !== undefined) {
       throwUsageError('--ceremony: the proposal requires no proofs. Leave the option out');
+    }
     return;
   }
-  if (folder === undefined)
+  if (folder === undefined) {
     throwUsageError('the proposal requires proofs. Give --ceremony, so that their keys can be checked');
+  }
   const shown = { ...proposal, proofs: { ...proofs, ...(await ceremonyKeys(folder, banks, progress)) } };
-  if (!equalBytes(proposalDigest(shown), proposalDigest(proposal)))
+  if (!equalBytes(proposalDigest(shown), proposalDigest(proposal))) {
     throwUsageError(
       `--ceremony: the proposal has other keys or contributors than ${folder}. Compare the ceremony with the proposing bank before you sign`,
     );
+  }
 }

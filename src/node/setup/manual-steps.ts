@@ -54,8 +54,9 @@ export async function revealForProposal(proposalFile: string, { keystore, unlock
   if (
     existsSync(files.reveal) &&
     !equalBytes(readSetupFile(files.reveal, ['reveal']).reveal.proposal, digest)
-  )
+  ) {
     throwOutputError(files.reveal, REVEALED_OTHER);
+  }
   const secrets = await unlock(bls);
   const open = (contribution?: DkgContribution) => revealShare(proposal, keys, bls, secrets, contribution);
   const dkg = dkgOf(proposal);
@@ -90,8 +91,9 @@ export async function signProposal(
   const documents = given.map((file) => readSetupFile(file, ['proposal', 'reveal']));
   const proposals = documents.flatMap((each) => (each.kind === 'proposal' ? [each.proposal] : []));
   const [proposed] = proposals;
-  if (proposed === undefined || proposals.length > 1)
+  if (proposed === undefined || proposals.length > 1) {
     throwUsageError('give exactly one proposal, and the reveals');
+  }
   const reveals = documents.flatMap((each) => (each.kind === 'reveal' ? [each.reveal] : []));
   const suite = defaultSuite(await loadBls());
   const proposal = proposeManifest(proposed, suite.bls);

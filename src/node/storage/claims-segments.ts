@@ -71,7 +71,7 @@ export function decodeClaims(
   const builder = Dataset.builder(schema);
   const elements = oprfKey && new OprfElementCache(oprfKey);
   const replacedRows = new Set<number>();
-  for (const segment of segments)
+  for (const segment of segments) {
     for (const record of recordsIn(segment)) {
       const plain = elements ? record.subarray(0, -2 * OPRF_ELEMENT_LENGTH) : record;
       const values = decodeRecord(schema, plain);
@@ -84,6 +84,7 @@ export function decodeClaims(
       elements.add(entry.keyDigest, record.subarray(plain.length, -OPRF_ELEMENT_LENGTH));
       elements.add(entry.digest, record.subarray(-OPRF_ELEMENT_LENGTH));
     }
+  }
   const isRemovable = (number: number, i: number): boolean =>
     number > (removed[i - 1] ?? 0) && !replacedRows.has(number) && base.row(number) !== null;
   const records = builder.end();

@@ -57,8 +57,9 @@ export const emptyStoreFolder = (directory: string, epoch: number, successor?: U
 export function recordLoss(directory: string, firstEpoch: number): Promise<void> {
   return withStoresLocked(directory, () => {
     // The bank may have run under the successor since an empty store was backed up. The next write makes this durable.
-    for (const store of pathsIn(directory, RegExp(`^${EMPTY_STORE_PREFIX}`)))
+    for (const store of pathsIn(directory, RegExp(`^${EMPTY_STORE_PREFIX}`))) {
       rmSync(store, { recursive: true });
+    }
     const stores = storeFolderNames(directory).map((name) => Number(name.slice('from-'.length)));
     writeLostLogs(directory, [firstEpoch, ...stores.filter((epoch) => epoch > firstEpoch), ...JOB_LOGS]);
   });

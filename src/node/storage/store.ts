@@ -166,8 +166,9 @@ export class BankStore {
     const disclosed = decoded
       .filter(({ entry }) => entry.type === 'disclosed' || entry.type === 'pushed')
       .map(({ bytes }) => bytes);
-    for (const part of splitIntoRecords(disclosed))
+    for (const part of splitIntoRecords(disclosed)) {
       await this.history.file.append(encode(historyRecordCodec, { type: 'disclosed', entries: part }));
+    }
     const all = [...compactLog(this.#entries, this.#entryCodec, chain.epoch), ...entries];
     const checkpoints = checkpointsAt(chain, this.#checkpoints);
     await this.log.file.replace([
@@ -252,8 +253,9 @@ export async function openBankBases({
   fileSystem = nodeFileSystem,
 }: StoreOptions): Promise<StoredBases> {
   if (!manifest.hasTable) return Object.assign(memoryBases(manifest), { close() {} });
-  if (basesDirectory !== directory)
+  if (basesDirectory !== directory) {
     await fileOperation(basesDirectory, 'mkdir', () => fileSystem.makeDirectory(basesDirectory));
+  }
   return fileSystem.openBases(basesPath(basesDirectory), manifest);
 }
 
@@ -269,11 +271,12 @@ function identityOf({ manifest, bank }: StoreOptions, kind: (typeof FILES)[numbe
  */
 async function create(fs: FileSystem, directory: string, options: StoreOptions): Promise<void> {
   const path = join(directory, 'log');
-  if (await exists(fs, path))
+  if (await exists(fs, path)) {
     throwLogError(
       { code: 'LOG_EXISTS', path },
       "there is a log already. Start without --log new (openBank's option is writeAheadLog)",
     );
+  }
   const history = join(directory, 'history');
   if (await exists(fs, history)) await removeEmpty(fs, history, identityOf(options, 'history'));
   const made = await LogFile.create(fs, history, identityOf(options, 'history'));
@@ -294,11 +297,12 @@ async function removeEmpty(fs: FileSystem, path: string, identity: LogIdentity):
   let records = 0;
   const { log } = await LogFile.open(fs, path, identity, () => records++);
   await log.close();
-  if (records > 0)
+  if (records > 0) {
     throwLogError(
       { code: 'LOG_EXISTS', path },
       `it has ${records} records of a bank whose log is gone. ${RECOVERY_ADVICE}`,
     );
+  }
   await fileOperation(path, 'remove', () => fs.remove(path));
 }
 
@@ -340,11 +344,12 @@ export async function openLog(fs: FileSystem, directory: string, options: StoreO
       chain = record.chain;
       checkpoints = [chain];
     } else if (record.type === 'checkpoints') checkpoints = record.checkpoints;
-    else
+    else {
       for (const entry of record.entries) {
         decode(codec, entry);
         entries.push(entry);
       }
+    }
   };
   const { log, dropped } = await LogFile.open(fs, path, identityOf(options, 'log'), (record, offset) =>
     decodeOrCorrupt(path, offset, () => take(decode(logRecordCodec, record), offset)),

@@ -97,8 +97,9 @@ function progressOfActivity(
     if (reported.state !== 'starting') return hasResult ? { state: 'sealed' } : reported;
   }
 
-  if (lastFailure?.timeoutFailureInfo)
+  if (lastFailure?.timeoutFailureInfo) {
     return { state: 'failing', reason: 'its worker has stopped answering' };
+  }
   if (lastFailure?.message) return { state: 'failing', reason: lastFailure.message };
   return { state: isRunning ? 'starting' : 'queued' };
 }

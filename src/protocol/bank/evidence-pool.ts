@@ -46,8 +46,9 @@ export class EvidencePool {
 
   /** Restores the state from one entry of an earlier run's log. */
   restore(entry: LogEntry): void {
-    if (entry.type === 'proven' && this.#detector.adopt(entry.evidence.accused, entry.evidence))
+    if (entry.type === 'proven' && this.#detector.adopt(entry.evidence.accused, entry.evidence)) {
       this.#evidence.push(entry.evidence);
+    }
   }
 
   /** Forgets the statements that were observed in an epoch, but keeps the proofs. */
@@ -69,8 +70,9 @@ export class EvidencePool {
   observeCertificate(certificate: VerifiedCertificate): void {
     const statement = certifiedStatement(this.context.manifest, certificate);
     const { signers, signature } = certificate;
-    for (const evidence of this.#detector.observeAggregate(signers, { statement, signature, certificate }))
+    for (const evidence of this.#detector.observeAggregate(signers, { statement, signature, certificate })) {
       if (evidence.accused !== this.context.self) this.#publish(evidence);
+    }
   }
 
   /** Adds a proof that this bank found, and broadcasts it unless every bank finds it independently. */

@@ -255,8 +255,9 @@ export class WriteAheadLog {
       this.#reconfigurationEpoch !== null ||
       epoch <= this.#lastSealed ||
       this.#lastSealed < this.#abstainsThrough
-    )
+    ) {
       return false;
+    }
     for (const key of this.#signed.keys()) if (Number(key.split('/')[0]) > epoch) return false;
     return !this.signed({ type: 'result', epoch, slot: null });
   }
@@ -352,12 +353,13 @@ export class WriteAheadLog {
   /** Checks and logs a statement, and returns the digest to sign. */
   #record(statement: Statement): Uint8Array {
     const latest = this.#lastSealed + 1 + MAX_RECONFIGURATION_LEAD;
-    if (statement.type === 'succession' && statement.epoch > latest)
+    if (statement.type === 'succession' && statement.epoch > latest) {
       throw new ConcordatError<WriteAheadLogError>(
         { code: 'WAL_TOO_FAR_AHEAD', epoch: statement.epoch, latest },
         `a reconfiguration can be signed for epoch ${latest} at the latest; ask again when epoch ${statement.epoch - 1 - MAX_RECONFIGURATION_LEAD} is sealed`,
       );
-    if (!this.permits(statement))
+    }
+    if (!this.permits(statement)) {
       throw new ConcordatError<WriteAheadLogError>(
         { code: 'WAL_CONFLICT', type: statement.type, epoch: statement.epoch },
         `a different ${statement.type} statement of epoch ${statement.epoch} was signed in this slot, or may have been` +
@@ -365,6 +367,7 @@ export class WriteAheadLog {
             ? '; start the epoch with the records from before the restart'
             : ''),
       );
+    }
     if (!REPEATABLE.has(statement.type) && !this.#signed.has(statementKey(statement))) {
       this.options.outbox.persist(encode(this.#codec, { type: 'signed', statement }));
       this.#remember(statement);
@@ -374,16 +377,18 @@ export class WriteAheadLog {
 
   #remember(statement: Statement): void {
     this.#signed.set(statementKey(statement), statement.body);
-    if (statement.type === 'succession' && statement.epoch > this.#lastSealed)
+    if (statement.type === 'succession' && statement.epoch > this.#lastSealed) {
       this.#reconfigurationEpoch = statement.epoch;
+    }
   }
 
   #onSealed(epoch: number): void {
     this.#lastSealed = Math.max(this.#lastSealed, epoch);
     // If the epoch of a signed reconfiguration was sealed under the old manifest, that reconfiguration has no
     // quorum: otherwise an honest bank would have signed both.
-    if (this.#reconfigurationEpoch !== null && this.#lastSealed >= this.#reconfigurationEpoch)
+    if (this.#reconfigurationEpoch !== null && this.#lastSealed >= this.#reconfigurationEpoch) {
       this.#reconfigurationEpoch = null;
+    }
     this.#floor = Math.max(this.#floor, epoch);
     for (const key of this.#signed.keys()) if (Number(key.split('/')[0]) < epoch) this.#signed.delete(key);
   }

@@ -241,8 +241,9 @@ export class View {
   end(): void {
     this.#attester.deadlines.close();
     this.#state = { phase: 'ended' };
-    for (const timer of [COLLECT_TIMER, ATTEST_TIMER, SLICES_TIMER, INCLUSION_TIMER])
+    for (const timer of [COLLECT_TIMER, ATTEST_TIMER, SLICES_TIMER, INCLUSION_TIMER]) {
       this.context.outbox.timer(timer, null);
+    }
   }
 
   /** Handles an expired timer. Returns false if it is not one of the view's. */
@@ -297,8 +298,9 @@ export class View {
   #onJustified(state: ActiveState): void {
     this.#usesRecords ||= !this.context.isWithdrawn();
     if (state.unjustified) this.#onReproposal(state, this.#leader, state.unjustified);
-    if (!this.parts.consensus.justification?.certificate && state.role.kind === 'follower')
+    if (!this.parts.consensus.justification?.certificate && state.role.kind === 'follower') {
       this.#sendCommitment(state);
+    }
   }
 
   /**
@@ -373,8 +375,9 @@ export class View {
     const accepted = this.#attester.acceptedWith(draftDigest(message.draft.header));
     const decoded = accepted ?? decodeDraft(this.context, message.draft, state.newView);
     if (decoded) this.#attester.inclusion.answer(from, decoded, this.parts.commitment());
-    if (decoded && wantsAcknowledgement)
+    if (decoded && wantsAcknowledgement) {
       this.#attester.onAcknowledgementRequest(from, decoded, this.#toForward(state, signedDraft));
+    }
     return null;
   }
 
@@ -431,16 +434,18 @@ export class View {
   ): RefusalCode | null {
     const { outbox, chain, sender } = this.context;
     if (from !== this.#leader || this.context.isProvenFaulty(from)) return null;
-    if (!verifyAndObserve(this.context, from, sketchRequestStatement(message), message.signature))
+    if (!verifyAndObserve(this.context, from, sketchRequestStatement(message), message.signature)) {
       return 'symbols-invalid';
+    }
     const answer = responder.answer(message);
     if ('part' in answer) {
       this.parts.leaderSketches.record(from, answer.differences);
       sender.send(from, { type: 'sketch', ...answer.part });
       return null;
     }
-    if (answer.suspected)
+    if (answer.suspected) {
       outbox.output({ type: 'suspected', epoch: chain.epoch, bank: from, reason: answer.suspected });
+    }
     return answer.refused;
   }
 
@@ -562,8 +567,9 @@ export class View {
     consensus.extend();
     const { epoch } = this.context.chain;
     const ballot = { phase: 'prepare', epoch, slot, value, electorate: null } as const;
-    if (consensus.vote({ ballot, attachment: null, validated: false, final: true }))
+    if (consensus.vote({ ballot, attachment: null, validated: false, final: true })) {
       drafts.pin(this.context, contents);
+    }
     this.parts.onDraftStored();
     return null;
   }

@@ -76,8 +76,9 @@ export class EarlyMessages {
   /** Returns the bytes from a sender that this buffer holds: either its proposals as a leader, or all the rest. */
   bytesOf(sender: number, proposals = false): number {
     let total = 0;
-    for (const { from, isProposal, encoded } of this.#buffered.values())
+    for (const { from, isProposal, encoded } of this.#buffered.values()) {
       if (from === sender && isProposal === proposals) total += encoded.length;
+    }
     return total;
   }
 

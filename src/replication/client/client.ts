@@ -161,11 +161,12 @@ export class Client {
   #reopen(signed: SignedBatch): void {
     const { number, atomic, operations, keys } = signed.batch;
     const parts = keys.map((span): BatchPart => ({ ...span, tickets: [], reference: span.key }));
-    for (const part of parts)
+    for (const part of parts) {
       this.#pending.set(part.key!, {
         digest: submissionDigest(operations.slice(part.from, part.to), atomic),
         part,
       });
+    }
     this.#open.set(number, {
       parts,
       operations: [...operations],
@@ -262,8 +263,9 @@ export class Client {
     const [, number, digest, from, to] = REFERENCE.exec(key) ?? [];
     if (number === undefined) throw submissionError({ code: 'IDEMPOTENCY_KEY_INVALID' });
     const result = records.resultOf(bank, Number(number));
-    if (result?.digest && shortDigest(result.digest) === digest)
+    if (result?.digest && shortDigest(result.digest) === digest) {
       return { status: 'executed', outcomes: result.outcomes!.slice(Number(from), Number(to)) };
+    }
     const open = this.#open.get(Number(number));
     return { status: open && shortDigest(open.digest) === digest ? 'pending' : 'unknown' };
   }
@@ -283,8 +285,9 @@ export class Client {
       if (!batch) break;
       this.#sign(number, batch);
     }
-    if ((needsNonces || this.isRecovering) && this.#open.size === 0)
+    if ((needsNonces || this.isRecovering) && this.#open.size === 0) {
       this.#sign(this.#highest + 1, { parts: [], operations: [], atomic: false });
+    }
   }
 
   #sign(number: number, { parts, operations, atomic }: BatchContents): void {
@@ -355,9 +358,9 @@ export class Client {
     const batch = this.#open.get(number);
     if (!batch) return;
     const isOurs = digest !== null && equalBytes(digest, batch.digest);
-    if (isOurs || digest === null)
+    if (isOurs || digest === null) {
       for (const part of batch.parts) this.#finish(part, outcomes?.slice(part.from, part.to) ?? null);
-    else this.#onDisplaced(batch);
+    } else this.#onDisplaced(batch);
     this.#close(number);
     if (isOurs && this.isRecovering) this.#recover();
     if (isOurs) this.effects.executed();
@@ -370,17 +373,18 @@ export class Client {
     const mayHaveReplaced = batch.withdrawn !== undefined || (isInherited && operations.length === 0);
     if (!mayHaveReplaced) this.#onUnloggedBatch(number);
     // An earlier run may have signed an inherited batch again already, so doing that could execute it twice.
-    if (isInherited || mayHaveReplaced)
+    if (isInherited || mayHaveReplaced) {
       for (const part of batch.parts) this.#finish(part, null, batch.withdrawn);
-    else if (batch.parts.length > 0) this.#batcher.requeue(batch);
+    } else if (batch.parts.length > 0) this.#batcher.requeue(batch);
   }
 
   /** Handles an executed batch of this bank that is not in the log. Only a known loss can explain it. */
   #onUnloggedBatch(number: number): void {
-    if (this.#lostThrough !== null && number > this.#lostThrough)
+    if (this.#lostThrough !== null && number > this.#lostThrough) {
       this.effects.throwRolledBack(
         `batch ${number} was executed under this bank's signature, but is not in its log`,
       );
+    }
     if (number <= this.#highest) return;
     this.#highest = number;
     // The empty batch has been overtaken, and the replicas may no longer admit its number.
@@ -410,9 +414,9 @@ export class Client {
     for (const ticket of tickets) {
       if (pending && this.#answerFromState(ticket, key!, pending.digest)) continue;
       if (own && !pending) this.effects.resolve(ticket, own);
-      else if (refusal)
+      else if (refusal) {
         this.effects.reject(ticket, submissionError({ code: 'SUBMISSION_REFUSED', reason: refusal }));
-      else this.effects.reject(ticket, submissionError({ code: 'SUBMISSION_UNKNOWN', key: reference! }));
+      } else this.effects.reject(ticket, submissionError({ code: 'SUBMISSION_UNKNOWN', key: reference! }));
     }
     if (pending?.part === part) this.#pending.delete(key!);
   }
@@ -423,9 +427,11 @@ export class Client {
    */
   signedTickets(): Map<number, string> {
     const signed = new Map<number, string>();
-    for (const { parts } of [...this.#open.values(), ...this.#batcher.batches])
-      for (const { tickets, reference } of parts)
+    for (const { parts } of [...this.#open.values(), ...this.#batcher.batches]) {
+      for (const { tickets, reference } of parts) {
         if (reference !== undefined) for (const ticket of tickets) signed.set(ticket, reference);
+      }
+    }
     return signed;
   }
 

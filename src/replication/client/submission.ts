@@ -115,8 +115,9 @@ export function measureSubmission({ operations, idempotencyKey: key }: Submissio
     throw submissionError({ code: 'SUBMISSION_TOO_LARGE', what, limit, got });
   };
   if (key !== undefined && !isIdempotencyKey(key)) throw submissionError({ code: 'IDEMPOTENCY_KEY_INVALID' });
-  if (operations.length < 1 || operations.length > BATCH_SIZE)
+  if (operations.length < 1 || operations.length > BATCH_SIZE) {
     refuse('operations', BATCH_SIZE, operations.length);
+  }
   const writer = new Writer();
   for (const operation of operations) operationCodec.write(writer, operation);
   const bytes = writer.view().length + (key === undefined ? 0 : key.length + KEY_OVERHEAD);

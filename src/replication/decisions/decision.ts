@@ -263,8 +263,9 @@ export class Decision {
         next?.attempt !== attempt ||
         next.round !== round ||
         next.choice !== choice
-      )
+      ) {
         throwDecisionError('DECISION_LOG_INVALID', 'this vote cannot follow the earlier entries');
+      }
       this.#recordOwnVote(next, vote);
     }
     this.#takeQuorum(quorum);
@@ -274,15 +275,17 @@ export class Decision {
   #vote({ attempt, choice, reason }: Extract<DecisionInput, { type: 'vote' }>): void {
     expectWithin('the attempt', attempt, 1, 2 ** 32 - 1);
     expectText('the reason', reason, 0, MAX_REASON);
-    if (!DECISION_CHOICES.includes(choice))
+    if (!DECISION_CHOICES.includes(choice)) {
       throwDecisionError('DECISION_INVALID', 'a vote must be approve, reject or abstain');
+    }
     if (!this.#firstCertificate) this.#enter(attempt, choice, reason);
   }
 
   #enter(attempt: number, choice: DecisionChoice, reason: string): void {
     const next = enterAttempt(this.#state, attempt, this.#inheritedChoice ?? choice);
-    if (!next)
+    if (!next) {
       throwDecisionError('DECISION_INVALID', `this bank has already voted in attempt ${this.#state.attempt}`);
+    }
     const origin = next.lock ? `attempt ${next.lock.attempt}` : 'an earlier manifest';
     this.#sign(
       next,
@@ -398,8 +401,9 @@ export class Decision {
     if (!this.#certifiedEarlier) return;
     const mayHaveForgottenVotes = this.#voter.hasLostLog && this.result.attempt === 0;
     const attempt = this.#reachedAttempt;
-    if (attempt > this.#state.attempt && !mayHaveForgottenVotes)
+    if (attempt > this.#state.attempt && !mayHaveForgottenVotes) {
       this.#enter(attempt, this.#inheritedChoice!, 'certified under an earlier manifest');
+    }
   }
 
   /** Returns whether the bank may sign round 2, because no earlier manifest can have certified another choice. */
@@ -447,8 +451,9 @@ export class Decision {
   }
 
   #onTimer(id: string): void {
-    if (id !== this.#context.terms.id)
+    if (id !== this.#context.terms.id) {
       throwDecisionError('DECISION_INVALID', 'the timer belongs to another decision');
+    }
     this.#answered.clear();
     if (this.#certificate || this.#state.attempt === 0) return;
     // Answering a vote sets the timer, so two holders would otherwise keep each other sending.

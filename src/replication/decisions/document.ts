@@ -100,25 +100,29 @@ export function verifyDecision(
   options: { readonly allowWeakRule?: boolean } = {},
 ): VerifiedDecision {
   const canonical = canonicalBytes('decision', document);
-  if (namesOtherManifest(canonical, manifest))
+  if (namesOtherManifest(canonical, manifest)) {
     throwDecisionError('DECISION_NOT_PROVEN', 'the decision belongs to another manifest');
+  }
   const record = decode(recordCodec, canonical);
   const { terms, certificate, proofs } = record;
   const context = new DecisionContext(committeeOf(manifest), terms);
   if (certificate) context.checkQuorum(certificate, terms.rounds);
-  else if (proofs.length === 0)
+  else if (proofs.length === 0) {
     throwDecisionError('DECISION_NOT_PROVEN', 'it has neither a certificate nor a proof');
+  }
   for (const [i, proof] of proofs.entries()) {
-    if (i > 0 && proof.first.bank <= proofs[i - 1]!.first.bank)
+    if (i > 0 && proof.first.bank <= proofs[i - 1]!.first.bank) {
       throwDecisionError('DECISION_NOT_PROVEN', 'proofs are repeated or out of order');
+    }
     context.checkChange(proof);
   }
   expectSummary('decision', document, decisionDocument(manifest, record));
-  if (certificate && terms.threshold < manifest.quorum && !options.allowWeakRule)
+  if (certificate && terms.threshold < manifest.quorum && !options.allowWeakRule) {
     throwDecisionError(
       'DECISION_RULE_WEAK',
       `its rule is weak: it takes ${terms.threshold} votes, and the consortium's quorum is ${manifest.quorum}`,
     );
+  }
   return {
     ...summaryOf(manifest, record),
     ...guaranteeOf(context.committee, terms.threshold, proofs.length),

@@ -98,8 +98,9 @@ export class HandoverExchange {
       );
     const inventory = needsInventory && this.handover.inventory(this.#ranks());
     // A shortened inventory would deny a certificate, so one that is too long is not sent.
-    if (inventory && inventory.entries.length <= MAX_INVENTORY)
+    if (inventory && inventory.entries.length <= MAX_INVENTORY) {
       messages.push(encode(messageCodec, { type: 'inventory', ...inventory }));
+    }
     return messages.map((bytes) => ({ to, bytes }));
   }
 

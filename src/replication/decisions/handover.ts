@@ -135,8 +135,9 @@ export class Handover {
   /** Returns whether this bank and some peers together know of every certificate of an earlier manifest. */
   #areEnough(sources: readonly number[], position: number): boolean {
     const committee = this.#earlier[position]!;
-    if (this.#countMembers(committee, [this.voter.bank, ...sources]) > this.#maxUnaware(committee))
+    if (this.#countMembers(committee, [this.voter.bank, ...sources]) > this.#maxUnaware(committee)) {
       return true;
+    }
     const informed = sources.filter((peer) => this.#inventories.get(peer)!.completed.has(position));
     if (informed.length > this.voter.faults) return true;
     // Too many members may have left for either count. Once all banks have answered, waiting can reveal nothing more.

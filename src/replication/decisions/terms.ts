@@ -126,15 +126,17 @@ export const termsCodec = struct<DecisionTerms>({
 
 /** Throws `DECISION_INVALID` unless the value is an integer from `low` to `high`. */
 export function expectWithin(what: string, value: number, low: number, high: number): void {
-  if (!Number.isInteger(value) || value < low || value > high)
+  if (!Number.isInteger(value) || value < low || value > high) {
     throwDecisionError('DECISION_INVALID', `${what} is ${value}, not a whole number from ${low} to ${high}`);
+  }
 }
 
 /** Throws `DECISION_INVALID` unless the value is a string of `low` to `high` bytes. */
 export function expectText(what: string, value: string, low: number, high: number): void {
   const length = typeof value === 'string' ? utf8(value).length : -1;
-  if (length < low || length > high)
+  if (length < low || length > high) {
     throwDecisionError('DECISION_INVALID', `${what} is not text of ${low} to ${high} bytes`);
+  }
 }
 
 /** Validates the terms and returns their 32-byte digest, bound to the consortium. */

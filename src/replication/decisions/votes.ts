@@ -136,16 +136,19 @@ export class DecisionContext {
   /** Decodes a message of this decision without verifying its signatures. */
   decode(bytes: Uint8Array): DecisionMessage {
     const message = decode(messageCodec, bytes);
-    if (!equalBytes(message.decision, this.digest))
+    if (!equalBytes(message.decision, this.digest)) {
       throwUnproven('the message belongs to another decision or other terms');
+    }
     return message;
   }
 
   checkVote(vote: DecisionVote): void {
-    if (vote.attempt < 1 || vote.round < 1 || vote.round > this.terms.rounds)
+    if (vote.attempt < 1 || vote.round < 1 || vote.round > this.terms.rounds) {
       throwUnproven('there is no such round');
-    if (!this.committee.verify(vote.bank, this.#statement(vote), vote.signature))
+    }
+    if (!this.committee.verify(vote.bank, this.#statement(vote), vote.signature)) {
       throwUnproven(`the signature of bank ${vote.bank} is invalid`);
+    }
   }
 
   /** Checks that enough banks, in ascending order, signed the same outcome in this round of one attempt. */
@@ -156,8 +159,9 @@ export class DecisionContext {
     for (const [i, vote] of votes.entries()) {
       if (i > 0 && vote.bank <= votes[i - 1]!.bank) throwUnproven('voters are repeated or out of order');
       if (vote.round !== round) throwUnproven(`a vote is not from round ${round}`);
-      if (vote.attempt !== attempt || vote.choice !== choice)
+      if (vote.attempt !== attempt || vote.choice !== choice) {
         throwUnproven('the votes differ in attempt or choice');
+      }
     }
     for (const vote of votes) this.checkVote(vote);
   }

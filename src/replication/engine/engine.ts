@@ -333,17 +333,19 @@ export function throwStateDiverged(index: number, replicas: readonly number[]): 
 
 /** Throws `ENGINE_MISUSED` if a proposed payload is empty or too long. */
 export function expectPayload({ length }: Uint8Array): void {
-  if (length === 0 || length > MAX_PAYLOAD)
+  if (length === 0 || length > MAX_PAYLOAD) {
     throwMisused({ type: 'propose' }, `a payload must have 1 to ${MAX_PAYLOAD} bytes, not ${length}`);
+  }
 }
 
 /** Throws `ENGINE_OPTION` unless the option `isValid`. */
 export function expectOption(option: string, isValid: boolean): void {
-  if (!isValid)
+  if (!isValid) {
     throw new ConcordatError<EngineError>(
       { code: 'ENGINE_OPTION', option },
       `the engine option "${option}" is invalid`,
     );
+  }
 }
 
 /** Throws `ENGINE_LOG_CORRUPT` for entry number `entry` of the write-ahead log. */

@@ -29,7 +29,8 @@ export class ResendBackoff {
   /** Counts one period of the owner's timer, and forgets the messages that nobody needs any more. */
   tick(): void {
     this.#now++;
-    for (const [key, { dueAt }] of this.#sent)
+    for (const [key, { dueAt }] of this.#sent) {
       if (this.#now > dueAt + MAX_PAUSE_TICKS) this.#sent.delete(key);
+    }
   }
 }

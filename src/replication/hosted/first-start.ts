@@ -37,10 +37,12 @@ export function expectLog(log: string | undefined, isEmpty: boolean, hasQuorumOf
     );
   };
   if (log === 'new' && !isEmpty) refuse("the store has a log already: open it with log: 'existing'");
-  if (log === 'existing' && isEmpty)
+  if (log === 'existing' && isEmpty) {
     refuse("the store is empty: check its location, or pass log: 'lost' if this replica has run before");
-  if (log === 'lost' && !hasQuorumOfPeers)
+  }
+  if (log === 'lost' && !hasQuorumOfPeers) {
     refuse('the other replicas alone are no quorum, so this one could never rejoin');
+  }
 }
 
 /** The first byte of this module's frames. The second is one of {@link KINDS}. */

@@ -255,11 +255,12 @@ export class HostedReplica {
         if (ticket === CONSENT_TICKET) this.#reconfigurer.onConsentRefused();
         this.#reject(ticket, error);
         const detail = error.detail as SubmissionError;
-        if (detail.code === 'SUBMISSION_REFUSED')
+        if (detail.code === 'SUBMISSION_REFUSED') {
           this.#outbox.output({
             type: 'replica',
             event: { type: 'refused-submission', code: detail.reason },
           });
+        }
       },
       throwRolledBack: (evidence) => {
         throw rolledBack(evidence);
@@ -369,12 +370,12 @@ export class HostedReplica {
         this.#isStarted = true;
         break;
       case 'submit':
-        if (input.operations.some(({ kind }) => kind === CONSENT_KIND))
+        if (input.operations.some(({ kind }) => kind === CONSENT_KIND)) {
           this.#reject(
             input.ticket,
             submissionError({ code: 'SUBMISSION_REFUSED', reason: 'reserved-kind' }),
           );
-        else this.#client.submit(input.ticket, input);
+        } else this.#client.submit(input.ticket, input);
         break;
       case 'checkpoint':
         this.#checkpointTickets.set(input.ticket, Math.max(1, this.#executor.applied));
@@ -445,8 +446,9 @@ export class HostedReplica {
       this.#reject(ticket, unfitSuccessor(fault));
       return;
     }
-    if (this.#reconfigurer.successor && this.#tickets.has(this.#successorTicket))
+    if (this.#reconfigurer.successor && this.#tickets.has(this.#successorTicket)) {
       this.#reject(this.#successorTicket, otherSuccessor(successor.id));
+    }
     this.#successorTicket = ticket;
     this.#reconfigurer.consent(successor);
   }
@@ -492,8 +494,9 @@ export class HostedReplica {
     if (successor.setup || !this.finalCheckpoint || this.hasWork) return;
     this.#answer(this.#successorTicket, []);
     if (!this.#isRemoved) return;
-    for (const ticket of this.#tickets)
+    for (const ticket of this.#tickets) {
       this.#reject(ticket, submissionError({ code: 'SUBMISSION_REFUSED', reason: 'removed' }));
+    }
   }
 
   /** Whether the log is closed for a successor that does not have this bank. */
@@ -530,20 +533,21 @@ export class HostedReplica {
 
   /** Batches this step's submissions and writes its log entries, which releases its tasks. */
   #commit(): void {
-    if (this.#hasNonce && this.#replica.abstains)
+    if (this.#hasNonce && this.#replica.abstains) {
       this.#stepReplica({ type: 'nonce-ordered', index: this.#executor.applied });
+    }
     this.#hasNonce = false;
     this.#client.flush(this.#replica.abstains);
     this.#stepReplica({ type: 'drained' });
     // Callers are told that these batches never run, which must hold even if the bank is added again.
     if (this.#isRemoved && this.#client.withdrawAll('removed')) this.#log.requireSync();
-    if (this.#shouldCompact)
+    if (this.#shouldCompact) {
       this.#log.replace({
         replica: this.#replica.compact(),
         client: this.#client.compact(),
         finals: this.#reconfigurer.entries,
       });
-    else this.#log.commit();
+    } else this.#log.commit();
     this.#log.sync();
     this.#shouldCompact = false;
     for (const task of this.#newTasks.splice(0)) this.#dueTasks.push(task);
@@ -554,9 +558,11 @@ export class HostedReplica {
     this.#outbox.output({ type: 'performed', answer });
     if (answer.type === 'released') this.#settleCheckpoints();
     if (answer.type === 'restored') this.#client.onStateReplaced();
-    if (answer.type === 'executed')
-      for (const result of answer.results)
+    if (answer.type === 'executed') {
+      for (const result of answer.results) {
         if (result.bank === this.options.index) this.#client.onResult(result);
+      }
+    }
     this.#stepReplica({ type: 'answer', answer });
   }
 

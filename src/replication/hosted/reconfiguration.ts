@@ -77,8 +77,9 @@ export function successorFault(
     if (!equalBytes(next.id, id)) return 'the setup is for another manifest';
     if (setup.engine.name !== engine.name) return `the setup must use the engine ${engine.name}`;
     if (banks[setup.index] !== configuration.banks[index]) return 'the setup is for another bank';
-    if (idsOf(next.predecessors) !== idsOf([...configuration.predecessors, configuration]))
+    if (idsOf(next.predecessors) !== idsOf([...configuration.predecessors, configuration])) {
       return 'the predecessors of the setup must be all manifests of the log so far, oldest first';
+    }
   }
   return membershipFault(configuration.banks, banks, maxByzantine);
 }
@@ -107,9 +108,11 @@ function readFinals(
   const finals = entry ? decodeFromStore(finalsCodec, 'replica', entry) : { earlier: [], own: null };
   const successors = configuration ? [...configuration.predecessors, configuration].slice(1) : [];
   const known = finals.own && finals.earlier.length < successors.length ? allOf(finals) : finals.earlier;
-  for (const [i, { header }] of known.entries())
-    if (!equalOrAbsent(header.successor, successors[i]?.id ?? null))
+  for (const [i, { header }] of known.entries()) {
+    if (!equalOrAbsent(header.successor, successors[i]?.id ?? null)) {
       throwStoreForeign(`its log has moved on to the manifest ${toHex(header.successor!)}`);
+    }
+  }
   return finals;
 }
 
@@ -283,8 +286,9 @@ export class Reconfigurer {
     this.#backoff.tick();
     this.#isTimerRunning = false;
     if (this.isJoining) for (const peer of peersOf(replica)) effects.send(peer, FRAME);
-    if (successor?.setup)
+    if (successor?.setup) {
       for (const peer of peersOf(successor.setup)) effects.sendToSuccessor(successor.id, peer, FRAME);
+    }
     if (successor && this.#mustConsent) {
       this.#mustConsent = false;
       effects.submit(consentOperation(replica.configuration!.id, successor.id));
@@ -306,15 +310,17 @@ export class Reconfigurer {
       if (isInForce && !this.isJoining && this.#isFirst(`request/${from}`)) this.#answer(from);
     } else if (isInForce) {
       if (this.isJoining && this.#isFirst(`joining/${from}`)) this.#verify(frame, configuration, undefined);
-    } else if (setup && equalBytes(manifest, setup.configuration.id) && this.#isFirst(`successor/${from}`))
+    } else if (setup && equalBytes(manifest, setup.configuration.id) && this.#isFirst(`successor/${from}`)) {
       this.#verify(frame, setup.configuration, setup);
+    }
     return true;
   }
 
   #answer(to: number): void {
     const frame = concatBytes(FRAME, encode(anchorsCodec, this.earlier));
-    if (this.#backoff.permits(to, `finals/${this.earlier.length}`, frame.length))
+    if (this.#backoff.permits(to, `finals/${this.earlier.length}`, frame.length)) {
       this.effects.send(to, frame);
+    }
   }
 
   #verify(frame: Uint8Array, configuration: LogConfiguration, setup: Successor['setup']): void {

@@ -53,8 +53,9 @@ export class BlockSync {
     const { context, chain } = this;
     const isDue = status.asks || status.committed < this.#committed[0];
     const gone = isDue && !chain.at(status.committed + 1) && (stable?.index ?? 0) > status.committed;
-    if (stable && (gone || stable.index > status.stable) && context.spendAllowance(to, 'answers'))
+    if (stable && (gone || stable.index > status.stable) && context.spendAllowance(to, 'answers')) {
       context.send([to], { type: 'stable', checkpoint: stable, gone });
+    }
     if (!isDue || gone) return;
     if (context.allowances.isExhausted(to, 'block-bytes')) {
       context.refuse(to, 'too-many-block-bytes');

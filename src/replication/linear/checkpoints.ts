@@ -139,8 +139,9 @@ export class LinearCheckpoints {
   stabilize(checkpoint: VerifiedCheckpoint): void {
     const { index, root } = checkpoint;
     if (index <= this.index) return;
-    if (this.#own.some((vote) => vote.index === index && !equalBytes(vote.root, root)))
+    if (this.#own.some((vote) => vote.index === index && !equalBytes(vote.root, root))) {
       throwStateDiverged(index, decode(signersCodec(this.context.voters.size), checkpoint.proof).signers);
+    }
     this.stable = checkpoint;
     if (this.#ahead && this.#ahead.index <= index) this.#ahead = null;
     this.#own = this.#own.filter((vote) => vote.index > index);
@@ -155,8 +156,9 @@ export class LinearCheckpoints {
    * whole heartbeat.
    */
   onHeartbeat(): void {
-    if (this.#oldest && this.#oldest === this.#own[0])
+    if (this.#oldest && this.#oldest === this.#own[0]) {
       this.context.send(this.context.others, this.#own.at(-1)!);
+    }
     this.#oldest = this.#own[0];
   }
 }

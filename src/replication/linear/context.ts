@@ -126,9 +126,11 @@ export class LinearContext {
   /** Sends a message again to those of the given replicas whose pause for this subject is over. */
   resend(to: readonly number[], subject: string, message: LinearMessage): void {
     const bytes = encode(this.codecs.message, message);
-    for (const replica of to)
-      if (replica !== this.self && this.backoff.permits(replica, subject, bytes.length))
+    for (const replica of to) {
+      if (replica !== this.self && this.backoff.permits(replica, subject, bytes.length)) {
         this.outbox.send(replica, bytes);
+      }
+    }
   }
 
   write(record: LinearRecord): void {

@@ -73,9 +73,11 @@ export class LinearEvidencePool {
 
   /** Records a verified certificate of the current round. */
   onCertificate(certificate: VerifiedCertificate): void {
-    for (const replica of certificate.signers)
-      for (const proof of this.detector.observeAggregate([replica], certificate))
+    for (const replica of certificate.signers) {
+      for (const proof of this.detector.observeAggregate([replica], certificate)) {
         this.#publish(replica, proof);
+      }
+    }
   }
 
   /** Handles a proof that another replica sent. Returns whether it is valid. */

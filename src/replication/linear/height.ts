@@ -247,8 +247,9 @@ export class HeightConsensus {
     const { payloads } = block;
     if (payloads.length === 0 || sizeOf(payloads) > MAX_BLOCK) return 'bad-block';
     if ((round === 0) !== (justification === null)) return 'unjustified';
-    if (justification && !verifyTimeoutCertificate(context.voters, context, justification))
+    if (justification && !verifyTimeoutCertificate(context.voters, context, justification)) {
       return 'unjustified';
+    }
     const proposal = { height, round, block, justification };
     if (justification?.certificate) return proposal;
     if (block.view !== this.base + round) return 'bad-block';
@@ -270,8 +271,9 @@ export class HeightConsensus {
     if (lock) {
       const { phase, epoch, slot } = lock.certificate;
       if (phase !== 'prepare' || epoch !== this.number || slot.view >= round.number) return 'bad-lock';
-      if (!isCertificateFor(lock.certificate, lock.block) || !this.context.verify(lock.certificate))
+      if (!isCertificateFor(lock.certificate, lock.block) || !this.context.verify(lock.certificate)) {
         return 'bad-lock';
+      }
       certificate = lock.certificate;
     }
     round.locks.set(from, lock);
@@ -291,9 +293,9 @@ export class HeightConsensus {
     }
     const value = digestOf(proposal.block);
     const vote = { type: 'vote', height: this.number, round, phase, value, signature } as const;
-    if (phase === 'prepare' && leader === self)
+    if (phase === 'prepare' && leader === self) {
       this.#sendAndRemember(phase, others, { ...proposal, type: 'proposal', signature });
-    else this.#sendAndRemember(phase, settings.votes === 'all' ? others : [leader], vote);
+    } else this.#sendAndRemember(phase, settings.votes === 'all' ? others : [leader], vote);
     this.#countVote(self, phase, value, signature);
   }
 
@@ -317,8 +319,9 @@ export class HeightConsensus {
     if (certificate.phase === 'commit') this.#decision = certificate;
     else this.#round.prepared = certificate;
     if (certificate.slot.view === this.round) this.evidence.onCertificate(certificate);
-    if (this.#round.leader === self)
+    if (this.#round.leader === self) {
       this.#sendAndRemember('certificate', others, { type: 'certificate', certificate });
+    }
   }
 
   #ballot(phase: VotePhase, value: Uint8Array): Ballot {
@@ -335,7 +338,8 @@ export class HeightConsensus {
   }
 
   #reportPhase(phase: string, { payloads }: Block): void {
-    for (const i of payloads.keys())
+    for (const i of payloads.keys()) {
       this.context.outbox.output({ type: 'phase', index: this.first + i, phase });
+    }
   }
 }

@@ -189,11 +189,13 @@ class LinearEngine implements Engine {
   compact(): readonly Uint8Array[] {
     const { stable, index } = this.#checkpoints;
     const records: LinearRecord[] = [this.#views.record];
-    if (this.context.abstainsThrough !== 0)
+    if (this.context.abstainsThrough !== 0) {
       records.push({ type: 'abstains', through: this.context.abstainsThrough });
+    }
     if (stable) records.push({ type: 'stable', checkpoint: stable });
-    for (const [replica, proof] of this.#evidence.detector.proofs)
+    for (const [replica, proof] of this.#evidence.detector.proofs) {
       records.push({ type: 'proven', replica, proof });
+    }
     for (const decided of this.#chain.after(index)) records.push({ type: 'decided', ...decided });
     records.push(...this.#height.log.records);
     return records.map((record) => encode(this.context.codecs.record, record));
@@ -238,8 +240,9 @@ class LinearEngine implements Engine {
       case 'timer':
         if (input.id === HEARTBEAT_TIMER) this.#onHeartbeat();
         if (input.id !== LEADER_TIMER) return;
-        if (leader !== context.self)
+        if (leader !== context.self) {
           context.outbox.output({ type: 'suspected', replica: leader, reason: 'timeout' });
+        }
         this.#views.wishNextView();
         return;
       case 'propose':
@@ -269,8 +272,9 @@ class LinearEngine implements Engine {
       case 'nonce-ordered':
         // Forgotten votes end at the height of the nonce's block. After a state transfer the open height may
         // still lie before that block, and then a later nonce ends the abstention.
-        if (context.abstainsThrough === null && this.#height.first > input.index)
+        if (context.abstainsThrough === null && this.#height.first > input.index) {
           this.#abstainThrough(this.#height.number);
+        }
         return;
     }
   }
@@ -375,11 +379,12 @@ class LinearEngine implements Engine {
 
   #decide(decided: DecidedBlock): void {
     const { block, certificate } = decided;
-    if (this.#height.hasForgotten(certificate))
+    if (this.#height.hasForgotten(certificate)) {
       this.context.outbox.output({
         type: 'rolled-back',
         evidence: `the certificate of block ${certificate.epoch} holds a vote of this replica that its log does not show`,
       });
+    }
     this.#views.catchUpTo(block.view);
     this.context.write({
       type: 'decided',
@@ -392,16 +397,18 @@ class LinearEngine implements Engine {
 
   #append(decided: DecidedBlock): void {
     if (!this.#chain.at(decided.block.first)) this.#chain.add(decided);
-    if (decided.certificate.epoch >= this.#height.number)
+    if (decided.certificate.epoch >= this.#height.number) {
       this.#height = new HeightConsensus(this.context, this.#evidence, this.#accept, decided);
+    }
   }
 
   #deliver(): void {
     for (;;) {
       const block = this.#chain.at(this.#committed + 1)?.block;
       if (!block) return;
-      for (const payload of block.payloads.slice(this.#committed + 1 - block.first))
+      for (const payload of block.payloads.slice(this.#committed + 1 - block.first)) {
         this.context.outbox.output({ type: 'committed', index: ++this.#committed, payload });
+      }
     }
   }
 
@@ -418,8 +425,9 @@ class LinearEngine implements Engine {
     this.#announcedWish = wish;
     // The old leader may have sent its last decision to only some replicas, and timeouts can be aggregated
     // only within one height.
-    if (view > this.#announced.view && base < view)
+    if (view > this.#announced.view && base < view) {
       this.#sendStatus(leader === self ? others : [leader], true);
+    }
     this.#views.updateTimer(base, this.#fetching !== null);
     const isKnown = leader === self ? !abstains : base === view || proposal !== undefined;
     if (view === this.#announced.view && (this.#announced.leader !== null || !isKnown)) return;
@@ -437,11 +445,12 @@ class LinearEngine implements Engine {
     this.context.backoff.tick();
     const syncPeers = this.#syncPeers;
     this.#sendStatus(syncPeers, !this.#hasMoved || this.#heartbeats === 1);
-    if (wish > view || round > 0 || abstains)
+    if (wish > view || round > 0 || abstains) {
       this.#sendStatus(
         others.filter((each) => !syncPeers.includes(each)),
         false,
       );
+    }
     if (!this.#hasMoved && proposal === this.#proposed) this.#height.resend();
     this.#hasMoved = false;
     this.#proposed = proposal;
@@ -488,8 +497,9 @@ class FutureMessageBuffer {
   add(received: ReceivedMessage): boolean {
     const held = getOrInsert(this.#held, received.from, () => []);
     const count = held.push(received);
-    while (held.length > MAX_BUFFERED || held.reduce((sum, { size }) => sum + size, 0) > MAX_MESSAGE)
+    while (held.length > MAX_BUFFERED || held.reduce((sum, { size }) => sum + size, 0) > MAX_MESSAGE) {
       held.shift();
+    }
     return held.length === count;
   }
 

@@ -135,8 +135,9 @@ export class BatchPool {
     let next: PendingBatch | undefined;
     for (const [bank, queue] of this.#queues) {
       if (queue.size === 0) this.#queues.delete(bank);
-      else if (!next || turn(bank, this.#lastBank) < turn(next.signed.batch.bank, this.#lastBank))
+      else if (!next || turn(bank, this.#lastBank) < turn(next.signed.batch.bank, this.#lastBank)) {
         [next] = queue;
+      }
     }
     return next;
   }

@@ -121,8 +121,9 @@ export class LeaderMonitor {
    */
   tick(pending: Iterable<PendingBatch>): boolean {
     const waited: number[] = new Array(this.banks).fill(0);
-    for (const { signed, since } of pending)
+    for (const { signed, since } of pending) {
       waited[signed.batch.bank] = Math.max(waited[signed.batch.bank]!, this.now - since);
+    }
     // One of any f + 1 consecutive leaders is honest, so that many failures show that too much is required.
     const slack = 2 ** Math.min(Math.floor(this.#failures / (this.maxByzantine + 1)), MAX_RELAXATIONS);
     for (const [bank, ticks] of waited.entries()) {

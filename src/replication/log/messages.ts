@@ -83,8 +83,9 @@ export const frameLogMessage = (message: LogMessage): Uint8Array =>
  */
 export function decodePeerFrame(message: Uint8Array): Uint8Array | LogMessage {
   if (message[0] === ENGINE[0]) return message.subarray(1);
-  if (message[0] !== LOG[0])
+  if (message[0] !== LOG[0]) {
     return throwEncodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'message', offset: 0 });
+  }
   return decode(logMessageCodec, message.subarray(1));
 }
 

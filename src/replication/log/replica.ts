@@ -323,8 +323,9 @@ export class Replica {
   #tick(): void {
     this.#outbox.timer(TICK_TIMER, this.tickMs);
     // An idle engine may send nothing here for a while, which must not look like isolation.
-    if (this.options.replicas > 1 && ++this.#silentTicks % PING_TICKS === 0)
+    if (this.options.replicas > 1 && ++this.#silentTicks % PING_TICKS === 0) {
       for (const to of peersOf(this.options)) this.#effects.send(to, { type: 'ping', asks: true });
+    }
     const backlog = this.#committed - this.#applied;
     this.#fetchBase();
     const isCutOff = this.#silentTicks >= PING_TICKS;
@@ -339,8 +340,9 @@ export class Replica {
     this.#snapshots.onCheckpoint(index);
     this.#roots.onCheckpoint({ index, root });
     const isFinal = this.#successor !== null && index === this.#applied;
-    if (index > this.#engine.status.stable)
+    if (index > this.#engine.status.stable) {
       this.#stepEngine({ type: 'checkpoint', index, root, ...(isFinal && { final: true }) });
+    }
   }
 
   #onAnswer(answer: TaskAnswer): void {
@@ -414,14 +416,16 @@ export class Replica {
   /** Stores the proof of the base checkpoint, so that audit exports can end there until a later one is stable. */
   #anchorAtBase(): void {
     const { base } = this.options;
-    if (base && this.#applied >= base.index && this.#engine.status.stable === base.index)
+    if (base && this.#applied >= base.index && this.#engine.status.stable === base.index) {
       this.#effects.task({ type: 'release', index: base.index, stable: base });
+    }
   }
 
   /** Passes an input to the engine and merges its effects into the current step. */
   #stepEngine(input: EngineInput): void {
-    if (this.#isEngineStarted === (input.type === 'start'))
+    if (this.#isEngineStarted === (input.type === 'start')) {
       throwMisused(input, 'start must be the first input, and come only once');
+    }
     this.#isEngineStarted = true;
     const { persist, mustSync, send, timers, output } = this.#engine.step(input);
     for (const entry of persist) this.#outbox.persist(entry, mustSync);

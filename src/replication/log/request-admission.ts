@@ -76,8 +76,9 @@ export class RequestAdmission {
     const { index } = this.options;
     if (pending.signed.batch.bank !== index || !this.monitor.owes(index)) return;
     const { leader } = this.status();
-    for (const to of peersOf(this.options))
+    for (const to of peersOf(this.options)) {
       if (to !== leader) this.effects.send(to, { type: 'relay', batch: pending.signed });
+    }
   }
 
   /** Asks the store whether a batch was already executed. */

@@ -96,14 +96,16 @@ export class RootComparison {
     }
     // The replica sends its own root before it stops, because the peers may need it to reach their verdicts.
     const differing = this.#peers(false, this.#confirmed + 1);
-    if (this.#hasAsked && differing.length > this.replicas - this.#quorum)
+    if (this.#hasAsked && differing.length > this.replicas - this.#quorum) {
       throwStateDiverged(Math.max(...differing.map((peer) => this.#compared.get(peer)!.index)), differing);
+    }
     if (--this.#ticksLeft > 0) return;
     this.#pause = Math.min(2 * this.#pause, MAX_PAUSE_TICKS);
     this.#ticksLeft = this.#pause;
     this.#hasAsked = true;
-    for (let to = 0; to < this.replicas; to++)
+    for (let to = 0; to < this.replicas; to++) {
       if (to !== this.index) this.effects.send(to, { type: 'root', index: this.#subject, root, asks: true });
+    }
   }
 
   #compare(peer: number, { index, root }: Root): void {

@@ -71,8 +71,9 @@ export class SnapshotServer {
   /** Renews the allowances, and lets the pins of idle readers run out. */
   tick(): void {
     this.#allowances.renew();
-    for (const [peer, nodes] of this.#loadedNodes)
+    for (const [peer, nodes] of this.#loadedNodes) {
       this.#loadedNodes.set(peer, Math.max(0, nodes - NODES_PER_TICK));
+    }
     for (const reader of this.#readers.values()) reader.ticksLeft--;
     for (const peer of [...this.#deferred.keys()]) this.#serve(peer);
   }
@@ -80,9 +81,11 @@ export class SnapshotServer {
   /** Returns the index of the oldest checkpoint to keep, given the stable one, and forgets those before it. */
   release(stable: number): number {
     let oldest = stable;
-    for (const { index, ticksLeft } of this.#readers.values())
-      if (ticksLeft > 0 && this.#kept.has(index) && index >= stable - MAX_BEHIND)
+    for (const { index, ticksLeft } of this.#readers.values()) {
+      if (ticksLeft > 0 && this.#kept.has(index) && index >= stable - MAX_BEHIND) {
         oldest = Math.min(oldest, index);
+      }
+    }
     for (const index of this.#kept) if (index < oldest) this.#kept.delete(index);
     return oldest;
   }
@@ -101,8 +104,9 @@ export class SnapshotServer {
       return;
     }
     // A pin only ever moves to a later checkpoint, so a peer cannot renew one by switching back and forth.
-    if (index > (this.#readers.get(peer)?.index ?? 0))
+    if (index > (this.#readers.get(peer)?.index ?? 0)) {
       this.#readers.set(peer, { index, served: new Set(), ticksLeft: PIN_TICKS });
+    }
     this.#reading.set(peer, request);
     this.#loadedNodes.set(peer, loadedNodes + countPathNodes(positions));
     this.effects.task({ type: 'read', to: peer, requestId, index, positions });

@@ -104,8 +104,9 @@ export class StateTransfer {
     if (this.#positions.length === 0) return;
     this.#failedSources++;
     // An honest source was late too. Late answers are discarded, so a slow link needs a longer timeout.
-    if (this.#failedSources % this.#sources.length === 0 && 2 * this.#goneSources <= this.#sources.length)
+    if (this.#failedSources % this.#sources.length === 0 && 2 * this.#goneSources <= this.#sources.length) {
       this.#doublings = Math.min(this.#doublings + 1, MAX_DOUBLINGS);
+    }
     if (this.#failedSources >= this.#sources.length && this.#goneSources > 0) {
       const later = this.#later;
       // The timeout stays, or one Byzantine source could keep it too short by denying every checkpoint.

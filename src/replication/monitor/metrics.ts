@@ -72,8 +72,9 @@ export class ReplicationMetrics {
         if (event.checkpoint) this.#checkpoints.add(event.index);
         return;
       case 'stable':
-        for (const index of this.#checkpoints)
+        for (const index of this.#checkpoints) {
           if (index <= event.checkpoint.index) this.#checkpoints.delete(index);
+        }
         return;
       case 'leader':
         if (this.#view !== null && event.view !== this.#view) this.viewChanges++;
@@ -89,8 +90,9 @@ export class ReplicationMetrics {
       case 'refused-submission':
         this.refused.add(event.code);
         // Most unauthorized operations are refused before they are ordered, so they are counted here too.
-        if (event.type === 'refused-submission' && event.code.startsWith(DENIED))
+        if (event.type === 'refused-submission' && event.code.startsWith(DENIED)) {
           this.denied.add(event.code.slice(DENIED.length));
+        }
         return;
       case 'restored':
     }

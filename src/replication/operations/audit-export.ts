@@ -136,8 +136,9 @@ export function exportAudit(options: {
 }): AuditDocument {
   const { store, engine, bank, authenticator, from = 0, finals = [] } = options;
   const kept = anchorOf(store);
-  if (!kept || kept.header.index < (finals.at(-1)?.header.index ?? 0))
+  if (!kept || kept.header.index < (finals.at(-1)?.header.index ?? 0)) {
     return refuse({ code: 'AUDIT_NOT_ANCHORED' }, 'no checkpoint is stable yet');
+  }
   const end = kept.header.index + 1;
   const gap = store.names(gapName(from), gapName(end), ALL).at(-1);
   const first = gap === undefined ? from : Number(gap.slice('gap/'.length)) + 1;
@@ -172,8 +173,9 @@ export function checkAudit(
 ): VerifiedAudit {
   expectDocumentVersion(json);
   const parsed = v.safeParse(documentSchema, json, { abortEarly: true });
-  if (!parsed.success)
+  if (!parsed.success) {
     return throwMalformed(`${v.getDotPath(parsed.issues[0]) ?? 'the document'} is not valid in an audit log`);
+  }
   const { engine, bank, signature } = parsed.output;
   const checks = checksOf(engine) ?? throwMalformed(`there is no engine "${engine}"`);
   const { authenticator, isProven, configuration } = checks;
@@ -184,19 +186,22 @@ export function checkAudit(
   const { previous, records } = verifyChain(encoded, head);
   const finals = parsed.output.finals.map((each) => decode(anchorCodec, fromHex(each)));
   expectManifests(finals, configuration);
-  if (!authenticator.verify(bank, statementOf(engine, signed, encoded.length), fromHex(signature)))
+  if (!authenticator.verify(bank, statementOf(engine, signed, encoded.length), fromHex(signature))) {
     refuse({ code: 'AUDIT_NOT_SIGNED', bank }, `bank ${bank} of this consortium did not sign it`);
+  }
   const checkpoint = checkpointOf(anchor);
   // Until the manifest has a stable checkpoint of its own, an export ends at its predecessor's final one.
   const isBase = parsed.output.anchor === parsed.output.finals.at(-1);
-  if (isProven && !isBase && !isProven(checkpoint))
+  if (isProven && !isBase && !isProven(checkpoint)) {
     refuse({ code: 'AUDIT_NOT_PROVEN', index: checkpoint.index }, 'no quorum signed its checkpoint');
+  }
   for (const { header } of finals) {
     const next = records.findIndex(({ index }) => index > header.index);
     // An export that begins after a final checkpoint cannot be compared with it, unless it claims to be whole.
     if (next === 0 && !equalBytes(previous, emptyAudit(consortium))) continue;
-    if (records.length > 0 && !equalBytes(records[next]?.previous ?? head, header.audit))
+    if (records.length > 0 && !equalBytes(records[next]?.previous ?? head, header.audit)) {
       throwMalformed(`its records do not pass through the final checkpoint at entry ${header.index}`);
+    }
   }
   const whole = equalBytes(previous, emptyAudit(consortium));
   return { engine, bank, checkpoint, certified: isProven !== null, complete: whole, previous, head, records };

@@ -102,8 +102,9 @@ function toRepetitions(operations: readonly AuditedOperation[]): Repetition[] {
 }
 
 function fromRepetitions(repetitions: readonly Repetition[]): readonly AuditedOperation[] {
-  if (repetitions.reduce((sum, { count }) => sum + count, 0) > BATCH_SIZE)
+  if (repetitions.reduce((sum, { count }) => sum + count, 0) > BATCH_SIZE) {
     throwEncodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'operations' });
+  }
   return repetitions.flatMap(({ count, operation }) => new Array<AuditedOperation>(count).fill(operation));
 }
 

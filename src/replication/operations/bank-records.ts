@@ -85,8 +85,9 @@ export class BankRecords {
   /** Returns the result of a batch from an earlier execution, or null if its number is unused. */
   resultOf(bank: number, number: number): BatchResult | null {
     const slot = this.#read(resultCodec, STATE_KEYS.result(this.idOf(bank), number));
-    if (slot?.number === number)
+    if (slot?.number === number) {
       return { ...slot, bank, status: 'repeated', outcomes: decodeOutcomes(slot.outcomes) };
+    }
     // A number below the window expires even if it was never used, so a bank has few batches that can still run.
     if (number > this.lastNumber(bank) - BATCH_WINDOW) return null;
     return { bank, number, digest: null, status: 'expired', outcomes: null };

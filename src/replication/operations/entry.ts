@@ -37,10 +37,12 @@ export function encodeEntry(batches: readonly SignedBatch[]): Uint8Array {
 export function decodeEntry(payload: Uint8Array): readonly SignedBatch[] {
   if (payload.length === 0) return [];
   const { format, checksum, batches } = decode(partsCodec, payload);
-  if (format !== FORMAT || batches.length === 0)
+  if (format !== FORMAT || batches.length === 0) {
     throwEncodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'entry format' });
-  if (!equalBytes(checksum, checksumOf(batches)))
+  }
+  if (!equalBytes(checksum, checksumOf(batches))) {
     throwEncodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'entry checksum', offset: 1 });
+  }
   return batches;
 }
 

@@ -347,9 +347,13 @@ export class Executor implements StateReader {
     if (typeof batches === 'string') refuse({ code: 'ENTRY_UNREADABLE', index, reason: batches });
     // Replicas that know the schema will execute the operation, so failing it here would make this replica
     // diverge.
-    for (const { kind, schema } of batches.flatMap(({ batch }) => (isConsent(batch) ? [] : batch.operations)))
-      if (!supportsSchema(this.options.machine, kind, schema))
+    for (const { kind, schema } of batches.flatMap(({ batch }) =>
+      isConsent(batch) ? [] : batch.operations,
+    )) {
+      if (!supportsSchema(this.options.machine, kind, schema)) {
         refuse({ code: 'ENTRY_UNKNOWN_SCHEMA', index, kind, schema });
+      }
+    }
     return batches;
   }
 

@@ -76,15 +76,17 @@ export class AuditInspector {
     for (const name of names) {
       const record = this.store.get(name)!;
       const { previous, index } = readFromStore(name, () => auditPosition(record));
-      if (!this.#follows(previous, gapName(index)))
+      if (!this.#follows(previous, gapName(index))) {
         throwStoreCorrupt(name, 'it does not follow the record before');
+      }
       this.#from = index + 1;
       this.#head = auditHead(record);
       this.#records++;
     }
     if (names.length === RECORDS_PER_STEP) return this.#records;
-    if (!this.#follows(head, `gap/${END}`))
+    if (!this.#follows(head, `gap/${END}`)) {
       throwStoreCorrupt('audit/', 'its last record does not match its head');
+    }
     this.#from = 0;
     this.#head = null;
     return this.#records;

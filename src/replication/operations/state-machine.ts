@@ -171,8 +171,14 @@ export class StateTransaction implements StateAccess {
     prefix: string,
     { after = '', limit = Number.POSITIVE_INFINITY }: ScanOptions = {},
   ): readonly StateItem[] {
-    if (typeof prefix !== 'string' || typeof after !== 'string' || typeof limit !== 'number' || !(limit >= 0))
+    if (
+      typeof prefix !== 'string' ||
+      typeof after !== 'string' ||
+      typeof limit !== 'number' ||
+      !(limit >= 0)
+    ) {
       failOperation('scan-out-of-bounds');
+    }
     return this.#guard(() => this.#state.scan(prefix, { after, limit }));
   }
 
@@ -182,8 +188,9 @@ export class StateTransaction implements StateAccess {
       key === '' ||
       !key.isWellFormed() ||
       (3 * key.length > MAX_KEY && utf8Length(key) > MAX_KEY)
-    )
+    ) {
       failOperation('key-out-of-bounds');
+    }
     if (!isBytes(value) || value.length > MAX_VALUE) failOperation('value-out-of-bounds');
     this.#write(key, new Uint8Array(value));
   }
@@ -195,8 +202,9 @@ export class StateTransaction implements StateAccess {
   /** The changes, one for each key, ordered by the first write to it. */
   get changes(): readonly StateChange[] {
     const changes = new Map<string, StateChange>();
-    for (const write of this.#writes)
+    for (const write of this.#writes) {
       changes.set(write.key, { ...(changes.get(write.key) ?? write), after: write.after });
+    }
     return [...changes.values()];
   }
 

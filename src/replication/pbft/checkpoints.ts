@@ -120,10 +120,12 @@ export class PbftCheckpoints {
   onCertificate(from: number, certificate: PbftCertificate): boolean {
     const { context } = this;
     const { index } = certificate;
-    if (context.inWindow(index) ? this.#certified.has(index) : index <= (this.highest?.index ?? 0))
+    if (context.inWindow(index) ? this.#certified.has(index) : index <= (this.highest?.index ?? 0)) {
       return true;
-    if (!context.committee.verifyCertificate(certificate, 'checkpoint'))
+    }
+    if (!context.committee.verifyCertificate(certificate, 'checkpoint')) {
       return context.expect(false, from, 'false-checkpoint');
+    }
     this.onCertified(certificate);
     return true;
   }
@@ -131,8 +133,9 @@ export class PbftCheckpoints {
   /** Records a certified checkpoint, which becomes stable once this replica has reached it. */
   onCertified(certificate: VerifiedPbftCertificate): void {
     const { index } = certificate;
-    if (index > this.context.wal.stable + this.context.settings.window)
+    if (index > this.context.wal.stable + this.context.settings.window) {
       this.context.reportForgotten(certificate.signers, `the certificate of checkpoint ${index}`);
+    }
     if (index > (this.highest?.index ?? 0)) this.highest = certificate;
     if (!this.context.inWindow(index) || this.#certified.has(index)) return;
     this.#certified.set(index, certificate);
@@ -189,9 +192,11 @@ export class PbftCheckpoints {
     const votes = this.#votesFor(index);
     const own = votes.get(committee.self);
     if (!own) return;
-    for (const vote of votes.values())
-      if (!isSame(vote, certificate))
+    for (const vote of votes.values()) {
+      if (!isSame(vote, certificate)) {
         outbox.output({ type: 'suspected', replica: vote.replica, reason: 'other-state' });
+      }
+    }
     if (!isSame(own, certificate)) return;
     outbox.output({ type: 'stable', checkpoint: checkpointOf(certificate) });
     this.#moveWatermarks(certificate);
@@ -211,8 +216,9 @@ export class PbftCheckpoints {
       this.#pastBytes -= payload.length;
     }
     wal.write({ type: 'stable', certificate });
-    for (const byIndex of [this.#votes, this.#certified, this.#deferred])
+    for (const byIndex of [this.#votes, this.#certified, this.#deferred]) {
       for (const index of byIndex.keys()) if (index <= certificate.index) byIndex.delete(index);
+    }
     this.onCertified(this.highest!);
     this.ordering.resume();
   }

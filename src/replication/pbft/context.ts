@@ -117,8 +117,9 @@ export class PbftContext {
 
   broadcast(message: PbftMessage): void {
     const encoded = encode(messageCodec, message);
-    for (let to = 0; to < this.committee.replicas; to++)
+    for (let to = 0; to < this.committee.replicas; to++) {
       if (to !== this.committee.self) this.outbox.send(to, encoded);
+    }
   }
 
   /**
@@ -153,8 +154,9 @@ export class PbftContext {
    */
   collectVote(votes: Map<number, VerifiedPbftVote>, from: number, vote: PbftVote): boolean {
     const known = votes.get(vote.replica);
-    if (known && areConflicting(known, vote) && !this.convicted.has(vote.replica))
+    if (known && areConflicting(known, vote) && !this.convicted.has(vote.replica)) {
       this.convict(from, proofOf(known, vote));
+    }
     if (vote.replica === this.committee.self || (known && known.view >= vote.view)) return false;
     if (known && vote.view > this.wal.view && !this.spendAllowance(from, 'early-votes')) return false;
     if (!this.committee.isSigned(vote)) return this.expect(false, from, 'not-signed');

@@ -88,9 +88,11 @@ export function highestCertificates<C extends PbftCertificate>(
   start: number,
 ): C[] {
   const highest = new Map<number, C>();
-  for (const each of certificates)
-    if (each.index > start && each.view > (highest.get(each.index)?.view ?? -1))
+  for (const each of certificates) {
+    if (each.index > start && each.view > (highest.get(each.index)?.view ?? -1)) {
       highest.set(each.index, each);
+    }
+  }
   return [...highest.values()].sort((a, b) => a.index - b.index);
 }
 
@@ -110,10 +112,12 @@ export function checkNewView(
   if (!areInOrder(summaryOf(newView), view, window, committee.base)) return 'out-of-order';
   if (viewChanges.some(({ stable }) => stable > start)) return 'checkpoint-left-out';
   const views = new Map(prepared.map((each) => [each.index, each.view]));
-  for (const entry of viewChanges.flatMap((summary) => summary.prepared))
+  for (const entry of viewChanges.flatMap((summary) => summary.prepared)) {
     if (entry.index > start && entry.view > (views.get(entry.index) ?? -1)) return 'prepared-left-out';
-  if (!committee.isSigned({ ...newViewStatement(newView), replica: committee.primary(view), signature }))
+  }
+  if (!committee.isSigned({ ...newViewStatement(newView), replica: committee.primary(view), signature })) {
     return 'not-signed';
+  }
   if (!viewChanges.every((summary) => verifySummary(summary, view, committee, window))) return 'false-report';
   if (checkpoint && !committee.verifyCertificate(checkpoint, 'checkpoint')) return 'false-checkpoint';
   if (!prepared.every((each) => committee.verifyCertificate(each, 'prepare'))) return 'false-certificate';

@@ -132,8 +132,9 @@ export class NormalCaseOrderer {
     const isValid = context.committee.verifyCertificate(certificate, 'commit');
     context.expect(isValid, from, 'false-certificate');
     if (!isValid) return;
-    if ((context.wal.slots.get(certificate.index)?.prepared?.statement.view ?? -1) < certificate.view)
+    if ((context.wal.slots.get(certificate.index)?.prepared?.statement.view ?? -1) < certificate.view) {
       context.reportForgotten(certificate.signers, `the certificate of entry ${certificate.index}`);
+    }
     tally.decision = certificate;
     tally.asked = false;
     this.advance(certificate.index, undefined, from);
@@ -158,8 +159,9 @@ export class NormalCaseOrderer {
   resume(): void {
     const { stable } = this.context.wal;
     for (const index of this.#tallies.keys()) if (index <= stable) this.#tallies.delete(index);
-    for (let index = stable + 1; index <= this.#plan.end && this.context.inWindow(index); index++)
+    for (let index = stable + 1; index <= this.#plan.end && this.context.inWindow(index); index++) {
       this.#tally(index);
+    }
     for (const index of this.#tallies.keys()) this.advance(index);
   }
 
@@ -206,8 +208,9 @@ export class NormalCaseOrderer {
    */
   #prepare(index: number, tally: IndexVotes, received: DigestedPayload): void {
     const { wal, primary, options, outbox } = this.context;
-    if (wal.slots.get(index)?.accepted?.statement.view === wal.view || tally.rejectedView === wal.view)
+    if (wal.slots.get(index)?.accepted?.statement.view === wal.view || tally.rejectedView === wal.view) {
       return;
+    }
     const proposal = tally.prepare.get(primary);
     const isFree = index > this.#plan.end;
     const digest = isFree ? proposal?.view === wal.view && proposal.digest : this.#plan.digests.get(index);
@@ -257,13 +260,15 @@ export class NormalCaseOrderer {
    */
   #exposeEquivocation(tally: IndexVotes, vote: PbftVote): void {
     const proposal = tally.prepare.get(this.context.committee.primary(vote.view));
-    if (proposal?.view === vote.view && !isSame(proposal, vote))
+    if (proposal?.view === vote.view && !isSame(proposal, vote)) {
       this.context.send(vote.replica, { type: 'vote', vote: proposal });
+    }
   }
 
   #payload(index: number, digest: Uint8Array, received: DigestedPayload): Uint8Array | undefined {
-    for (const known of [received, this.#tally(index).offered])
+    for (const known of [received, this.#tally(index).offered]) {
       if (known && equalBytes(known.digest, digest)) return known.payload;
+    }
     return equalBytes(this.#nullRequest.digest, digest)
       ? NULL_REQUEST
       : this.context.wal.payload({ index, digest });

@@ -166,8 +166,9 @@ class PbftEngine implements Engine {
         if (
           input.checkpoint.index <= this.#ordering.committed ||
           input.checkpoint.index > this.context.wal.stable
-        )
+        ) {
           throwMisused(input, 'that state was not requested');
+        }
         this.#checkpoints.onFetched(input.checkpoint);
         this.#retransmission.broadcastStatus(true);
         return;
@@ -186,8 +187,9 @@ class PbftEngine implements Engine {
     const { self, replicas } = context.committee;
     const isPeer = Number.isInteger(from) && from >= 0 && from < replicas && from !== self;
     if (!context.expect(isPeer, from, 'unknown-replica')) return;
-    if (!context.expect(!context.allowances.isExhausted(from, 'forgeries'), from, 'too-many-forgeries'))
+    if (!context.expect(!context.allowances.isExhausted(from, 'forgeries'), from, 'too-many-forgeries')) {
       return;
+    }
     const message =
       received.length > MAX_MESSAGE ? null : unlessRefused(() => decode(messageCodec, received));
     if (context.expect(message !== null, from, 'malformed')) this.#handle(from, message!);
@@ -215,9 +217,9 @@ class PbftEngine implements Engine {
         this.#views.onWish(from, message.view + (message.complains ? 1 : 0));
         return;
       case 'certificate':
-        if (message.certificate.kind === 'checkpoint')
+        if (message.certificate.kind === 'checkpoint') {
           this.#checkpoints.onCertificate(from, message.certificate);
-        else this.#ordering.onCommitCertificate(from, message.certificate);
+        } else this.#ordering.onCommitCertificate(from, message.certificate);
         return;
       case 'want':
         this.#retransmission.onPayloadRequest(from, message.index, message.digest);
@@ -235,8 +237,9 @@ class PbftEngine implements Engine {
 
   #vote(from: number, vote: PbftVote, offer?: DigestedPayload): void {
     if (vote.kind === 'prepare' || vote.kind === 'commit') this.#ordering.onVote(from, vote, offer);
-    else if (this.context.expect(vote.kind === 'checkpoint' && vote.view === 0, from, 'malformed'))
+    else if (this.context.expect(vote.kind === 'checkpoint' && vote.view === 0, from, 'malformed')) {
       this.#checkpoints.onVote(from, vote);
+    }
   }
 
   #tick(): void {

@@ -44,10 +44,11 @@ export class Retransmission {
     this.#stuck = (stalled && expects) || this.complains ? this.#stuck + 1 : 0;
     // The first tick does not count, because the wait may only just have begun. An abstaining replica tells
     // all peers at every tick, since any of them may be waiting for it as primary.
-    if (this.#stuck % BROADCAST_TICKS === 2 || this.#stuck === 4 || context.wal.abstains)
+    if (this.#stuck % BROADCAST_TICKS === 2 || this.#stuck === 4 || context.wal.abstains) {
       this.broadcastStatus(stalled);
-    else if (++this.#ticks % POLL_TICKS === 0 || this.#stuck > 1 || checkpoints.isBehind)
+    } else if (++this.#ticks % POLL_TICKS === 0 || this.#stuck > 1 || checkpoints.isBehind) {
       this.#sendStatus(context.randomPeer(), stalled, true);
+    }
   }
 
   /**
@@ -57,8 +58,9 @@ export class Retransmission {
   broadcastStatus(stalled: boolean): void {
     const { primary, committee } = this.context;
     const helper = this.context.randomPeer();
-    for (let to = 0; to < committee.replicas; to++)
+    for (let to = 0; to < committee.replicas; to++) {
       this.#sendStatus(to, stalled, to === helper || to === primary);
+    }
   }
 
   onStatus(to: number, other: PbftStatus): void {
@@ -69,10 +71,11 @@ export class Retransmission {
       if (other.lastViewChange < view) this.views.sendViewChange(to);
       if (newView && other.helper) context.resend(to, 'new-view', [{ type: 'new-view', ...newView }]);
     }
-    if (other.helper && checkpoint && checkpoint.index > other.stable)
+    if (other.helper && checkpoint && checkpoint.index > other.stable) {
       context.resend(to, `checkpoint/${checkpoint.index}`, [
         { type: 'certificate', certificate: checkpoint },
       ]);
+    }
     if (other.stalled) this.#resend(to, other);
   }
 
@@ -84,8 +87,9 @@ export class Retransmission {
         ? decided.payload
         : this.context.wal.payload({ index, digest });
     if (!payload || !this.context.spendAllowance(to, 'repeats', 1, index)) return;
-    if (this.context.spendAllowance(to, 'payload-bytes', payload.length))
+    if (this.context.spendAllowance(to, 'payload-bytes', payload.length)) {
       this.context.resend(to, `payload/${index}`, [{ type: 'payload', index, payload }]);
+    }
   }
 
   /**
@@ -103,8 +107,9 @@ export class Retransmission {
       certificates.push({ type: 'certificate', certificate });
     }
     context.resend(to, `certificates/${committed}/${stable}`, certificates);
-    for (const vote of [...this.ordering.votesAfter(last), ...checkpoints.pending])
+    for (const vote of [...this.ordering.votesAfter(last), ...checkpoints.pending]) {
       if (vote.index > stable && vote.index <= high) context.send(to, { type: 'vote', vote });
+    }
   }
 
   #sendStatus(to: number, stalled: boolean, helper: boolean): void {

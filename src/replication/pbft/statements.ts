@@ -189,7 +189,8 @@ export function verifyPbftProof(proof: Uint8Array, keys: Pick<Authenticator, 've
   const votes = unlessRefused(() => decode(proofCodec, proof));
   if (!votes || !areConflicting(votes.first, votes.second)) return null;
   const { replica, kind } = votes.first;
-  for (const vote of [votes.first, votes.second])
+  for (const vote of [votes.first, votes.second]) {
     if (!keys.verify(replica, statementBytes(vote), vote.signature)) return null;
+  }
   return { replica, fault: `two-${kind}s` };
 }

@@ -118,8 +118,9 @@ export class ViewChanger {
       context.expect(false, from, `new-view-${newView}`);
       return;
     }
-    if (newView.view > Math.max(context.wal.view, context.wal.firstView ?? 0))
+    if (newView.view > Math.max(context.wal.view, context.wal.firstView ?? 0)) {
       context.reportForgotten(newView.viewChanges, `the start of view ${newView.view}`);
+    }
     this.#enter(newView);
   }
 
@@ -162,8 +163,9 @@ export class ViewChanger {
     if (!proofs) return context.expect(false, from, 'false-report');
     if (from !== committee.self && !context.spendAllowance(from, 'view-changes')) return false;
     const summary = { ...summaryOf(proofs), replica: from, signature };
-    if (!context.expect(verifySummary(summary, view, committee, settings.window), from, 'false-report'))
+    if (!context.expect(verifySummary(summary, view, committee, settings.window), from, 'false-report')) {
       return false;
+    }
     if (proofs.checkpoint && !this.checkpoints.onCertificate(from, proofs.checkpoint)) return false;
     const prepared = new Map<number, VerifiedPbftCertificate>();
     for (const shown of proofs.prepared) {
@@ -246,7 +248,8 @@ export class ViewChanger {
     this.#own = null;
     this.#fetched.clear();
     this.#requested.clear();
-    for (const [replica, { view }] of this.#viewChanges)
+    for (const [replica, { view }] of this.#viewChanges) {
       if (!this.#isAhead(view)) this.#viewChanges.delete(replica);
+    }
   }
 }

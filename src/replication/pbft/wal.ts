@@ -145,12 +145,14 @@ export class PbftWal {
   /** Returns the reason why a replayed record cannot follow the earlier ones, or null. */
   #faultOf(record: PbftRecord): string | null {
     if (record.type === 'abstains') return null;
-    if (record.type === 'stable')
+    if (record.type === 'stable') {
       return record.certificate.index > this.stable ? null : 'the checkpoint goes back';
-    if (record.type === 'left' || record.type === 'entered')
+    }
+    if (record.type === 'left' || record.type === 'entered') {
       return (record.type === 'left' ? record : record.newView).view >= this.view
         ? null
         : 'the view goes back';
+    }
     const { statement, payload } = record;
     if (statement.index <= this.stable) return 'it is before the checkpoint';
     const fits = payload ? equalBytes(digestOf(payload), statement.digest) : this.payload(statement);

@@ -33,8 +33,9 @@ export class RaftLeader {
     private readonly delivery: EntryDelivery,
     private readonly send: (to: number, message: RaftMessage) => void,
   ) {
-    for (const replica of peersOf(options))
+    for (const replica of peersOf(options)) {
       this.#followers.set(replica, new FollowerProgress(wal.log.last.index, options.inflight));
+    }
   }
 
   /** Returns the replication progress of a follower. */
@@ -99,8 +100,9 @@ export class RaftLeader {
     if (progress.state === 'replicate') progress.freeInflight(index);
     else if (progress.state === 'probe' || index >= this.wal.log.start.index) progress.becomeReplicate();
     if (this.commit()) this.broadcast();
-    else if (this.delivery.committed > progress.sentCommit && progress.sentCommit < progress.next - 1)
+    else if (this.delivery.committed > progress.sentCommit && progress.sentCommit < progress.next - 1) {
       this.#send(from, true);
+    }
     while (this.#send(from, false));
   }
 
@@ -123,8 +125,9 @@ export class RaftLeader {
     progress.paused = false;
     // All earlier appends may have been lost, and an append without entries reveals that. It also makes a
     // follower that has rejoined acknowledge its entries again, so that they count.
-    if (Math.min(progress.match, progress.counted) < this.wal.log.last.index || progress.state === 'probe')
+    if (Math.min(progress.match, progress.counted) < this.wal.log.last.index || progress.state === 'probe') {
       this.#send(from, true);
+    }
   }
 
   #heardFrom(follower: number, abstains: boolean): FollowerProgress {

@@ -76,8 +76,9 @@ export class RaftLog {
   /** Drops the oldest entries, but none after `index`, until the log takes at most `bytes`. */
   compact(index: number, bytes: number): void {
     let count = 0;
-    while (this.#start.index + count < index && this.#bytes > bytes)
+    while (this.#start.index + count < index && this.#bytes > bytes) {
       this.#bytes -= sizeOf(this.#entries[count++]!);
+    }
     if (count === 0) return;
     this.#start = { index: this.#start.index + count, term: this.#entries[count - 1]!.term };
     this.#entries = this.#entries.slice(count);

@@ -119,8 +119,9 @@ export class RaftEngine implements Engine {
     );
     this.#delivery = new EntryDelivery(options.applied, this.#wal, this.#outbox);
     // If the store is ahead of the log, entries that others rely on were lost, and perhaps a vote.
-    if (options.applied > this.#wal.log.last.index)
+    if (options.applied > this.#wal.log.last.index) {
       throwCorruptLog(options.log.length, 'the log ends before the last executed entry');
+    }
   }
 
   get timeout(): number {
@@ -187,8 +188,9 @@ export class RaftEngine implements Engine {
         return;
       case 'restored':
         if (!this.#delivery.restored(input.checkpoint)) throwMisused(input, 'that state was not requested');
-        if (this.#leader !== null)
+        if (this.#leader !== null) {
           this.#send(this.#leader, { type: 'appended', term, abstains, index: input.checkpoint.index });
+        }
         return;
       case 'unavailable':
         this.#delivery.abortFetch();
@@ -317,8 +319,9 @@ export class RaftEngine implements Engine {
         return;
       case 'pre-vote-answer':
       case 'vote-answer':
-        if (this.#role === (message.type === 'vote-answer' ? 'candidate' : 'pre-candidate'))
+        if (this.#role === (message.type === 'vote-answer' ? 'candidate' : 'pre-candidate')) {
           this.#countVote(from, message.granted);
+        }
         return;
       case 'append':
       case 'heartbeat':
@@ -339,16 +342,18 @@ export class RaftEngine implements Engine {
         return;
       case 'state-offered':
         // The log holds every entry after such a checkpoint, so resuming from it drops nothing.
-        if (this.#delivery.hasLostState && this.#wal.log.has(message.last))
+        if (this.#delivery.hasLostState && this.#wal.log.has(message.last)) {
           this.#delivery.fetch(message, [from]);
+        }
     }
   }
 
   #onStateWanted(from: number): void {
     const { checkpoint, term } = this.#wal;
     if (this.#leadership) this.#leadership.sendCheckpoint(from);
-    else if (checkpoint && !this.#delivery.hasLostState)
+    else if (checkpoint && !this.#delivery.hasLostState) {
       this.#send(from, { type: 'state-offered', term, ...checkpoint });
+    }
   }
 
   /**
@@ -358,9 +363,9 @@ export class RaftEngine implements Engine {
   #onStaleTerm(from: number, { type }: RaftMessage): void {
     const { term, abstains } = this.#wal;
     const { preVote, checkQuorum } = this.settings;
-    if ((type === 'append' || type === 'heartbeat') && (preVote || checkQuorum))
+    if ((type === 'append' || type === 'heartbeat') && (preVote || checkQuorum)) {
       this.#send(from, { type: 'heartbeat-answer', term, abstains });
-    else if (type === 'pre-vote') this.#send(from, { type: 'pre-vote-answer', term, granted: false });
+    } else if (type === 'pre-vote') this.#send(from, { type: 'pre-vote-answer', term, granted: false });
     else if (type === 'state-wanted' && !this.#leadership) this.#onStateWanted(from);
   }
 
@@ -417,8 +422,9 @@ export class RaftEngine implements Engine {
     }
     const answer = handleLeaderMessage(from, message, this.#wal, this.#delivery);
     if (answer) this.#send(from, answer);
-    if (message.type === 'heartbeat' && this.#delivery.hasLostState && !this.#delivery.isBehind)
+    if (message.type === 'heartbeat' && this.#delivery.hasLostState && !this.#delivery.isBehind) {
       this.#send(from, { type: 'state-wanted', term: this.#wal.term });
+    }
   }
 
   #sendAll(message: RaftMessage): void {

@@ -129,6 +129,7 @@ export function storeAnchor(
   changes: Map<string, Uint8Array | null>,
 ): void {
   const header = readHeader(store, checkpointName(index))?.header;
-  if (header && equalBytes(headerRoot(header), root))
+  if (header && equalBytes(headerRoot(header), root)) {
     changes.set(ANCHOR, encode(anchorCodec, { header, proof }));
+  }
 }

@@ -221,8 +221,9 @@ export function decodeStored(stored: Uint8Array): { readonly encoded: Uint8Array
   const addresses = node.type === 'leaf' ? [] : addressesCodec.read(reader);
   reader.finish();
   const children = childrenOf(node);
-  if (children.length !== addresses.length)
+  if (children.length !== addresses.length) {
     throwEncodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'addresses' });
+  }
   for (const [i, child] of children.entries()) child.address = addresses[i]!;
   return { encoded, node };
 }

@@ -151,10 +151,13 @@ export class SnapshotInstaller {
     if (!equalBytes(nodeDigest(part), digest!)) return false;
     // At least one honest replica produced the node with this digest, so it decodes.
     const node = decodeNode(part);
-    if (node.type === 'inner')
-      for (const [slot, child] of node.children.entries())
-        if (child)
+    if (node.type === 'inner') {
+      for (const [slot, child] of node.children.entries()) {
+        if (child) {
           this.#reuseOrRequest(child, position + slot.toString(SLOTS), firstKeyOf(node, slot), node.depth);
+        }
+      }
+    }
     changes.set(nodeName(address!), encodeStored(node, part));
     this.#missing.delete(position);
     return true;

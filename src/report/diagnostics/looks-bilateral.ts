@@ -22,8 +22,9 @@ export function whyBilateral(schema: Schema, datasets: readonly Dataset[]): stri
   const ofMore = sample.filter((holders) => holders.length > 2);
   const pairs = new Set(ofTwo.map((holders) => holders.map(({ bank }) => bank).join()));
   const isMostlyOfTwo = 2 * ofTwo.length > sample.length && 20 * ofMore.length < sample.length;
-  if (isMostlyOfTwo && pairs.size > 1 && ofTwo.length >= 2 * MIN_EVIDENCE)
+  if (isMostlyOfTwo && pairs.size > 1 && ofTwo.length >= 2 * MIN_EVIDENCE) {
     return 'most keys are held by exactly two banks';
+  }
   if (datasets.length !== 2) return null;
   const records = ofTwo.map((holders) =>
     holders.map(({ bank, row }) => decodeRecord(schema, datasets[bank]!.store.bytes(row))),
@@ -31,8 +32,9 @@ export function whyBilateral(schema: Schema, datasets: readonly Dataset[]): stri
   for (const [field, { name, type }] of schema.fields.entries()) {
     if (type !== 'decimal' && type !== 'integer') continue;
     const opposite = records.filter(([a, b]) => isOpposite(a![field]!, b![field]!)).length;
-    if (opposite >= 2 * MIN_EVIDENCE && 2 * opposite > ofTwo.length)
+    if (opposite >= 2 * MIN_EVIDENCE && 2 * opposite > ofTwo.length) {
       return `"${name}" mostly has opposite signs in the two files`;
+    }
   }
   const isDisjoint = ofTwo.length === 0 && datasets.every(({ size }) => size >= MIN_EVIDENCE);
   return isDisjoint ? 'the two files have few keys in common, or none' : null;

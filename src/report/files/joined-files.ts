@@ -13,8 +13,9 @@ import { reconciledCsv, TABLE_FILE, tableStyleOf } from './table-csv.js';
 
 function* joinedTable(schema: Schema, outcomes: PartitionOutcomes): Generator<string> {
   let marksUnresolved = false;
-  for (const { outcome } of outcomes())
+  for (const { outcome } of outcomes()) {
     marksUnresolved ||= Boolean(tableStyleOf(outcome.list).marksUnresolved);
+  }
   function* rows() {
     for (const { outcome } of outcomes()) yield* storedRows(outcome);
   }
@@ -24,8 +25,9 @@ function* joinedTable(schema: Schema, outcomes: PartitionOutcomes): Generator<st
 function* joinedBreaks(outcomes: PartitionOutcomes, reportOf: string, list: 'breaks' | 'unmaskedBreaks') {
   function* lines(): Generator<KeyedText> {
     for (const { manifest, outcome } of outcomes()) {
-      for (const each of nameOutcome(manifest.schema, outcome)[list] ?? [])
+      for (const each of nameOutcome(manifest.schema, outcome)[list] ?? []) {
         yield { key: breakSortKey(each), text: utf8(breakLine(each, { reportOf })) };
+      }
     }
   }
   yield* breaksCsv([]);
@@ -35,8 +37,9 @@ function* joinedBreaks(outcomes: PartitionOutcomes, reportOf: string, list: 'bre
 function* explanationLines(outcomes: PartitionOutcomes): Generator<KeyedText> {
   for (const { manifest, outcome } of outcomes()) {
     const { schema, explanations } = nameOutcome(manifest.schema, outcome);
-    for (const each of explanations)
+    for (const each of explanations) {
       yield { key: keySortKey(each.key), text: utf8([...explainJsonl(schema, [each])].join('')) };
+    }
   }
 }
 

@@ -12,11 +12,12 @@ import { existsSync, readFileSync } from '../../system/files.js';
  */
 export function expectNoRealManifest(directory: string): void {
   const path = join(directory, 'manifest.json');
-  if (existsSync(path) && !isDryRunManifest(path))
+  if (existsSync(path) && !isDryRunManifest(path)) {
     throwOutputError(
       path,
       'it is not the manifest of a dry run of this version, and is not overwritten; choose another --out',
     );
+  }
 }
 
 /**
@@ -24,8 +25,9 @@ export function expectNoRealManifest(directory: string): void {
  * @throws `OUTPUT_FAILED`
  */
 export function expectNoOtherManifest(path: string, text: string): void {
-  if (existsSync(path) && readFileSync(path, 'utf8') !== text && !isDryRunManifest(path))
+  if (existsSync(path) && readFileSync(path, 'utf8') !== text && !isDryRunManifest(path)) {
     throwOutputError(path, 'it differs from this manifest, and is not overwritten; choose another --out');
+  }
 }
 
 /**

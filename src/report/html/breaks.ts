@@ -99,10 +99,11 @@ export function breaksTable(breaks: readonly ShownBreak[], context: BreaksContex
   const whose = html`<p class="soft">A row has one break for each field that differs. \
 Marked values differ from the agreed one or, if none was agreed, from the most common one. ${whoseReport(reportOf)}</p>`;
   if (breaks.length === 0 && keys.total === 0) return html`<p>None: no bank has a record.</p>`;
-  if (breaks.length === 0)
+  if (breaks.length === 0) {
     return keys.unanimous === keys.total
       ? html`<p>None: every key has one agreed record, and everybody holds it.</p>`
       : html`<p>None: no bank holds another record of a key than the agreed one. Some do not hold all keys.</p>`;
+  }
   const isOpen = ({ state }: ShownBreak): boolean => state !== 'divergent';
   const open = breaks.filter(isOpen);
   const decided = breaks.filter((each) => !isOpen(each));
@@ -247,8 +248,9 @@ const plainOf = ({ holds, value }: NamedSide): NamedSide['holds'] =>
  * banks know it.
  */
 function keyCell({ key, isId, keyText = null }: ShownBreak): Html {
-  if (isId && keyText !== null && keyText !== key)
+  if (isId && keyText !== null && keyText !== key) {
     return html`<td data-id><code>${clipped(keyText)}</code> <span class="soft word">id <code>${key}</code></span></td>`;
+  }
   if (isId) return html`<td data-id><code>${key}</code></td>`;
   const value = /^-?[0-9]{1,154}(\.[0-9]{1,38})?$/.test(key) ? html` data-value="${key}"` : html``;
   return html`<td${value}><code>${clipped(key)}</code></td>`;
@@ -282,8 +284,9 @@ function sidesList(shown: ShownBreak, { banks: all, reportOf }: BreaksContext): 
     const mine = side === ownSide(shown, reportOf) ? html` <b>(mine)</b>` : [];
     return html`<li>${marked(holdingOf(side, sides), side, shown)}${mine}: <span class="soft">${names}</span></li>`;
   });
-  if (state === 'divergent' && (agreedRecord || sides.every(({ holds }) => holds !== 'agreed')))
+  if (state === 'divergent' && (agreedRecord || sides.every(({ holds }) => holds !== 'agreed'))) {
     items.push(html`<li><span class="soft">agreed:</span> ${agreedOf(shown, false)}</li>`);
+  }
   return html`<ul class="sides">${items}</ul>`;
 }
 
@@ -302,10 +305,12 @@ export function namesInShort(
   if (names.length <= MAX_NAMES) return listed(names);
   if (others.length <= MAX_NAMES) {
     const isOfAll = names.length + others.length === banks;
-    if (isOfAll)
+    if (isOfAll) {
       return others.length === 0 ? html`all ${counted(banks, 'bank')}` : html`all but ${listed(others)}`;
-    if (scope === 'all inputs')
+    }
+    if (scope === 'all inputs') {
       return html`all ${others.length === 0 ? '' : 'other '}inputs (${grouped(names.length)})`;
+    }
   }
   return html`${listed(names.slice(0, MAX_NAMES - 1))} and ${grouped(names.length - MAX_NAMES + 1)} more`;
 }

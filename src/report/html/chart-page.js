@@ -54,11 +54,12 @@ function drawCharts(configure) {
   };
   matchMedia('(prefers-color-scheme: dark)').addEventListener('change', draw);
   // Print always uses the light colours.
-  for (const event of ['beforeprint', 'afterprint'])
+  for (const event of ['beforeprint', 'afterprint']) {
     addEventListener(event, () => {
       root.toggleAttribute('data-print', event === 'beforeprint');
       draw();
     });
+  }
   draw();
   return draw;
 }

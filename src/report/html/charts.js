@@ -31,8 +31,9 @@ function namedRows(marks, row) {
   const apart = Math.ceil(NAME_HEIGHT / row);
   const named = [];
   const marked = [...marks.keys()].filter((i) => marks[i] !== '');
-  for (const i of [...marked, ...marks.keys()])
+  for (const i of [...marked, ...marks.keys()]) {
     if (named.every((other) => Math.abs(other - i) >= apart)) named.push(i);
+  }
   return named.sort((a, b) => a - b);
 }
 
@@ -337,8 +338,9 @@ const draw = drawCharts((figure, { dataset }) => FIGURES[dataset.figure](figure)
 
 // The legend's buttons are hidden in the markup, because they do nothing without this script.
 for (const legend of document.querySelectorAll('.legend[hidden]')) legend.hidden = false;
-for (const button of document.querySelectorAll('[data-phase]'))
+for (const button of document.querySelectorAll('[data-phase]')) {
   button.addEventListener('click', () => {
     button.setAttribute('aria-pressed', String(button.getAttribute('aria-pressed') !== 'true'));
     draw();
   });
+}

@@ -67,8 +67,9 @@ function makeSearchable(form) {
   const apply = () => {
     const words = box.value.toLowerCase().split(/\s+/).filter(Boolean);
     const fitsState = (row) => !states?.value || row.dataset.state === states.value;
-    for (const { row, text } of rows)
+    for (const { row, text } of rows) {
       row.hidden = !(fitsState(row) && words.every((word) => text.includes(word)));
+    }
     const shown = rows.filter(({ row }) => !row.hidden).length;
     count.textContent = `${shown.toLocaleString('en')} of ${rows.length.toLocaleString('en')} shown`;
   };

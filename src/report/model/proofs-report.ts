@@ -73,8 +73,9 @@ export function totalsWithheldByProofs(
   const cause = failed.find(({ state }) => state === 'false-rows') ?? failed[0];
   if (!cause) return null;
   // This message names no bank, because the bank that should have opened the version need not be its holder.
-  if (cause.state === 'unopened-rows')
+  if (cause.state === 'unopened-rows') {
     return 'no totals: a version that is in the sum was not opened, so that it could not be checked';
+  }
   return cause.state === 'not-asked'
     ? 'no totals: a bank has more rows in the table than the manifest has proven, or a sealed number beyond 64 bits'
     : `no totals: the opened records did not confirm the rows of ${banks[cause.bank]!.id}, whose figures were in the sum`;

@@ -26,10 +26,11 @@ export function statisticsWithheld(
   if (totalsRoute === 'none' || !seal || !outcome || outcome.statistics) return null;
   const least = minSummedBanks(manifest);
   const summed = totalsRoute === 'leader' ? seal.header.inputs : seal.agreed.summed;
-  if (summed.length >= least)
+  if (summed.length >= least) {
     return manifest.proofs
       ? 'no totals: the figures of a bank in the sum were not proven'
       : `no totals: ${AS_DECLARED}, they were impossible for the agreed data, so some bank’s figures are false`;
+  }
   return banks.length < least
     ? `no totals: with so few banks they would reveal one bank’s figures; they are opened over ${least} or more`
     : `no totals: the statistics of fewer than ${least} banks were available, so their sum would reveal one bank’s figures`;

@@ -12,8 +12,9 @@ import type { Paint } from '../text/paint.js';
  */
 export function auditFacts(manifest: Manifest, audit: VerifiedAudit, retiredAt?: number) {
   const operations = { done: 0, failed: 0, denied: 0, 'rolled-back': 0 };
-  for (const batch of audit.records.flatMap(({ batches }) => batches))
+  for (const batch of audit.records.flatMap(({ batches }) => batches)) {
     for (const { outcome } of batch.operations) operations[outcome]++;
+  }
   return {
     valid: true,
     dryRun: manifest.body.dryRun === true,

@@ -23,13 +23,14 @@ export function decisionFacts(
       `${counted(maxByzantine, 'Byzantine bank')}; can decide without ${counted(maxAbsent, 'bank')}`,
     ],
   ];
-  if (!byzantineSafe)
+  if (!byzantineSafe) {
     facts.push([
       'Not safe',
       maxByzantine < faults
         ? `${counted(maxByzantine + 1, 'Byzantine bank')} could get the opposite certified too`
         : 'too many banks are proven faulty',
     ]);
+  }
   return facts;
 }
 
@@ -48,8 +49,9 @@ export function verifiedDecisionLines(
 ): string[] {
   const { outcome, signers, faulty } = decision;
   const facts = decisionFacts(manifest, decision, decision);
-  for (const [i, { bank, reason }] of signers.entries())
+  for (const [i, { bank, reason }] of signers.entries()) {
     facts.push([i === 0 ? 'Signed by' : '', reason ? `${bank}: ${reason}` : bank]);
+  }
   facts.push(['Evidence', faulty.map((bank) => `${bank} changed its vote`).join('; ') || 'none']);
   if (decision.dryRun) facts.push(DRY_RUN_FACT);
   const text = outcome

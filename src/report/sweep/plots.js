@@ -24,8 +24,9 @@ function settingAxis({ title, values, labels }, positions) {
       // A value gets no tick if its label would overlap the one after it.
       const gap = (span * LABEL_WIDTH) / Math.max(LABEL_WIDTH, scale.chart.width - 90);
       const kept = [positions.at(-1)];
-      for (const position of positions.toReversed())
+      for (const position of positions.toReversed()) {
         if (Math.log(kept[0] / position) >= gap) kept.unshift(position);
+      }
       scale.ticks = kept.map((value) => ({ value }));
     },
   };

@@ -27,8 +27,9 @@ export function breakLines(
   isByKey = false,
 ): string[] {
   const { schema, breaks, patterns = [], report } = outcome;
-  if (breaks.length === 0)
+  if (breaks.length === 0) {
     return labelledLines([['Breaks', noBreaksInWords(report.notCompared.length === 0)]], paint);
+  }
 
   const tally = new BreakTally();
   tally.add(breaks);

@@ -106,8 +106,9 @@ function incompleteVerdict(report: ResultSummary, incomplete: readonly number[])
 function tableBreakLines(table: TableReport, { schema, banks }: Manifest, paint: Paint): string[] {
   const { breaks, incomplete, notCompared } = table;
   const limits = incomplete.length > 0 ? [`those of ${partitionsInWords(incomplete)} are unknown`] : [];
-  if (breaks.total === 0)
+  if (breaks.total === 0) {
     return labelledLines([['Breaks', limits[0] ?? noBreaksInWords(notCompared.length === 0)]], paint);
+  }
 
   const titles = fieldTitles(schema);
   const texts = [...tallyInWords(breaks, titles), ...limits, whoseInWords({ reportOf: table.bank })];

@@ -44,8 +44,9 @@ export function drawTable(
   );
   const total = widths.reduce((sum, w) => sum + w + 3, 1);
   const shrinking = columns.findIndex(({ shrinks }) => shrinks);
-  if (shrinking >= 0 && total > width)
+  if (shrinking >= 0 && total > width) {
     widths[shrinking] = Math.max(MIN_WIDTH, widths[shrinking]! - (total - width));
+  }
 
   const rule = (left: string, middle: string, right: string): string =>
     paint.dim(left + widths.map((w) => '─'.repeat(w + 2)).join(middle) + right);

@@ -80,8 +80,9 @@ export class Attacker {
  * which every bank also accepts.
  */
 function unabridged(send: AdversarialSend, context: AttackContext, effects: Effects): AdversarialSend {
-  if (messageTypeOf(send.bytes) === 'compact-seal')
+  if (messageTypeOf(send.bytes) === 'compact-seal') {
     return { ...(effects.send.find(({ bytes }) => messageTypeOf(bytes) === 'seal') ?? send), to: send.to };
+  }
   const message = messageTypeOf(send.bytes) === 'draft' ? context.decode(send.bytes) : null;
   if (message?.type !== 'draft') return send;
   return { ...send, bytes: context.encode({ ...message, draft: wholeDraft(message.draft, context) }) };

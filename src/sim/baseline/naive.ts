@@ -224,8 +224,9 @@ class NaiveBank implements SimNode {
 
   /** Publishes the digest if all datasets have arrived. Otherwise restarts the timeout. */
   #proceed(): NodeEffects {
-    if (this.#complete.every((complete) => complete))
+    if (this.#complete.every((complete) => complete)) {
       return { send: this.#publish(), timers: [{ id: PATIENCE_TIMER, after: null }] };
+    }
     return { send: [], timers: [{ id: PATIENCE_TIMER, after: this.#patienceMs() }] };
   }
 

@@ -43,8 +43,9 @@ function alter(schema: Schema, values: readonly Value[], random: Random, another
   const open = schema.fields
     .map((_, i) => i)
     .filter((i) => !schema.keyIndexes.includes(i) && hasOtherValue(schema.fields[i]!));
-  for (const [place, i] of random.shuffle(open).entries())
+  for (const [place, i] of random.shuffle(open).entries()) {
     if (place === 0 || random.chance(another)) out[i] = otherValue(schema.fields[i]!, out[i]!, random);
+  }
   return out;
 }
 

@@ -50,8 +50,9 @@ export class ByzantineProcess extends BankProcess {
 
   protected override runTurns(): void {
     super.runTurns();
-    for (const { to, bytes, after } of this.#delayed.splice(0))
+    for (const { to, bytes, after } of this.#delayed.splice(0)) {
       this.later(after!, () => this.environment.send(to, bytes));
+    }
     // A stop takes effect after the current event.
     this.isHalted = this.#attacker.hasStopped;
   }

@@ -146,8 +146,9 @@ export class OprfScenario {
       stalledDays = honest.some((bank) => got[bank]! > 0) ? 0 : stalledDays + 1;
       if (sittingOut.length <= maxSittingOut || stalledDays > maxStalledDays) break;
     }
-    if (sittingOut.length > maxSittingOut)
+    if (sittingOut.length > maxSittingOut) {
       alarm('termination', 'banks wait for OPRF outputs that no refill provides');
+    }
     this.#epochsToday++;
     this.fixDatasets(banks);
     for (const bank of banks.linked) if (adversaries.has(bank)) banks.step(bank);
@@ -236,8 +237,9 @@ export class OprfScenario {
       return banks.begun !== null || (world.isQuiet('oprf') && !awaited.some(isBusy));
     };
     const maxEvents = MAX_EVENTS_PER_PAIR * wanted.length ** 2;
-    if (world.run({ until, maxTimeMs: Infinity, maxEvents }) === 'events')
+    if (world.run({ until, maxTimeMs: Infinity, maxEvents }) === 'events') {
       this.options.alarm('termination', 'the OPRF requests do not end');
+    }
   }
 
   #toolsOf(index: number, epoch: number, dataset: Dataset, forged: OprfElementCache): Round['tools'] {
@@ -387,8 +389,9 @@ class CheckedOprf extends VirtualOprf {
   #onOutput(output: OprfOutput): void {
     if (output.type === 'elements') this.#idle = { ms: 0, retries: 0 };
     if (output.type === 'complete') this.#round.isAsking = false;
-    if (output.type === 'wrong-answer' && this.#isHonest)
+    if (output.type === 'wrong-answer' && this.#isHonest) {
       this.scenario.checker.onWrongAnswer(this.bank, output.server);
+    }
   }
 
   /** Returns the messages that the adversary sends in place of these, and adds the timers of its delayed actions. */

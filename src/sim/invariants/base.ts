@@ -96,19 +96,22 @@ export class BaseChecker extends GuaranteeChecker {
   onMessage(from: number, to: number, message: Message, datasetOf: (run: number) => Dataset): void {
     const name = `honest ${this.nameOf(from)}`;
     if (message.type === 'base-part' && message.children.length > 0) {
-      if (!this.#resultRoots.has(toHex(message.root)))
+      if (!this.#resultRoots.has(toHex(message.root))) {
         this.alarm('confidentiality', `${name} serves a base that is no result of this manifest`);
+      }
       this.#onServed(from, to, message.children.length);
     }
     if (!isEpochMessage(message) || epochOf(message) !== this.#epoch) return;
-    if (message.type === 'result' && !this.#holds(from, message.base.root))
+    if (message.type === 'result' && !this.#holds(from, message.base.root)) {
       this.alarm('availability', `${name} signs a result whose base it lacks`);
+    }
     if (message.type === 'commitment') {
       const { baseRoot: base, records, run = 0 } = message.commitment;
       const differences = countDifferences(this.#base.rows, datasetOf(run));
       if (!equalBytes(base, this.#base.root)) this.alarm('base', `${name} commits to the wrong base`);
-      else if (records !== differences)
+      else if (records !== differences) {
         this.alarm('base', `${name} makes ${records} claims, but differs on ${differences} keys`);
+      }
     }
     if (message.type === 'draft') {
       const stray = message.draft.commitments.find(
@@ -116,19 +119,22 @@ export class BaseChecker extends GuaranteeChecker {
       );
       if (stray) this.alarm('base', `${name} proposes an input that has another base`);
     }
-    if (message.type === 'records' && message.records.some((record) => this.#isInBase(record)))
+    if (message.type === 'records' && message.records.some((record) => this.#isInBase(record))) {
       this.alarm('base', `${name} sends a record that the base has`);
+    }
   }
 
   /** Checks that each opened version of a base's row has that row's key, and that only one has its record. */
   onRequest(bank: number, { versions, baseRows }: ReconcileRequest): void {
-    for (const [row, { keyDigest, bytes }] of baseRows)
+    for (const [row, { keyDigest, bytes }] of baseRows) {
       for (const [v, entry] of versions.get(row)?.entries() ?? []) {
         if (!entry) continue;
         const isBaseVersion = v + 1 === row.baseVersion;
-        if (!equalBytes(entry.keyDigest, keyDigest) || equalBytes(entry.bytes, bytes) !== isBaseVersion)
+        if (!equalBytes(entry.keyDigest, keyDigest) || equalBytes(entry.bytes, bytes) !== isBaseVersion) {
           this.alarm('base', `${this.nameOf(bank)} was given a version that does not fit the base`);
+        }
       }
+    }
   }
 
   /** Records the root of a base that an honest bank has computed. */
@@ -158,8 +164,9 @@ export class BaseChecker extends GuaranteeChecker {
     }
     let unanimous = truth?.unanimous.size ?? 0;
     for (const key of truth?.keys.values() ?? []) if (key.class === 'unanimous') unanimous++;
-    if (truth && seal.totals.unanimous !== unanimous)
+    if (truth && seal.totals.unanimous !== unanimous) {
       this.alarm('result', `the seal counts ${seal.totals.unanimous} unanimous keys, and not ${unanimous}`);
+    }
     if (this.#base.rows.size > 0) this.#advance(seal, stored, truth);
     else this.#deferred = () => this.#advance(seal, stored, truth);
   }
@@ -167,8 +174,9 @@ export class BaseChecker extends GuaranteeChecker {
   /** Checks a sealed base against the previous one, and chooses the base of the next epoch. */
   #advance(seal: Seal, stored: Base, truth: GroundTruth | null): void {
     const next = copyOf(stored);
-    if (seal.base.rows !== next.rows.size || seal.base.leaves !== next.leaves)
+    if (seal.base.rows !== next.rows.size || seal.base.leaves !== next.leaves) {
       this.alarm('base', 'the seal misstates the size of its base');
+    }
     this.#checkNumbers(next);
     this.#checkLeaves(stored, next);
     if (truth) this.#checkSuspensions(next, truth);
@@ -197,19 +205,23 @@ export class BaseChecker extends GuaranteeChecker {
     let previous = 0;
     for (const key of [...rows.keys()].sort()) {
       const { number, isSuspended, keyDigest, bytes } = rows.get(key)!;
-      if (nextOf(previous) !== key)
+      if (nextOf(previous) !== key) {
         this.alarm('receipts', `the gap before ${nameKey(key)} does not end there`);
+      }
       previous = number;
       if (!isSuspended) continue;
       const leaf = encoded[number]!;
       const entry = entryOfLeaf(stored.format, number, leaf);
-      if (opensRow({ entry, salt: digestAt(leaf, AT.rowSalt), keyDigest, bytes }))
+      if (opensRow({ entry, salt: digestAt(leaf, AT.rowSalt), keyDigest, bytes })) {
         this.alarm('receipts', `the stale record of ${nameKey(key)} can be proven`);
+      }
     }
     const numbers = new Set([0, ...[...rows.values()].map(({ number }) => number)]);
-    for (const [number, leaf] of encoded.entries())
-      if (!numbers.has(number) && nextOf(number) > toHex(digestAt(leaf, AT.key)))
+    for (const [number, leaf] of encoded.entries()) {
+      if (!numbers.has(number) && nextOf(number) > toHex(digestAt(leaf, AT.key))) {
         this.alarm('receipts', `tombstone ${number} still proves that keys are absent`);
+      }
+    }
   }
 
   /** Checks the rows that are suspended or removed. */
@@ -217,14 +229,16 @@ export class BaseChecker extends GuaranteeChecker {
     for (const [key, row] of next.rows) {
       const old = this.#base.rows.get(key);
       const truth = groundTruth.keys.get(key);
-      if (row.isSuspended && !(old && equalBytes(old.bytes, row.bytes)))
+      if (row.isSuspended && !(old && equalBytes(old.bytes, row.bytes))) {
         this.alarm('base', `${nameKey(key)} is suspended without its old record`);
+      }
       if (truth?.exists === false) this.alarm('base', `${nameKey(key)} is absent, but keeps its row`);
     }
     for (const key of this.#base.rows.keys()) {
       const truth = next.rows.has(key) ? undefined : groundTruth.get(key);
-      if (truth && truth.exists !== false)
+      if (truth && truth.exists !== false) {
         this.alarm('base', `${nameKey(key)} is removed although it was not decided to be absent`);
+      }
     }
   }
 
@@ -236,8 +250,9 @@ export class BaseChecker extends GuaranteeChecker {
     // A table has one subtree for every 15 leaves, and small ones are rounded up.
     const limit = MAX_TABLES_SERVED * Math.ceil(this.#mostLeaves / 15 + 8);
     this.#served.set(pair, before + subtrees);
-    if (before <= limit && before + subtrees > limit)
+    if (before <= limit && before + subtrees > limit) {
       this.alarm('bytes', `${pair} more than ${limit} subtrees of bases`);
+    }
   }
 
   #holds(bank: number, root: Uint8Array): boolean {

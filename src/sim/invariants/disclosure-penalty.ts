@@ -30,12 +30,14 @@ export function checkPenalties(
   isExcused: (bank: number) => boolean,
   alarm: Alarm,
 ): void {
-  for (const [place, bank] of header.inputs.entries())
-    if (timely && honest.includes(bank) && !isExcused(bank) && unopened[place])
+  for (const [place, bank] of header.inputs.entries()) {
+    if (timely && honest.includes(bank) && !isExcused(bank) && unopened[place]) {
       alarm(
         'inclusion',
         `honest ${ids[bank]} is charged a disclosure penalty although it opened its versions`,
       );
+    }
+  }
 }
 
 /**
@@ -51,6 +53,7 @@ export function checkCheckpoint(
 ): void {
   const seal = seals.get(epoch - 1);
   const follows = seal && equalBytes(parent, parentOf(epoch - 1, seal.commit.value, seal.root));
-  if (!follows || penalties.join() !== penaltiesInEpoch(facts, seals, epoch).join())
+  if (!follows || penalties.join() !== penaltiesInEpoch(facts, seals, epoch).join()) {
     alarm('agreement', `${facts.ids[bank]} resumes from a false checkpoint of epoch ${epoch}`);
+  }
 }

@@ -46,11 +46,14 @@ export class DisclosureChecker extends GuaranteeChecker {
    * Records a message that an honest bank sends. `agreed` is whether the sender had seen the inputs agreed.
    */
   onMessage(from: number, to: number, message: Message, agreed: boolean): void {
-    if (message.type === 'records')
-      for (const record of message.records)
+    if (message.type === 'records') {
+      for (const record of message.records) {
         this.#disclosures.push({ from, to, record, afterAgreement: agreed });
-    if (message.type === 'release' && !agreed)
+      }
+    }
+    if (message.type === 'release' && !agreed) {
       this.#leak(from, 'released slices before the inputs were agreed');
+    }
     if (message.type === 'slices') {
       const { slice } = message.envelope;
       if (slice && slice.index !== to) this.#leak(from, `sent ${this.nameOf(to)} another bank's slice`);
@@ -70,17 +73,22 @@ export class DisclosureChecker extends GuaranteeChecker {
   check(epoch: EpochFacts | null, truth: GroundTruth | null): void {
     this.checkRecords(epoch, truth);
     if (!epoch || !truth) return;
-    for (const [bank, keys] of this.#opened)
-      for (const key of keys)
-        if (!this.#mayOpen(bank, key, epoch, truth))
+    for (const [bank, keys] of this.#opened) {
+      for (const key of keys) {
+        if (!this.#mayOpen(bank, key, epoch, truth)) {
           this.#leak(bank, 'opened a record that it was not required to open');
-    for (const [bank, { versions, banks }] of epoch.requests)
+        }
+      }
+    }
+    for (const [bank, { versions, banks }] of epoch.requests) {
       for (const [row, entries] of versions) {
         const { class: keyClass, winner } = row.classification;
         if (!entries.some((entry, v) => entry && (keyClass !== 'settled' || v + 1 !== winner))) continue;
-        if (!isOpenable(classifyColumn(row.column, this.facts, banks)) || truth.closed.has(toHex(row.id)))
+        if (!isOpenable(classifyColumn(row.column, this.facts, banks)) || truth.closed.has(toHex(row.id))) {
           this.alarm('confidentiality', `${this.nameOf(bank)} was given versions of a row that stays closed`);
+        }
       }
+    }
   }
 
   /**

@@ -29,8 +29,9 @@ export class EquivocationChecker extends GuaranteeChecker<Pick<CheckerFacts, 'id
       const name = `${from}/${place}`;
       const earlier = this.#signatures.get(name);
       if (!earlier) this.#signatures.set(name, word);
-      else if (!equalBytes(earlier, word))
+      else if (!equalBytes(earlier, word)) {
         this.alarm('integrity', `honest ${this.facts.ids[from]} contradicts itself: ${place}`);
+      }
     }
   }
 }
@@ -116,12 +117,14 @@ export class VoteOrderChecker extends GuaranteeChecker<Pick<CheckerFacts, 'ids'>
     if (history.voted.has(place)) return;
     history.voted.add(place);
     const bank = `honest ${this.facts.ids[from]}`;
-    if (slot.view <= history.timedOutView)
+    if (slot.view <= history.timedOutView) {
       this.alarm('agreement', `${bank} votes in a view that it gave up on: ${place}`);
+    }
     const { highest } = history;
     const above = highest ? slot.view - highest.view || slot.index - highest.index : 1;
-    if (above < 0 || (above === 0 && phase === 'prepare'))
+    if (above < 0 || (above === 0 && phase === 'prepare')) {
       this.alarm('agreement', `${bank} votes after ${slotKey(highest!)}: ${place}`);
+    }
     if (above > 0) history.highest = slot;
   }
 

@@ -34,20 +34,24 @@ export class FreshnessChecker extends GuaranteeChecker {
     const { run = 0 } = message.commitment;
     const { view } = message.sketch;
     this.onView(from, view);
-    if (!this.#isCurrent(from, view, run))
+    if (!this.#isCurrent(from, view, run)) {
       this.alarm('freshness', `honest ${this.nameOf(from)} commits to the stale run ${run} in view ${view}`);
+    }
   }
 
   /** Checks a seal that an honest bank reports. */
   onSealed({ seal, draft }: SealedOutput): void {
     const { ids, honest, faults } = this.facts;
     const { run = 0, slot } = seal.header;
-    for (const { bank, run: committed = 0 } of draft?.commitments.filter(isSignedCommitment) ?? [])
-      if (committed !== run)
+    for (const { bank, run: committed = 0 } of draft?.commitments.filter(isSignedCommitment) ?? []) {
+      if (committed !== run) {
         this.alarm('freshness', `${this.nameOf(bank)} is an input of run ${run} with run ${committed}`);
+      }
+    }
     const stale = honest.filter((bank) => !this.#isCurrent(bank, slot.view, run));
-    if (2 * (ids.length - stale.length) <= ids.length + faults)
+    if (2 * (ids.length - stale.length) <= ids.length + faults) {
       this.alarm('freshness', `run ${run} is sealed, but ${stale.length} honest banks were not in it`);
+    }
   }
 
   #isCurrent(bank: number, view: number, run: number): boolean {

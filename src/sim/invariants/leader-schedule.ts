@@ -19,15 +19,17 @@ export class ScheduleChecker extends GuaranteeChecker {
     const name = this.facts.ids[bank];
     const { epoch, schedule } = header;
     const expected = this.#expected.get(epoch);
-    if (expected && expected !== schedule.join())
+    if (expected && expected !== schedule.join()) {
       this.alarm('schedule', `${name} sealed epoch ${epoch} led in the order ${schedule}, not ${expected}`);
+    }
     const next = this.#orderAfter(header).join();
     const known = getOrInsert(this.#expected, epoch + 1, () => next);
-    if (known !== next)
+    if (known !== next) {
       this.alarm(
         'schedule',
         `${name} continues from epoch ${epoch} with the order ${next}, others with ${known}`,
       );
+    }
   }
 
   #orderAfter({ epoch, schedule, slot, vrfProof }: Seal['header']): number[] {

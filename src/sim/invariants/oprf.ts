@@ -125,15 +125,20 @@ export class OprfChecker {
     this.#accounts = isKept ? previous.#accounts : new Map();
     this.#history = isKept ? previous.#history : { first: null, day: 0, losses: 0, highest: new Map() };
     const { highest } = this.#history;
-    for (const [bank, { id }] of manifest.banks.entries())
+    for (const [bank, { id }] of manifest.banks.entries()) {
       highest.set(id, Math.max(highest.get(id) ?? 0, this.#terms.allowances[bank]!));
-    if (!equalBytes(group.multiplyBase(this.#key), this.#terms.commitments[0]!))
+    }
+    if (!equalBytes(group.multiplyBase(this.#key), this.#terms.commitments[0]!)) {
       alarm('oprf', 'the shares do not match the OPRF key');
-    if (manifest.faults > 0 && keyOf(2 * manifest.faults) === this.#key)
+    }
+    if (manifest.faults > 0 && keyOf(2 * manifest.faults) === this.#key) {
       alarm('guessing', '2f shares reconstruct the key');
-    for (const { id } of isKept ? previous.facts.manifest.banks : [])
-      if (manifest.banks.every((bank) => bank.id !== id))
+    }
+    for (const { id } of isKept ? previous.facts.manifest.banks : []) {
+      if (manifest.banks.every((bank) => bank.id !== id)) {
         alarm('guessing', `${id} has left with a share of the key`);
+      }
+    }
   }
 
   /**
@@ -188,8 +193,9 @@ export class OprfChecker {
   /** Records that a server loses its counters, which may give every bank one more full bucket. */
   onStorageLoss(server: number): void {
     this.#history.losses++;
-    for (const [client, allowance] of this.#terms.allowances.entries())
+    for (const [client, allowance] of this.#terms.allowances.entries()) {
       this.#between(server, client).limit += bucketCapacity(allowance);
+    }
   }
 
   /** Records the delivery of a message. */
@@ -212,14 +218,16 @@ export class OprfChecker {
     const { asked, unblinded: bare } = this.#clients.get(from)!;
     this.#genuine.add(toHex(hash('simulation', bytes)));
     asked.add(batchId(body.blinded), body.blinded.length / ELEMENT_BYTES);
-    if (bare && equalBytes(bare, body.blinded.subarray(0, ELEMENT_BYTES)))
+    if (bare && equalBytes(bare, body.blinded.subarray(0, ELEMENT_BYTES))) {
       this.alarm('confidentiality', `${this.#name(from)} requests an evaluation without blinding`);
+    }
   }
 
   /** Records that an honest bank names a server for a wrong answer. The server must be Byzantine. */
   onWrongAnswer(bank: number, server: number): void {
-    if (this.facts.honest.includes(server))
+    if (this.facts.honest.includes(server)) {
       this.alarm('integrity', `${this.#name(bank)} accuses honest ${this.#name(server)} as a server`);
+    }
     this.suspicions.push({ by: bank, bank: server, reason: 'signed a wrong OPRF answer' });
   }
 
@@ -246,13 +254,17 @@ export class OprfChecker {
     const capacity = bucketCapacity(this.#terms.allowances[bank]!);
     const cost = oprfCost(wanted, Math.min(this.facts.batchSize, capacity - 1));
     const name = this.#name(bank);
-    if (got < wanted && credit >= cost)
+    if (got < wanted && credit >= cost) {
       this.alarm('termination', `${name} got ${got} OPRF outputs, where its budget covers ${wanted}`);
-    if (asked.total > cost)
+    }
+    if (asked.total > cost) {
       this.alarm('budget', `${name} asks for ${asked.total} evaluations for ${wanted} OPRF outputs`);
-    for (const client of this.facts.honest)
-      if (charged[client]! > this.#between(bank, client).asked.total)
+    }
+    for (const client of this.facts.honest) {
+      if (charged[client]! > this.#between(bank, client).asked.total) {
         this.alarm('budget', `${name} charges ${this.#name(client)} for more than it asked`);
+      }
+    }
   }
 
   /** Checks the OPRF outputs in an honest bank's dataset. */
@@ -264,8 +276,9 @@ export class OprfChecker {
       // The hash domain is part of the format.
       return equalBytes(entry.keyDigest, key) && equalBytes(entry.digest, hash('tagged-record', both));
     };
-    if (!dataset.entries.every(isTrue))
+    if (!dataset.entries.every(isTrue)) {
       this.alarm('oprf', `${this.#name(bank)} has a record with a false OPRF output`);
+    }
   }
 
   /** Checks the bound on guesses that the notice states. Each loss of counters adds a bucket, which is four days' refill. */
@@ -273,8 +286,9 @@ export class OprfChecker {
     const { highest, losses } = this.#history;
     const most = guessBound([...highest.values()], this.facts.manifest.faults, this.days + 4 * losses);
     const guesses = Math.max(this.guesses, this.confirmedGuesses);
-    if (guesses > most)
+    if (guesses > most) {
       this.alarm('guessing', `Byzantine banks can test ${guesses} guesses, where ${most} is the bound`);
+    }
   }
 
   #onAnswer(server: number, client: number, count: number): void {
@@ -284,16 +298,18 @@ export class OprfChecker {
     const isHonest = this.facts.honest.includes(client);
     const wrong = (what: string) =>
       this.alarm('budget', `${this.#name(server)} evaluates for ${this.#name(client)} ${what}`);
-    if (isHonest && !this.#genuine.has(toHex(hash('simulation', bytes))))
+    if (isHonest && !this.#genuine.has(toHex(hash('simulation', bytes)))) {
       wrong('what it did not ask under this manifest');
+    }
     if (from !== client) wrong('what another bank sent');
     if (request.server !== server) wrong('what was asked of another server');
     if (request.version !== version) wrong('what was asked under another key');
     const { granted, limit } = this.#between(server, client);
     const fresh = granted.add(batchId(request.blinded), count);
     if (granted.total > limit) wrong('more than its budget');
-    if (!isHonest)
+    if (!isHonest) {
       this.#byzantineEvaluations.set(server, (this.#byzantineEvaluations.get(server) ?? 0) + fresh);
+    }
   }
 
   #refill(server: number, days: number): void {

@@ -81,15 +81,18 @@ export class SketchChecker extends GuaranteeChecker {
     exchange.counts.push(...given);
     const further = isList ? records : exchange.counts.length - exchange.first;
     const who = `${this.facts.ids[from]} shows ${this.facts.ids[to]}`;
-    if (further > SYMBOLS_PER_DIFFERENCE * stated + EXTRA_SYMBOLS)
+    if (further > SYMBOLS_PER_DIFFERENCE * stated + EXTRA_SYMBOLS) {
       this.alarm(
         'confidentiality',
         `${who} ${further} further symbols, for a stated difference of ${stated}`,
       );
-    if (given.length > Math.max(MIN_PART_LIMIT, SYMBOLS_PER_EARLIER_SYMBOL * before))
+    }
+    if (given.length > Math.max(MIN_PART_LIMIT, SYMBOLS_PER_EARLIER_SYMBOL * before)) {
       this.alarm('confidentiality', `${who} ${given.length} symbols at once, after ${before}`);
-    if (further > records + SYMBOLS_BEYOND_RECORDS)
+    }
+    if (further > records + SYMBOLS_BEYOND_RECORDS) {
       this.alarm('bytes', `${who} ${further} further symbols of ${records} records`);
+    }
   }
 
   #between(leader: number, bank: number, view: number): SymbolExchange {

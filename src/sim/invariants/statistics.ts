@@ -98,8 +98,9 @@ export function checkProofs(
     );
     const left = (power: number) =>
       numbers.reduce((rest, x) => rest - x ** BigInt(power), statistics.totals[3 * i + power]!);
-    if (!isFeasible(field, free, left(0), left(1), left(2)))
+    if (!isFeasible(field, free, left(0), left(1), left(2))) {
       alarm('proofs', `the totals of ${field.name} do not match the datasets`);
+    }
   }
 }
 

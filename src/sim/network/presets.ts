@@ -87,8 +87,9 @@ export function networkPreset(
   choiceOption('name', name, NETWORK_PRESETS);
   expectKnownOptions(options, { latencyMs: true, banks: true });
   const latencyMs = options.latencyMs ?? DEFAULT_LATENCY_MS[name];
-  if (!Number.isInteger(latencyMs) || latencyMs < 0 || latencyMs > MAX_LATENCY_MS)
+  if (!Number.isInteger(latencyMs) || latencyMs < 0 || latencyMs > MAX_LATENCY_MS) {
     throwNetworkError('latencyMs', `is ${latencyMs}, not a whole number from 0 to ${MAX_LATENCY_MS}`);
+  }
   const models = { synchronous: synchronousNetwork, wan, lossy, partition };
   return models[name](latencyMs, options.banks);
 }

@@ -40,11 +40,12 @@ export async function planOnDatasets(
   });
   expectSchema(options.schema);
   if (options.datasets === undefined) throwOptionError('datasets', 'is needed together with a schema');
-  if (Array.isArray(options.adversaries) || typeof (options.adversaries ?? {}) !== 'object')
+  if (Array.isArray(options.adversaries) || typeof (options.adversaries ?? {}) !== 'object') {
     throwOptionError(
       'adversaries',
       "must be given by bank together with datasets, as in { west: 'falsify' }",
     );
+  }
   const given = await setUpReconcile(options);
   const { banks, ...setup } = raisesLimits ? withRaisedLimits(given) : given;
   const adversaries = new Map<number, Adversary>();

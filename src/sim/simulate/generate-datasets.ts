@@ -98,7 +98,8 @@ export function checkDataOptions(options: DataOptions, banks: number): Required<
  * @throws `OPTION_INVALID`
  */
 export function shareOption(option: string, value: number): number {
-  if (typeof value !== 'number' || !(value >= 0 && value <= 1))
+  if (typeof value !== 'number' || !(value >= 0 && value <= 1)) {
     throwOptionError(option, `is ${value}, not a share from 0 to 1`);
+  }
   return value;
 }

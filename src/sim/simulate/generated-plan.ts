@@ -84,8 +84,9 @@ export async function planOnGeneratedData(
   const banks = integerOption('banks', options.banks ?? 7, 1, MAX_BANKS);
   const faults = integerOption('faults', options.faults ?? maxFaults(banks), 0, banks);
   expectTolerance(banks, faults);
-  if (!Array.isArray(options.adversaries ?? []))
+  if (!Array.isArray(options.adversaries ?? [])) {
     throwOptionError('adversaries', 'is not a list; they are given by bank only together with datasets');
+  }
   const named = (options.adversaries ?? []).map(resolveAdversary);
   const byzantine = integerOption(
     'actualFaults',
@@ -93,8 +94,9 @@ export async function planOnGeneratedData(
     0,
     banks - 1,
   );
-  if (byzantine > 0 && named.length === 0)
+  if (byzantine > 0 && named.length === 0) {
     throwOptionError('actualFaults', 'is above 0, but no adversary is named');
+  }
   expectBankForEach(named, byzantine, banks);
   const epochs = integerOption('epochs', options.epochs ?? 1, 1, 10_000);
   const seed = integerOption('seed', options.seed ?? 1, 0, Number.MAX_SAFE_INTEGER);

@@ -55,8 +55,9 @@ export class Simulation<S extends Schema = Schema> {
 
   private constructor(plan: SimulationPlan, measured: MeasuredConsortium, resultOf: ResultOf<S>) {
     // JavaScript has no private constructors.
-    if (!Array.isArray(plan?.epochs))
+    if (!Array.isArray(plan?.epochs)) {
       throwOptionError('new Simulation', 'is not supported; await Simulation.create(options)');
+    }
     this.#measured = measured;
     this.#resultOf = resultOf;
     this.#schema = plan.schema;
@@ -69,8 +70,9 @@ export class Simulation<S extends Schema = Schema> {
    */
   static async create<S extends Schema>(options: SimulationOptions<S>): Promise<Simulation<S>> {
     refuseInternalOptions(options);
-    if ('reconcileFunction' in options)
+    if ('reconcileFunction' in options) {
       throwOptionError('reconcileFunction', 'needs simulate, because runEpoch cannot wait for it');
+    }
     const { outages = [], ...rest } = options;
     // Loaded on demand, to keep the import of `concordat/sim` fast.
     const { planOnDatasets } = await import('./datasets-plan.js');
@@ -98,18 +100,21 @@ export class Simulation<S extends Schema = Schema> {
    */
   runEpoch(datasets: Readonly<Record<string, Dataset<S>>> = {}): SimulationResult<S> {
     const { last } = this.#measured;
-    if (last && !last.complete)
+    if (last && !last.complete) {
       throw new ConcordatError(
         { code: 'SIMULATION_STUCK', epoch: last.epoch },
         `epoch ${last.epoch} did not end, so no further epoch can start`,
       );
+    }
     const banks = [...this.#banks];
     for (const [id, dataset] of Object.entries(datasets)) {
-      if (!last)
+      if (!last) {
         throwOptionError('datasets', 'cannot be given for the first epoch, which has those of the options');
+      }
       const index = bankIndexOf(banks, id, 'datasets');
-      if (!(dataset instanceof Dataset) || !equalBytes(dataset.schema.digest, this.#schema.digest))
+      if (!(dataset instanceof Dataset) || !equalBytes(dataset.schema.digest, this.#schema.digest)) {
         throwOptionError('datasets', `has "${id}", which is not a Dataset of the simulation's schema`);
+      }
       banks[index] = { id, dataset };
     }
     this.#banks = banks;
@@ -123,8 +128,9 @@ function checkOutages(outages: NonNullable<SimulationOptions['outages']>, plan: 
   return outages.map((outage) => {
     expectKnownOptions(outage, { bank: true, from: true, until: true });
     const bank = bankIndexOf(plan.epochs[0]!, outage.bank, 'outages');
-    if (plan.adversaries.has(bank))
+    if (plan.adversaries.has(bank)) {
       throwOptionError('outages', `names "${outage.bank}", which an adversary controls`);
+    }
     const from = integerOption('from', outage.from, 0, Number.MAX_SAFE_INTEGER);
     const until = integerOption('until', outage.until, from + 1, Number.MAX_SAFE_INTEGER);
     if (
@@ -132,8 +138,9 @@ function checkOutages(outages: NonNullable<SimulationOptions['outages']>, plan: 
         (other) =>
           other !== outage && other.bank === outage.bank && other.from <= from && from <= other.until,
       )
-    )
+    ) {
       throwOptionError('outages', `has two periods of "${outage.bank}" that overlap or touch; join them`);
+    }
     return { bank, from, afterMs: 0, until };
   });
 }

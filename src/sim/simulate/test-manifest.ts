@@ -82,6 +82,7 @@ export async function createTestManifest(options: TestManifestOptions): Promise<
 /** @throws `OPTION_INVALID` unless the option `banks` is a list of distinct names */
 export function expectBankNames(banks: readonly string[]): void {
   const areNames = Array.isArray(banks) && banks.every((bank) => typeof bank === 'string');
-  if (!areNames || banks.length < 1 || banks.length > MAX_BANKS || new Set(banks).size < banks.length)
+  if (!areNames || banks.length < 1 || banks.length > MAX_BANKS || new Set(banks).size < banks.length) {
     throwOptionError('banks', `is not a list of 1 to ${MAX_BANKS} distinct names`);
+  }
 }

@@ -96,8 +96,9 @@ export class RowSet {
   }
 
   #hasHash(entry: number): boolean {
-    for (let i = 0; i < HASH_WORDS; i++)
+    for (let i = 0; i < HASH_WORDS; i++) {
       if (this.#hashes[HASH_WORDS * entry + i] !== this.#hash[i]) return false;
+    }
     return true;
   }
 

@@ -37,10 +37,11 @@ export function collectTables(
   const bad = results.flatMap(({ table }) => table?.badRows ?? []);
   expectReadable(schema, results, check, policy);
   const rows = results.reduce((sum, { table }) => sum + table!.dataset.size, bad.length);
-  if (policy.isTooMany(bad.length, rows))
+  if (policy.isTooMany(bad.length, rows)) {
     throwUsageError(
       `${counted(bad.length, 'row')} of ${rows} cannot be read, more than --max-bad-rows allows${check === null ? '' : `; ${check} lists them`}`,
     );
+  }
   const visible = results.filter(({ bank }) => bank === (policy.reader ?? bank));
   const notices = readersNotices(results);
   // A node has only its own file, and the report for one bank must not tell what the others' entries hold.
@@ -73,8 +74,9 @@ export function expectReadable(
   const more = errors === 1 ? '' : `; ${counted(errors - 1, 'more fault')}${listed}`;
   const [first] = failed;
   if (first && errors === 1) throw first.failure;
-  if (first)
+  if (first) {
     throwUnreadable(first.file, `${errorMessage(first.failure)}${more}`, null, { cause: first.failure });
+  }
   const { file, line, column, reason } = bad[0]!;
   const advice = adviceFor(schema, policy, bad[0]!);
   throwUnreadable(
@@ -108,8 +110,9 @@ function adviceFor(
       : '; --where leaves out rows, and --ignore a column outside the key, which are then not compared';
   }
   if (skipBadRows === undefined) return '';
-  if (skipBadRows)
+  if (skipBadRows) {
     return `; --skip-bad-rows is refused under "absence": "vote", where a row left out says that its key does not exist`;
+  }
   return absence === 'vote' ? '' : `; --skip-bad-rows leaves such rows out, as if the bank did not know them`;
 }
 

@@ -82,8 +82,9 @@ export class PageFile implements Pages {
       const stored = Buffer.allocUnsafeSlow(this.#ends[page + 1]! - this.#ends[page]!);
       const isWhole = readFully(this.#descriptor!, stored, this.#ends[page]!);
       const bytes = new Uint8Array(stored.buffer, 0, stored.length - TAG);
-      if (!isWhole || !this.#tag(page, bytes).equals(stored.subarray(-TAG)))
+      if (!isWhole || !this.#tag(page, bytes).equals(stored.subarray(-TAG))) {
         throw new StorageFault(this.path, 'damaged');
+      }
       return bytes;
     });
   }

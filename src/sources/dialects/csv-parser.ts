@@ -154,11 +154,12 @@ export function* parseCsv(
       at++;
     }
     const after = text.charCodeAt(++at);
-    if (at < text.length && after !== delimiter && after !== LF && after !== CR)
+    if (at < text.length && after !== delimiter && after !== LF && after !== CR) {
       throwMalformed(
         line,
         'a quoted cell goes on after its closing quote; a quote within one is written twice',
       );
+    }
     return cell;
   };
 
@@ -175,8 +176,9 @@ export function* parseCsv(
     let cell = '';
     while (hasMore()) {
       const from = at;
-      for (; at < text.length && text.charCodeAt(at) !== delimiter && !isLfOrCrlf(text, at); at++)
+      for (; at < text.length && text.charCodeAt(at) !== delimiter && !isLfOrCrlf(text, at); at++) {
         if (text.charCodeAt(at) === escapes && text.charCodeAt(++at) === LF) line++;
+      }
       cell += text.slice(from, at);
       if (cell.length > MAX_CELL_LENGTH) throwTooLarge(opened, 'cell', MAX_CELL_LENGTH);
       if (at < text.length) break;
@@ -198,11 +200,12 @@ export function* parseCsv(
       if (text.charCodeAt(at) !== delimiter) break;
     }
     firstLineEnd ??= text[at];
-    if (at < text.length && text[at] !== firstLineEnd)
+    if (at < text.length && text[at] !== firstLineEnd) {
       throwMalformed(
         line,
         'some rows end in CRLF and others in LF, so a CR may be part of a value: export with quotes',
       );
+    }
     return row;
   };
 
@@ -226,8 +229,9 @@ export function* parseCsv(
       quoted?.push(isQuoted);
       const cell = isQuoted ? quotedCell() : plainCell();
       cells.push(cell);
-      if (hasBackslash && syntax.marksEscapes && keepsEscapes(cell, isQuoted, syntax))
+      if (hasBackslash && syntax.marksEscapes && keepsEscapes(cell, isQuoted, syntax)) {
         row.keepsEscapes = true;
+      }
       if (text.charCodeAt(at) !== delimiter) break;
       at++;
     }

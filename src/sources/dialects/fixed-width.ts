@@ -42,15 +42,18 @@ export function fixedWidthProblem(value: unknown): string | null {
   if (!success) return `is invalid at "${v.getDotPath(issues[0]) ?? ''}": ${issues[0].message}`;
   const { positions, recordLength, signed, packed, binary, types, header, trailer } = output;
   const names = Object.keys(positions);
-  if (names.length === 0 || names.length > MAX_CELLS)
+  if (names.length === 0 || names.length > MAX_CELLS) {
     return `needs the "positions" of 1 to ${MAX_CELLS} columns`;
+  }
   const numbers = [...packed, ...binary];
   let width = 0;
   for (const [name, [first, last]] of Object.entries(positions)) {
-    if (first > last || last > (recordLength ?? last))
+    if (first > last || last > (recordLength ?? last)) {
       return `needs the first and last byte of "${name}" within the record, such as [1, 8]`;
-    if (numbers.includes(name) && last - first >= MAX_NUMBER_BYTES)
+    }
+    if (numbers.includes(name) && last - first >= MAX_NUMBER_BYTES) {
       return `has more than ${MAX_NUMBER_BYTES} bytes in the number "${name}"`;
+    }
     width += last - first + 1;
   }
   if (width > MAX_RECORD_BYTES) return `has columns of more than ${MAX_RECORD_BYTES} bytes together`;
@@ -58,10 +61,12 @@ export function fixedWidthProblem(value: unknown): string | null {
   const named = [...signed, ...numbers, types?.column, ...(header?.columns ?? []), count, total, of];
   const unknown = named.find((name) => name !== undefined && !names.includes(name));
   if (unknown !== undefined) return `names "${unknown}", which is not among its "positions"`;
-  if (numbers.length > 0 && !recordLength)
+  if (numbers.length > 0 && !recordLength) {
     return 'needs "recordLength", since numbers may look like line ends';
+  }
   if (!total !== !of) return 'needs both "total" and "of" in its "trailer"';
-  for (const { type } of [header ?? [], trailer ?? []].flat())
+  for (const { type } of [header ?? [], trailer ?? []].flat()) {
     if (!types || types.read.includes(type)) return `needs "types" that do not "read" the type "${type}"`;
+  }
   return null;
 }

@@ -93,8 +93,9 @@ export function zoneProblem(name: unknown): string | null {
   if (name === null || (typeof name === 'string' && FIXED_OFFSET.test(name))) return null;
   const expected =
     'write the IANA name of a place, such as "Europe/Berlin", or "Z" or an offset such as "+05:30" for clocks that never change';
-  if (typeof name !== 'string' || !name.includes('/') || /GMT[+-]/i.test(name))
+  if (typeof name !== 'string' || !name.includes('/') || /GMT[+-]/i.test(name)) {
     return `is not an unambiguous time zone: ${expected}`;
+  }
   try {
     timeZone(name);
     return null;

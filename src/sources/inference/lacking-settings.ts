@@ -34,8 +34,9 @@ function withOneTimeType(guesses: readonly ColumnGuess[]): ColumnGuess[] {
   return guesses.map((guess) => {
     const { times, isInDoubt, questions } = guess;
     if (!times) return guess;
-    if (!isReadableAs(type, times))
+    if (!isReadableAs(type, times)) {
       return { ...guess, type: 'string', lacks: times.lacks[type], questions: [] };
+    }
     if (isInDoubt) return guess;
     return {
       ...guess,

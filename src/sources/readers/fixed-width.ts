@@ -139,12 +139,13 @@ class RecordReader {
     private readonly layout: Layout,
   ) {
     const { positions, header, trailer, packed = [], binary = [] } = layout;
-    if (isUtf16(dialect.encoding))
+    if (isUtf16(dialect.encoding)) {
       throwSourceError(
         'SOURCE_INVALID',
         file.name,
         '"fixedWidth" does not apply to UTF-16: convert the file',
       );
+    }
     this.#encoding = dialect.encoding ?? 'utf-8';
     const ofTrailer = [trailer?.count, trailer?.total];
     this.names = Object.keys(positions).filter((name) => name === trailer?.of || !ofTrailer.includes(name));
@@ -182,15 +183,17 @@ class RecordReader {
   /** Checks that the file is complete, and returns the notices. */
   end(): Notice[] {
     const { types, trailer } = this.layout;
-    if (trailer && this.#isOpen)
+    if (trailer && this.#isOpen) {
       throwSourceError(
         'SOURCE_UNREADABLE',
         this.file.name,
         'it ends without its trailer: fetch the file again',
       );
+    }
     const notices: Notice[] = this.#skipped > 0 ? [{ kind: 'other-record-types', count: this.#skipped }] : [];
-    if (types && !trailer)
+    if (types && !trailer) {
       notices.push(remark('no count or total is checked: if there is a "trailer", declare it'));
+    }
     for (const [name, line] of this.#negatives) {
       const text = [
         `the binary "${name}" reads as negative: if it is unsigned (PIC 9 without S), that is wrong, so export it packed;`,
@@ -203,10 +206,12 @@ class RecordReader {
 
   #checkTrailer(record: FixedRecord, { count, total }: NonNullable<Layout['trailer']>): void {
     const remedy = 'fetch the file again or, if it is complete, correct "trailer"';
-    if (count && this.#number(record, count) !== parseDecimal(String(this.#count), MAX_SCALE))
+    if (count && this.#number(record, count) !== parseDecimal(String(this.#count), MAX_SCALE)) {
       refuse(this.file, record.line, `the trailer's count is not the ${this.#count} found: ${remedy}`);
-    if (total && this.#number(record, total) !== this.#total)
+    }
+    if (total && this.#number(record, total) !== this.#total) {
       refuse(this.file, record.line, `the trailer's total is not the sum of the records: ${remedy}`);
+    }
     this.#header = null;
     this.#isOpen = false;
     this.#count = 0;
@@ -216,18 +221,20 @@ class RecordReader {
   /** Refuses signs of a wrong layout, which would hide records or move digits into other columns. */
   #expectOneRecord({ line, bytes }: FixedRecord): void {
     const { recordLength, ebcdic, packed, binary } = this.layout;
-    if (!recordLength && bytes.subarray(this.#width).some((byte) => byte !== (ebcdic ? 0x40 : 0x20)))
+    if (!recordLength && bytes.subarray(this.#width).some((byte) => byte !== (ebcdic ? 0x40 : 0x20))) {
       refuse(
         this.file,
         line,
         `it goes on after byte ${this.#width}: add the last column, or declare "recordLength"`,
       );
-    if (recordLength && !(ebcdic || packed || binary) && /\n[ -~]/.test(bytes.toString('latin1')))
+    }
+    if (recordLength && !(ebcdic || packed || binary) && /\n[ -~]/.test(bytes.toString('latin1'))) {
       refuse(
         this.file,
         line,
         'it has a line end within it: remove "recordLength", or count the line end in it',
       );
+    }
   }
 
   /** A writer that pads by characters shifts all that follows a letter of several bytes, and so cuts digits off. */
@@ -253,8 +260,9 @@ class RecordReader {
       const from = header?.columns.includes(name) ? this.#header : record;
       if (!from) refuse(this.file, line, 'it follows no header: fetch the file again, or correct "header"');
       if (positions[name]![1] > from.bytes.length) cutShort.add(column);
-      if (cutShort.has(column) && !from.hasLineEnd)
+      if (cutShort.has(column) && !from.hasLineEnd) {
         refuse(this.file, line, 'it is cut short: fetch the file again');
+      }
       return this.#cell(from, name);
     });
     // A record with such numbers has a fixed length, so it is never cut short.
@@ -279,19 +287,21 @@ class RecordReader {
       if (cell[0]! >= 0x80 && !isSigned) getOrInsert(this.#negatives, name, () => line);
       return String(BigInt.asIntN(8 * cell.length, BigInt(`0x${cell.toString('hex')}`)));
     }
-    if (packed?.includes(name))
+    if (packed?.includes(name)) {
       return unpacked(cell) ?? refuse(this.file, line, `"${name}" is not packed: check its "positions"`);
+    }
     // The bytes of signed digits are the same in all code pages, but their characters are not.
     const page = ebcdic && EBCDIC[isSigned ? '037' : ebcdic];
     const text = page
       ? Array.from(cell, (byte) => page[byte]).join('')
       : decodeStrictly(this.#encoding, cell);
-    if (text === null || /\p{Cc}/u.test(text))
+    if (text === null || /\p{Cc}/u.test(text)) {
       refuse(
         this.file,
         line,
         `"${name}" is not text: check "encoding", "ebcdic", "packed" and "recordLength"`,
       );
+    }
     return isSigned ? withLeadingSign(text.trim()) : text.trim();
   }
 }
@@ -324,12 +334,14 @@ function* recordsOf(
     }
     if (!ebcdic && rest.length === 1 && rest[0] === DOS_END) return;
     let length = recordLength ?? rest.findIndex(isLineEnd);
-    if (length > rest.length)
+    if (length > rest.length) {
       refuse(file, line, 'it is cut short: check "recordLength", or fetch the file again');
+    }
     if (length < 0) length = rest.length;
     if (length > MAX_RECORD_BYTES) refuse(file, line, 'it is too long: declare "recordLength"');
-    if (line > skipLines && length > 0)
+    if (line > skipLines && length > 0) {
       yield { line, bytes: rest.subarray(0, length), hasLineEnd: length < rest.length };
+    }
     if (!recordLength) length += rest[length] === 0x0d && isLineEnd(rest[length + 1] ?? 0) ? 2 : 1;
     rest = rest.subarray(length);
   }

@@ -34,8 +34,9 @@ export async function listZip(archive: SourceBytes): Promise<ZipMember[]> {
   const zip = await yauzl.fromRandomAccessReaderPromise(reader, archive.size, { autoClose: false });
   expectAtMost(zip.entryCount, MAX_MEMBERS, 'parts');
   const members: ZipMember[] = [];
-  for await (const entry of zip.eachEntry())
+  for await (const entry of zip.eachEntry()) {
     members.push({ name: entry.fileName, size: entry.uncompressedSize, chunks: () => unpack(zip, entry) });
+  }
   return members;
 }
 

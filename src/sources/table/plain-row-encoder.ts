@@ -68,8 +68,9 @@ export class PlainRowEncoder {
   /** Returns the canonical bytes of the key of the row that was just encoded. */
   key(): Uint8Array {
     let end = 0;
-    for (const i of this.schema.keyIndexes)
+    for (const i of this.schema.keyIndexes) {
       for (let at = this.#starts[i]!; at < this.#starts[i + 1]!; at++) this.#key[end++] = this.#bytes[at]!;
+    }
     return this.#key.subarray(0, end);
   }
 }

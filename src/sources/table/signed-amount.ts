@@ -61,8 +61,9 @@ export class SignedAmount {
    * an ordinary debit whenever the selection, such as one day, has no other debit.
    */
   observeExcluded(row: SourceRow, at: Cursor): void {
-    if (this.#debits === null || this.dialect.minus !== null || this.#firstLines.plainDebit !== undefined)
+    if (this.#debits === null || this.dialect.minus !== null || this.#firstLines.plainDebit !== undefined) {
       return;
+    }
     const ofSelection = { ...this.#firstLines };
     unlessRefused(() => this.#amount(row, at));
     if (this.#firstLines.plainDebit === undefined) this.#firstLines = ofSelection;
@@ -77,11 +78,12 @@ export class SignedAmount {
     const { plainDebit, minusDebit, minusCredit } = this.#firstLines;
     const refuse = (line: number, reason: string): never =>
       throwTableError({ code: 'CSV_SIGNS_MIXED', file, line, field: this.field.name, reason });
-    if (plainDebit !== undefined && minusDebit !== undefined)
+    if (plainDebit !== undefined && minusDebit !== undefined) {
       refuse(
         minusDebit,
         `this debit is written as a negative number, and the one in line ${plainDebit} is not`,
       );
+    }
     if (minusCredit !== undefined) refuse(minusCredit, 'this credit is written as a negative number');
   }
 
@@ -133,11 +135,12 @@ export class SignedAmount {
     const suffix = directionSuffix(text);
     if (suffix !== null) {
       const isOpposite = (suffix === 'DR') !== (side === 'debit');
-      if (isOpposite && minus === null)
+      if (isOpposite && minus === null) {
         throwValueError(
           this.field.name,
           `${quoteText(text)} is among the ${side}s; in a dialect, "minus": "reversal" reads it as the reversal of one`,
         );
+      }
       return isOpposite;
     }
     if (minus !== null) return hasMinus !== (minus === side);

@@ -52,8 +52,9 @@ const MAX_TOLERANCE = 1e-3;
  */
 export function roundFloat(field: Field, text: string, kind: FloatKind, scale: number): string {
   // A sheet stores all numbers as floats, and those that are read without consent stay valid with it.
-  if (kind === 'spreadsheet' && isShortDecimal(text, kind) && (text.split('.')[1]?.length ?? 0) <= scale)
+  if (kind === 'spreadsheet' && isShortDecimal(text, kind) && (text.split('.')[1]?.length ?? 0) <= scale) {
     return text;
+  }
   const nearestFloat = (decimal: string) =>
     kind === 'single' ? Math.fround(Number(decimal)) : Number(decimal);
   const value = nearestFloat(text);
@@ -61,19 +62,21 @@ export function roundFloat(field: Field, text: string, kind: FloatKind, scale: n
   expectNormal(field, text, kind);
   const units = Math.abs(value) * 10 ** scale;
   const precision = scale === 0 ? 'whole numbers' : `${scale} digits after the point`;
-  if (!holdsScale(value, kind, scale))
+  if (!holdsScale(value, kind, scale)) {
     throwValueError(
       field.name,
       `${quoteText(text)} is too large for its float to hold ${precision}: store it as a decimal or a text, from its original digits`,
     );
+  }
   const rounded = value.toFixed(scale);
   const distance = Math.abs(value - Number(rounded)) * 10 ** scale;
   const tolerance = Math.min(Math.max(MIN_TOLERANCE, RELATIVE_TOLERANCE * units), MAX_TOLERANCE);
-  if (nearestFloat(rounded) !== value && distance > tolerance)
+  if (nearestFloat(rounded) !== value && distance > tolerance) {
     throwValueError(
       field.name,
       `${quoteText(text)} is too far from ${rounded} to be the error of a float: round it where it is exported`,
     );
+  }
   return rounded;
 }
 
@@ -86,11 +89,12 @@ export function exactFloat(field: Field, text: string, kind: FloatKind): string 
   // The format of a sheet's cell may add leading zeros.
   if (kind === 'spreadsheet' && isShortDecimal(text, kind)) return withoutScale(text);
   const value = Number(text.replace(/inf$/, 'Infinity'));
-  if (Number.isFinite(value) && !holdsScale(value, kind, 0))
+  if (Number.isFinite(value) && !holdsScale(value, kind, 0)) {
     throwValueError(
       field.name,
       `${quoteText(text)} is a float that may have lost digits: store it as a text, from its original digits`,
     );
+  }
   expectNormal(field, text, kind);
   const shortest = kind === 'single' ? singleText(Math.fround(value)) : String(value);
   return withoutExponent(shortest) ?? shortest;
@@ -107,11 +111,12 @@ export function singleText(value: number): string {
 
 function expectNormal(field: Field, text: string, kind: FloatKind): void {
   const magnitude = Math.abs(Number(text));
-  if (magnitude !== 0 && magnitude < PRECISION[kind].leastNormal)
+  if (magnitude !== 0 && magnitude < PRECISION[kind].leastNormal) {
     throwValueError(
       field.name,
       `${quoteText(text)} is a subnormal float, probably the bits of an integer such as R's integer64: export the column as integers or text`,
     );
+  }
 }
 
 /** Returns whether a text is a plain decimal all of whose digits the float is sure to have kept. */

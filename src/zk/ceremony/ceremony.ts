@@ -175,13 +175,15 @@ async function takeStep(
     ...state.phases[phase].map((numbered) => numbered.seed),
     seed,
   ])?.at(-1);
-  if (record === undefined)
+  if (record === undefined) {
     throwZkError({ code: 'ZK_TOOL_FAILED', reason: 'malformed file' }, 'snarkjs made a malformed file');
+  }
   const step = stepOf({ file: digestOf(bytes), record });
   const next = validateTranscript({ ...state.transcript, steps: [...state.transcript.steps, step] });
   replaceFile(join(folder, fileName(phase, next.phases[phase].at(-1)!)), bytes);
-  if (!equalBytes(readCeremonyState(folder).head, state.head))
+  if (!equalBytes(readCeremonyState(folder).head, state.head)) {
     throwRefused('somebody else took a step meanwhile; run this again');
+  }
   replaceFile(transcriptIn(folder), jsonOf(next.transcript));
   return { next, bytes };
 }
@@ -239,10 +241,12 @@ export async function finishPhase(options: CeremonyOptions, beacon: string): Pro
 function close(options: CeremonyOptions, state: CeremonyState, beacon: string) {
   const phase = state.open ?? throwRefused('the ceremony is finished');
   const { length } = state.phases[phase];
-  if (length < state.needed)
+  if (length < state.needed) {
     throwRefused(`phase ${phase} needs contributions of ${state.needed} banks, and has ${length}`);
-  if (statusOf(state).phases[0]!.beacon === beacon)
+  }
+  if (statusOf(state).phases[0]!.beacon === beacon) {
     throwRefused('this beacon closed phase 1; phase 2 needs a later one');
+  }
   const seed = beaconSeed(state.head, phase, beacon);
   const job = { kind: 'beacon', phase, beacon: seed, delay: BEACON_DELAY } as const;
   const jobs = (from: string, to: string): Job[] =>
@@ -271,13 +275,16 @@ export async function verifyCeremony(
 ): Promise<CeremonyStatus> {
   const state = readCeremonyState(options.folder);
   const { transcript, open } = state;
-  if (banks && jsonOf(rosterOf(banks)) !== jsonOf(transcript.banks))
+  if (banks && jsonOf(rosterOf(banks)) !== jsonOf(transcript.banks)) {
     throwInvalid(0, 'they name other banks or keys than were given');
+  }
   const { bytes } = await verifyThen(options, state);
   if (open !== null) return statusOf(state);
   const { key, files } = resultOf(state, bytes);
-  for (const [name, content] of files)
-    if (!readBounded(join(options.folder, name)).equals(content))
+  for (const [name, content] of files) {
+    if (!readBounded(join(options.folder, name)).equals(content)) {
       throwInvalid(transcript.steps.length, `${name} is not its result`);
+    }
+  }
   return statusOf(state, key);
 }

@@ -56,16 +56,18 @@ function latestFile(folder: string, phase: 1 | 2, steps: readonly NumberedStep[]
   const last = steps.at(-1)!;
   const name = fileName(phase, last);
   const bytes = readBounded(join(folder, name));
-  if (digestOf(bytes) !== last.step.file)
+  if (digestOf(bytes) !== last.step.file) {
     throwInvalid(last.number, `${name} is not the file that the transcript names`);
+  }
   const records = recordsOf(
     bytes,
     phase,
     circuit,
     steps.map(({ seed }) => seed),
   );
-  if (!steps.every(({ step }, i) => step.record === records?.[i]))
+  if (!steps.every(({ step }, i) => step.record === records?.[i])) {
     throwInvalid(last.number, `${name}${signerOf(last)} does not hold the contributions of the transcript`);
+  }
   return bytes;
 }
 
@@ -97,8 +99,9 @@ export async function verifyThen(
 ): Promise<{ circuit: Circuit; bytes: Buffer }> {
   const { transcript, phases, open } = state;
   const circuit = await circuitFor(transcript.practice, options);
-  if (circuit.digest !== transcript.circuit)
+  if (circuit.digest !== transcript.circuit) {
     throwInvalid(0, 'they name another circuit than this version has');
+  }
   if (!more && transcript.steps.length === 0) return { circuit, bytes: Buffer.alloc(0) };
   const work = withFile(tmpdir(), () => mkdtempSync(join(tmpdir(), 'concordat-ceremony-')));
   try {

@@ -131,9 +131,11 @@ export const contributorsOf = (steps: readonly NumberedStep[]): string[] =>
  */
 export function validateTranscript(transcript: Transcript): CeremonyState {
   const { version, practice, circuit, nonce, beaconSource, banks, steps } = transcript;
-  for (const what of ['id', 'identity'] as const)
-    if (new Set(banks.map((bank) => bank[what])).size < banks.length)
+  for (const what of ['id', 'identity'] as const) {
+    if (new Set(banks.map((bank) => bank[what])).size < banks.length) {
       throwInvalid(0, `two banks have the same ${what}`);
+    }
+  }
   const roster = banks.map((bank) => [bank.id, bank.identity]);
   const terms = [version, practice, circuit, nonce, beaconSource, roster];
   const id = hash('ceremony', utf8(JSON.stringify(terms)));
@@ -152,13 +154,16 @@ export function validateTranscript(transcript: Transcript): CeremonyState {
         banks.find((each) => each.id === step.bank) ??
         throwInvalid(number, `${step.bank} is not one of its banks`);
       if (contributors.includes(bank.id)) throwInvalid(number, `${bank.id} contributes twice to a phase`);
-      if (!identity.verify(fromHex(bank.identity), head, fromHex(step.signature)))
+      if (!identity.verify(fromHex(bank.identity), head, fromHex(step.signature))) {
         throwInvalid(number, `${bank.id} has not signed it`);
+      }
     } else {
-      if (contributors.length < needed)
+      if (contributors.length < needed) {
         throwInvalid(number, `it closes a phase with fewer than ${needed} contributions`);
-      if (steps.slice(0, i).some((earlier) => 'beacon' in earlier && earlier.beacon === step.beacon))
+      }
+      if (steps.slice(0, i).some((earlier) => 'beacon' in earlier && earlier.beacon === step.beacon)) {
         throwInvalid(number, 'its beacon was known before');
+      }
       open = open === 1 ? 2 : null;
     }
   }

@@ -98,12 +98,14 @@ function evaluateWires(circuit: Circuit, tau: bigint) {
   const b = zeros();
   const c = zeros();
   const coefficients: Buffer[] = [];
-  for (const [row, sides] of constraints.entries())
-    for (const [side, values] of [a, b, c].entries())
+  for (const [row, sides] of constraints.entries()) {
+    for (const [side, values] of [a, b, c].entries()) {
       for (const [wire, coefficient] of sides[side]!) {
         values[wire] = Fr.create(values[wire]! + coefficient * basis[row]!);
         if (values !== c) coefficients.push(headerOf(side, row, wire, Fr.create(coefficient << 512n)));
       }
+    }
+  }
   return { a, b, c, coefficients };
 }
 

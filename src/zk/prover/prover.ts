@@ -68,8 +68,9 @@ export interface ProverOptions {
  */
 export async function openProver(options: ProverOptions): Promise<Prover> {
   const { keys, workers = Math.min(4, availableParallelism()), signal } = expectObject(options, 'options');
-  if (!Number.isInteger(workers) || workers < 1 || workers > 64)
+  if (!Number.isInteger(workers) || workers < 1 || workers > 64) {
     throwWrongType('workers', 'a number from 1 to 64');
+  }
   const file = keys === 'development' ? developmentZkeyFile() : keys?.file;
   if (typeof file !== 'string') throwWrongType('keys', "'development' or { file }");
   const circuit = await statisticsCircuit();

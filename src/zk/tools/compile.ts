@@ -128,11 +128,12 @@ async function build(
 export async function statisticsCircuit(): Promise<Circuit> {
   const circuit = await compile();
   const { folder, digest } = circuit;
-  if (digest !== CIRCUIT_DIGEST)
+  if (digest !== CIRCUIT_DIGEST) {
     throwZkError(
       { code: 'ZK_CIRCUIT_DIFFERS', folder },
       `${folder} is not the circuit of this version: remove it, or reinstall the package`,
     );
+  }
   return circuit;
 }
 

@@ -24,8 +24,9 @@ export function sectionsOf(bytes: Buffer, kind: string, numbers: readonly number
     bytes.length < 12 ||
     bytes.toString('latin1', 0, 4) !== kind ||
     bytes.readUInt32LE(8) !== numbers.length
-  )
+  ) {
     refuse();
+  }
   const sections: Buffer[] = [];
   let at = 12;
   for (const _ of numbers) {
@@ -137,8 +138,9 @@ export const readBounded = (file: string, limit = 64 << 20): Buffer =>
     const descriptor = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
     try {
       const stats = fstatSync(descriptor);
-      if (!stats.isFile() || stats.size > limit)
+      if (!stats.isFile() || stats.size > limit) {
         throwUnusable(file, `it is not a regular file of at most ${limit} bytes`);
+      }
       return readFileSync(descriptor);
     } finally {
       closeSync(descriptor);

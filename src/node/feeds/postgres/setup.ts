@@ -36,8 +36,9 @@ export function setupProblem(catalog: Catalog): string | null {
   }
   const repairs = own ? [...repairSteps(catalog, own)] : [];
   const steps = [...identitySteps(catalog), ...(own ? repairs : [creationStep(catalog)])];
-  if (steps.length === 0)
+  if (steps.length === 0) {
     return catalog.isPublished ? null : `${publicationName} publishes only a parent. Use a new publication`;
+  }
   // An ALTER TABLE that waits for its lock holds up all later queries, so it must give up soon.
   const statements = [
     'BEGIN',
@@ -64,10 +65,12 @@ function findObstacle(catalog: Catalog, own: Publication | undefined): string | 
   if (virtual) return `the virtual column ${JSON.stringify(virtual.name)} cannot be published`;
   for (const other of catalog.publications) {
     if (other === own || !other.needsIdentity) continue;
-    if (other.members.some(({ hasColumnList }) => hasColumnList))
+    if (other.members.some(({ hasColumnList }) => hasColumnList)) {
       return `the publication ${other.name} has a column list`;
-    if (mustPublishStored(catalog) && !other.hasStoredColumns)
+    }
+    if (mustPublishStored(catalog) && !other.hasStoredColumns) {
       return `the publication ${other.name} omits generated columns`;
+    }
   }
   return null;
 }
@@ -97,12 +100,15 @@ function* repairSteps(catalog: Catalog, publication: Publication): Generator<Ste
   for (const { name, hasColumnList, hasRowFilter } of publication.members) {
     const addAgain = [`DROP TABLE ${name}`, `ADD TABLE ${name}`];
     if (hasColumnList) yield step(`has a column list, which ${BLOCKS_WRITES}`, ...addAgain);
-    else if (hasRowFilter)
+    else if (hasRowFilter) {
       yield step('has a row filter, which a whole read ignores (use "where")', ...addAgain);
+    }
   }
-  if (mustPublishStored(catalog) && !publication.hasStoredColumns)
+  if (mustPublishStored(catalog) && !publication.hasStoredColumns) {
     yield step(`omits generated columns, which ${BLOCKS_WRITES}`, 'SET (publish_generated_columns = stored)');
-  if (catalog.kind === 'p' && !publication.isViaRoot)
+  }
+  if (catalog.kind === 'p' && !publication.isViaRoot) {
     yield step('must publish partitions as one table', 'SET (publish_via_partition_root = true)');
+  }
   if (!publication.hasTable) yield step('must include the table', `ADD TABLE ${catalog.name}`);
 }

@@ -211,9 +211,9 @@ export class EpochGate {
       publish();
     } else this.ownWish = 0;
     this.#selectRun(now);
-    if (this.run === this.begun?.run)
+    if (this.run === this.begun?.run) {
       this.stage = { name: this.offer?.name === 'withdrawn' ? 'withdrawn' : 'go' };
-    else this.#prepare(tick, now, isHeld);
+    } else this.#prepare(tick, now, isHeld);
     publish();
     const isWaitOver = this.stage.name === 'ready' && this.#isWaitOver(tick, now);
     const isWithheld = this.#withholdsGo(wantsStop, isWaitOver, now);
@@ -240,8 +240,9 @@ export class EpochGate {
       // An agreed epoch needs a later run only to bring back a bank that has restarted.
       if (this.isAgreed && board.banksWith(epoch, ({ wish }) => wish > begun.run).length === 0) return true;
       isOverdue = this.#hasTimedOut(offer, now);
-      if (!isOverdue)
+      if (!isOverdue) {
         return name !== 'withdrawn' && !isTooOld(begun, now) && !this.#isAbandoned(startedAt, now);
+      }
     } else {
       const preparing = this.#countIn('waiting', 'evaluating', 'ready', 'go');
       const hasQuorum = run > 0 && preparing >= options.thresholds.quorum;
@@ -283,8 +284,9 @@ export class EpochGate {
   #measureLead(now: Instant): void {
     const { offer, options } = this;
     if (this.signedWish === 0 || offer?.name !== 'started' || offer.begun.run !== this.run) return;
-    if (this.#countIn('ready') > options.thresholds.faults)
+    if (this.#countIn('ready') > options.thresholds.faults) {
       this.leadMs = Math.min(timeSince(offer.startedAt, now), preparationTimeout(options));
+    }
   }
 
   /**
@@ -338,8 +340,9 @@ export class EpochGate {
     const [named = 0] = this.board.namedRuns(this.epoch);
     if (named > this.wish) this.firmWish = named;
     const wished = this.board.wishedRun(this.epoch);
-    if (!isHeld && wished > this.wish)
+    if (!isHeld && wished > this.wish) {
       this.firmWish = Math.max(this.firmWish, requestedRun(Math.max(now.wall, wished)));
+    }
   }
 
   #selectRun(now: Instant): void {
@@ -396,8 +399,9 @@ export class EpochGate {
     const { thresholds, delta, gatherMs = 2 * delta, oprfWaitMs = DEFAULT_OPRF_WAIT_MS } = this.options;
     const ready = this.#countIn('ready', 'go');
     if (ready < thresholds.quorum) this.stage = { name: 'ready' };
-    else if (!this.stage.timeout)
+    else if (!this.stage.timeout) {
       this.stage = { name: 'ready', timeout: new StragglerTimeout(now.elapsed, gatherMs, oprfWaitMs) };
+    }
     if (ready === thresholds.size || this.#countIn('go') > thresholds.faults) return true;
     return this.stage.timeout?.isOver(now.elapsed - this.#extraWaitMs, allowedWaitMs) ?? false;
   }

@@ -288,8 +288,9 @@ export class StartBarrier {
     const { handshake, options, epoch } = this;
     if (handshake?.isFinal) return;
     if (!successor || !this.hasStopped) this.handshake = null;
-    else if (!handshake || !equalBytes(handshake.successor, successor))
+    else if (!handshake || !equalBytes(handshake.successor, successor)) {
       this.handshake = new ReconfigurationHandshake(options, epoch, successor);
+    }
   }
 
   #onSealed(next: number, run: number, now: Instant): void {

@@ -217,8 +217,9 @@ export class StatusBoard {
    */
   setPresent(banks: readonly number[]): void {
     this.#present = banks;
-    for (const [bank, status] of this.statuses)
+    for (const [bank, status] of this.statuses) {
       if (status.losses && !banks.includes(bank)) this.statuses.set(bank, { ...status, losses: undefined });
+    }
   }
 
   /** Returns the run of the epoch before this one. It is no later than one that an honest bank names. */
@@ -255,9 +256,11 @@ export class StatusBoard {
   /** Returns the consents to one manifest from one epoch, by bank. Those of absent banks are included. */
   consentsTo(firstEpoch: number, successor: Uint8Array): Map<number, ReconfigurationConsent> {
     const consents = new Map<number, ReconfigurationConsent>();
-    for (const [bank, { epoch, consent }] of this.statuses)
-      if (consent && epoch === firstEpoch && equalBytes(consent.successor, successor))
+    for (const [bank, { epoch, consent }] of this.statuses) {
+      if (consent && epoch === firstEpoch && equalBytes(consent.successor, successor)) {
         consents.set(bank, consent);
+      }
+    }
     return consents;
   }
 

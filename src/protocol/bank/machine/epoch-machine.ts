@@ -256,8 +256,9 @@ export class EpochMachine {
 
   #passStoredRecords(epoch: number, run: number): void {
     const claims = this.#claimsForRun(run);
-    if (!claims)
+    if (!claims) {
       this.#outbox.output({ type: 'refused', from: this.parts.bank.index, code: 'NODE_RECORDS_LOST' });
+    }
     this.#stepBank({
       type: 'stored-records',
       epoch,

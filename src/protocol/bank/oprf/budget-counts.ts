@@ -151,8 +151,9 @@ export class BudgetCounts {
     const account = this.#saved.accounts[bank]!;
     account.tokens -= charged.paid;
     account.total += charged.paid;
-    if (account.recent.push(charged) > REMEMBERED_BATCHES)
+    if (account.recent.push(charged) > REMEMBERED_BATCHES) {
       account.floor = Math.max(account.floor, account.recent.shift()!.sequence);
+    }
   }
 
   /** Returns the counts for storage. They have no checksum, so the storage must detect damage. */

@@ -200,8 +200,9 @@ export class OprfClient {
    */
   constructor(options: OprfClientOptions) {
     const { batchSize = OPRF_BATCH_SIZE, ...party } = options;
-    if (!Number.isInteger(batchSize) || batchSize < 1 || batchSize > OPRF_BATCH_SIZE)
+    if (!Number.isInteger(batchSize) || batchSize < 1 || batchSize > OPRF_BATCH_SIZE) {
       throwOprfProtocolError('OPRF_MISUSED', `a batch has 1 to ${OPRF_BATCH_SIZE} inputs, not ${batchSize}`);
+    }
     this.#party = party;
     this.#terms = checkParty(party);
     this.#allowance = this.#terms.allowances[party.bank]!;
@@ -266,8 +267,9 @@ export class OprfClient {
    * @throws {@link OprfProtocolError} `OPRF_MISUSED` if the length is not a multiple of 32
    */
   request(inputs: Uint8Array, isPrefetch = false): OprfEffect[] {
-    if (expectAnyBytes(inputs, 'inputs').length % ELEMENT_LENGTH !== 0)
+    if (expectAnyBytes(inputs, 'inputs').length % ELEMENT_LENGTH !== 0) {
       throwOprfProtocolError('OPRF_MISUSED', 'inputs have 32 bytes each');
+    }
     this.#reserve = isPrefetch ? Math.ceil(PREFETCH_RESERVE * this.#allowance) : 0;
     if (inputs.length > 0) this.#queue.push({ inputs: copyBytes(inputs), wantsTranscript: false });
     return this.#advance();
@@ -311,8 +313,9 @@ export class OprfClient {
     for (const [server, state] of this.#servers.entries()) {
       state.tick(open);
       const isLost = state.wait(waitedMs, firstPauseMs);
-      for (const { request, asked } of this.#batches)
+      for (const { request, asked } of this.#batches) {
         if (request && (isLost || !state.awaited.has(request.id))) asked.delete(server);
+      }
     }
     for (const pending of this.#batches) pending.isOverdue = pending.isBegun;
     if (this.#inquiry) this.#inquiry = { id: this.#inquiry.id, isSent: false, isOverdue: true };
@@ -327,8 +330,9 @@ export class OprfClient {
     const { manifest, identity, bank } = this.#party;
     const body = openOprfMessage(manifest, identity, message);
     if (!body) return [{ type: 'dropped', from, reason: 'unsigned' }];
-    if (isForServer(body) || body.server !== from || body.client !== bank)
+    if (isForServer(body) || body.server !== from || body.client !== bank) {
       return [{ type: 'dropped', from, reason: 'misdirected' }];
+    }
     const state = this.#servers[from]!;
     const id = toHex(body.batch);
     if (body.type === 'balance') {
@@ -359,17 +363,20 @@ export class OprfClient {
    */
   finish(id: number, result: OprfJobResult): OprfEffect[] {
     const running = this.#jobs.get(id);
-    if (running?.job.type !== result.type)
+    if (running?.job.type !== result.type) {
       return throwOprfProtocolError('OPRF_MISUSED', `the client has no running job ${id} of this type`);
+    }
     this.#jobs.delete(id);
     const { pending, job } = running;
     pending.isWorking = false;
-    if (result.type === 'blind')
+    if (result.type === 'blind') {
       pending.request = { blinded: result.blinded, id: toHex(batchId(result.blinded)) };
+    }
     if (result.type === 'combine' && job.type === 'combine') {
       for (const server of result.culprits) this.#exclude(server);
-      if (result.culprits.length === 0 && this.#batches.includes(pending))
+      if (result.culprits.length === 0 && this.#batches.includes(pending)) {
         this.#deliver(pending, job.shares, result);
+      }
     }
     return this.#advance();
   }
@@ -462,15 +469,17 @@ export class OprfClient {
     if (this.#inquiry?.id !== id) this.#inquiry = { id, isSent: false, isOverdue: false };
     if (this.#inquiry.isSent) return;
     this.#inquiry.isSent = true;
-    for (const server of this.#serversWhere((state) => !state.isFaulty))
+    for (const server of this.#serversWhere((state) => !state.isFaulty)) {
       this.#send({ type: 'inquiry', ...this.#header(server), batches });
+    }
   }
 
   #spend(): void {
     for (const pending of this.#unfinished) {
       if (!pending.request) continue;
-      if (!pending.isBegun && !pending.wantsTranscript)
+      if (!pending.isBegun && !pending.wantsTranscript) {
         this.#effects.push({ type: 'begun', inputs: pending.batch.inputs });
+      }
       pending.isBegun = true;
       this.#chooseServers(pending, pending.request.id);
     }

@@ -195,9 +195,9 @@ export class OprfParticipant {
   /** Returns plain records with their OPRF outputs. While some are missing, it requests them and returns null. */
   withOutputs(records: Dataset): Dataset | null {
     const task = this.#task;
-    if (task?.type === 'records' && !task.isPrefetch && areEqual(task.records, records))
+    if (task?.type === 'records' && !task.isPrefetch && areEqual(task.records, records)) {
       this.#task = { ...task, records, isOver: false };
-    else if (!this.request(records)) return this.options.cache.withOprfOutputs(records);
+    } else if (!this.request(records)) return this.options.cache.withOprfOutputs(records);
     return null;
   }
 
@@ -222,15 +222,17 @@ export class OprfParticipant {
       return;
     }
     const effects = this.#client.receive(from, bytes);
-    if (effects[0]?.type !== 'dropped' && this.#awaited.delete(from))
+    if (effects[0]?.type !== 'dropped' && this.#awaited.delete(from)) {
       this.#outbox.timer(silenceTimer(from), null);
+    }
     this.#applyClient(effects);
   }
 
   /** Repeats unanswered requests at the next timeout: those to one bank, or those to all. */
   onReconnected(peer?: number): void {
-    for (const server of peer === undefined ? this.options.manifest.banks.keys() : [peer])
+    for (const server of peer === undefined ? this.options.manifest.banks.keys() : [peer]) {
       this.#client.onReconnected(server);
+    }
   }
 
   handle(input: OprfInput): void {
@@ -239,9 +241,9 @@ export class OprfParticipant {
       this.#transcripts.set(input.id, input.digest);
       this.#outbox.timer(transcriptTimer(input.id), this.#patienceMs);
       this.#applyClient([]);
-    } else if (input.id.role === 'server')
+    } else if (input.id.role === 'server') {
       this.#apply('server', this.#server!.finish(input.id.number, input.result));
-    else {
+    } else {
       this.#jobs--;
       this.#applyClient(this.#client.finish(input.id.number, input.result));
     }
@@ -306,8 +308,9 @@ export class OprfParticipant {
     this.#apply('client', effects);
     const task = this.#task;
     if (task?.type === 'records') this.#review(task);
-    else if (task && this.#client.status.state === 'exhausted')
+    else if (task && this.#client.status.state === 'exhausted') {
       this.#answer(task.id, 'the budget is used up');
+    }
     const [next] = this.#transcripts;
     if (this.#task || !next) return;
     const [id, digest] = next;
@@ -320,12 +323,13 @@ export class OprfParticipant {
   #review(task: RecordsTask): void {
     const { state, short, shortfall, lacking } = this.#client.status;
     if (state === 'asking' && this.#retry.refusedMs < this.#patienceMs) return;
-    if (state === 'done')
+    if (state === 'done') {
       this.#outbox.output({
         type: 'complete',
         obtained: task.obtained,
         durationMs: this.#elapsed - task.since,
       });
+    }
     if (state === 'done' || task.isPrefetch) {
       this.cancel();
       return;
@@ -355,9 +359,9 @@ export class OprfParticipant {
     for (const effect of effects) {
       if (effect.type === 'persist') outbox.persist(effect.counts);
       else if (effect.type === 'begun' || effect.type === 'wrong-answer') outbox.output(effect);
-      else if (effect.type === 'dropped')
+      else if (effect.type === 'dropped') {
         outbox.output({ type: 'refused', from: effect.from, code: DROP_CODES[effect.reason] });
-      else if (effect.type === 'send') {
+      } else if (effect.type === 'send') {
         outbox.send(effect.to, effect.bytes);
         if (role === 'client') this.#awaitReply(effect.to);
       } else if (effect.type === 'job') {

@@ -83,8 +83,9 @@ export class OprfServer {
     this.#terms = checkParty(party);
     const group = nobleRistretto;
     const expected = publicShare(group, this.#terms.commitments, party.bank);
-    if (!equalBytes(group.multiplyBase(decodeScalar(share)), expected))
+    if (!equalBytes(group.multiplyBase(decodeScalar(share)), expected)) {
       throwOprfProtocolError('OPRF_MISUSED', "the share is not this bank's share under this manifest");
+    }
     this.#share = copyBytes(share);
     this.#counts = new BudgetCounts(party, counts);
     this.#requests = party.manifest.banks.map(() => ({ repeated: 0, refused: 0 }));
@@ -121,8 +122,9 @@ export class OprfServer {
    */
   topUp(bank: number, tokens: number): OprfEffect[] {
     if (!this.#party.manifest.banks[bank]) throwOprfProtocolError('OPRF_MISUSED', `there is no bank ${bank}`);
-    if (!Number.isInteger(tokens) || tokens < 1 || tokens > MAX_TOP_UP)
+    if (!Number.isInteger(tokens) || tokens < 1 || tokens > MAX_TOP_UP) {
       throwOprfProtocolError('OPRF_MISUSED', `a top-up has 1 to ${MAX_TOP_UP} tokens, not ${tokens}`);
+    }
     this.#counts.topUp(bank, tokens);
     return [this.#persist()];
   }
@@ -132,8 +134,9 @@ export class OprfServer {
     const { manifest, identity, bank } = this.#party;
     const body = openOprfMessage(manifest, identity, message);
     if (!body) return [{ type: 'dropped', from, reason: 'unsigned' }];
-    if (!isForServer(body) || body.client !== from || body.server !== bank)
+    if (!isForServer(body) || body.client !== from || body.server !== bank) {
       return [{ type: 'dropped', from, reason: 'misdirected' }];
+    }
     if (body.type !== 'inquiry') return this.#admit(body);
     const paid = body.batches.reduce((sum, batch) => sum + (this.#counts.find(from, batch)?.paid ?? 0), 0);
     return [this.#send(from, { type: 'balance', ...this.#reply(from, inquiryId(body.batches)), paid })];
@@ -145,8 +148,9 @@ export class OprfServer {
    */
   finish(id: number, result: OprfJobResult): OprfEffect[] {
     const job = this.#jobs.get(id);
-    if (!job || result.type !== 'evaluate')
+    if (!job || result.type !== 'evaluate') {
       return throwOprfProtocolError('OPRF_MISUSED', `the server has no running job ${id} of this type`);
+    }
     this.#jobs.delete(id);
     this.#evaluations.set(job.charged, result.evaluation);
     return this.#answer(job.client, job.charged);
@@ -185,8 +189,9 @@ export class OprfServer {
     const charged = known ?? { batch: copyBytes(batch), paid: count, sequence };
     if (!known) this.#counts.charge(client, charged);
     const writes = known ? [] : [this.#persist()];
-    if (body.type === 'progress')
+    if (body.type === 'progress') {
       return [...writes, this.#send(client, { type: 'acknowledgement', ...this.#reply(client, batch) })];
+    }
     const id = this.#nextJob++;
     this.#jobs.set(id, { client, charged });
     const job = {

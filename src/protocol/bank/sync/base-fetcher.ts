@@ -79,8 +79,9 @@ class Descent {
   add(children: BasePartMessage['children']): boolean {
     const { height, subtrees } = this.next!;
     const size = children.reduce((sum, each) => sum + bytesOfChildren(each), 0);
-    if (children.length > subtrees.length || (children.length < subtrees.length && size < PART_BYTES))
+    if (children.length > subtrees.length || (children.length < subtrees.length && size < PART_BYTES)) {
       return false;
+    }
     if (!children.every((each, i) => this.#areChildrenOf(subtrees[i]!, height, each))) return false;
     const level = this.#levels.at(-1)!;
     level.subtrees.splice(0, children.length);
@@ -185,8 +186,9 @@ export class BaseFetcher {
     if (this.#isPaused) this.#request();
     else {
       // An honest peer is late too, so the link is probably slow, and each further copy of the part would slow it more.
-      if (this.#hasProgress && this.#asked.size > this.context.manifest.faults)
+      if (this.#hasProgress && this.#asked.size > this.context.manifest.faults) {
         this.#extensions = Math.min(this.#extensions + 1, MAX_EXTENSIONS);
+      }
       this.#unreliable.add(this.#peer);
       this.#onFailure(this.#peer, false);
     }
@@ -197,8 +199,9 @@ export class BaseFetcher {
     const descent = this.#descent;
     if (!descent || !equalBytes(part.root, descent.target.root)) return 'ignored';
     const { height, subtrees } = descent.next!;
-    if (part.height !== height || part.first !== subtrees[0]!.index || !this.#asked.delete(from))
+    if (part.height !== height || part.first !== subtrees[0]!.index || !this.#asked.delete(from)) {
       return 'ignored';
+    }
     if (part.children.length === 0) {
       this.#onFailure(from, true);
       return 'taken';
@@ -280,8 +283,9 @@ export class BaseFetcher {
       return;
     }
     // One round may fail only because the links are not up yet.
-    if (this.#failedRounds > 0)
+    if (this.#failedRounds > 0) {
       outbox.output({ type: 'base-unavailable', base: this.#descent!.target, lacking });
+    }
     this.#failed.clear();
     this.#isPaused = true;
     const doublings = Math.min(this.#failedRounds++, MAX_DOUBLINGS);

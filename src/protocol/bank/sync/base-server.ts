@@ -106,8 +106,9 @@ export class BaseServer {
       return null;
     }
     const { leaves } = base.summary;
-    if (height === 0 || height % STEP_HEIGHT !== 0 || height > topHeight(leaves))
+    if (height === 0 || height % STEP_HEIGHT !== 0 || height > topHeight(leaves)) {
       return 'base-request-invalid';
+    }
     if (subtrees.some((index) => index >= subtreeCount(leaves, height))) return 'base-request-invalid';
     if ((this.#sent.get(from) ?? 0) >= BYTES_PER_INTERVAL) this.#deferred.set(from, request);
     else this.#serve(from, base, request);
@@ -151,13 +152,15 @@ export class BaseServer {
       this.#scheduleRenewal();
       return;
     }
-    if (this.#sent.size === 0)
+    if (this.#sent.size === 0) {
       outbox.timer(BASE_SERVE_TIMER, Math.min(manifest.parameters.delta, MAX_INTERVAL_MS));
+    }
     this.#sent.set(to, (this.#sent.get(to) ?? 0) + size);
     this.#hasServed = true;
     sender.respond(to, { type: 'base-part', root, height, first: subtrees[0]!, children });
-    if (height === STEP_HEIGHT)
+    if (height === STEP_HEIGHT) {
       outbox.output({ type: 'base-served', to, root, leaves: children.flat().length });
+    }
   }
 
   #scheduleRenewal(): void {

@@ -97,8 +97,9 @@ export class HistorySync {
     this.#hasAmnesia = hasAmnesia;
     this.#finished.clear();
     this.#pending.clear();
-    for (let bank = 0; bank < this.deps.manifest.size; bank++)
+    for (let bank = 0; bank < this.deps.manifest.size; bank++) {
       if (bank !== this.deps.self) this.#toQuery.add(bank);
+    }
     this.#sendQueries();
   }
 
@@ -169,8 +170,9 @@ export class HistorySync {
     if (!this.#checkpointPoll) {
       this.#checkpointPoll = { since: message.epoch, offers: new Map() };
       outbox.timer(CHECKPOINT_TIMER, 4 * manifest.parameters.delta);
-      for (const bank of manifest.banks.keys())
+      for (const bank of manifest.banks.keys()) {
         if (bank !== self && bank !== from && !this.#pending.has(bank)) this.#toQuery.add(bank);
+      }
     }
     this.#checkpointPoll.offers.set(from, message);
     this.#continue();

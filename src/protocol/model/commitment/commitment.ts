@@ -72,9 +72,10 @@ export const listedCommitmentsCodec: Codec<readonly ListedCommitment[]> = {
     const signed = commitments.flatMap((each, place) => (isSignedCommitment(each) ? [place] : []));
     countCodec.write(writer, commitments.length);
     bitmapCodec(commitments.length).write(writer, signed);
-    for (const each of commitments)
+    for (const each of commitments) {
       if (isSignedCommitment(each)) signedCommitmentCodec.write(writer, each);
       else shortenedCodec.write(writer, each);
+    }
   },
   read: (reader) => {
     const length = countCodec.read(reader);

@@ -104,8 +104,9 @@ export class KeyedClaims {
     positions.delete(-1);
     // Later steps ask for these records in the order of their ids, which would read two pages from disk for each.
     const { store, rows } = this.claims.records;
-    for (const position of Uint32Array.from(positions).sort())
+    for (const position of Uint32Array.from(positions).sort()) {
       if (position < rows.length) store.entry(rows[position]!);
+    }
     return claimsWithout(this.claims, positions);
   }
 

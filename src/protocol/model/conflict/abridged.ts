@@ -70,8 +70,9 @@ export function abridgeTable(
       rows.filter((_, i) => !claimed[i]),
     );
     for (const { column, digests, prefixes } of rows) {
-      for (const [v, digest] of digests.entries())
+      for (const [v, digest] of digests.entries()) {
         if (digest && column[position] !== v + 1) writer.bytes(digest);
+      }
       for (const prefix of prefixes?.values ?? []) if (prefix) writer.bytes(prefix);
     }
     return concatBytes(shared.view(), writer.view());
@@ -136,9 +137,9 @@ function writeColumn(
   out.gamma(versions);
   out.bits(usual, 1);
   out.gamma(positions.length);
-  if (isListShorter(positions.length, inputs))
+  if (isListShorter(positions.length, inputs)) {
     for (const position of positions) out.bits(position, bitsFor(inputs));
-  else for (const version of column) out.bits(version === usual ? 0 : 1, 1);
+  } else for (const version of column) out.bits(version === usual ? 0 : 1, 1);
   for (const position of positions) out.bits(Math.max(0, column[position]! - 1), bitsFor(versions));
 }
 

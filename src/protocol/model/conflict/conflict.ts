@@ -198,15 +198,18 @@ export function conflictTableCodec(inputs: number, rule: TableRule, maxRows: num
     },
     read: (reader) => {
       const read: MutableRow[] = rowsCodec().read(reader);
-      for (let i = 1; i < read.length; i++)
-        if (compareBytes(read[i - 1]!.id, read[i]!.id) >= 0)
+      for (let i = 1; i < read.length; i++) {
+        if (compareBytes(read[i - 1]!.id, read[i]!.id) >= 0) {
           throwEncodingError({
             code: 'ENCODING_NOT_CANONICAL',
             what: 'conflict rows',
             offset: reader.offset,
           });
-      for (const [i, shown] of shownVersionsByRow(inputs, read, rule).entries())
+        }
+      }
+      for (const [i, shown] of shownVersionsByRow(inputs, read, rule).entries()) {
         readDigests(reader, read[i]!, shown, rule);
+      }
       return { inputs, rows: read };
     },
   };
@@ -260,8 +263,9 @@ function isCanonicalNumbering(column: readonly number[], versions: number): bool
     if (support[version] === 0) return false;
     if (version === 1) continue;
     const difference = support[version - 1]! - support[version]!;
-    if (difference < 0 || (difference === 0 && column.indexOf(version - 1) > column.indexOf(version)))
+    if (difference < 0 || (difference === 0 && column.indexOf(version - 1) > column.indexOf(version))) {
       return false;
+    }
   }
   return true;
 }
@@ -291,8 +295,9 @@ export function checkColumn(
     const version = row.column[input]!;
     if ((own === null) !== (version === 0)) return 'column-wrong';
     const shown = row.digests.filter((digest) => digest !== null);
-    if (shown.sort(compareBytes).some((digest, i) => i > 0 && equalBytes(digest, shown[i - 1]!)))
+    if (shown.sort(compareBytes).some((digest, i) => i > 0 && equalBytes(digest, shown[i - 1]!))) {
       return 'equal-digests';
+    }
     const holdsBase = own !== null && isReserved(row.id, own);
     if (holdsBase !== (version === row.baseVersion)) return 'column-wrong';
     if (own !== null && !holdsBase && !mayBeVersion(row, version, own)) return 'digest-outside-class';

@@ -94,9 +94,11 @@ export function planDisclosures(table: ConflictTable, rule: DisclosureRule): Dis
   /** Returns the holders of each version (at index `version − 1`) that the rate limit does not pass over. */
   const eligibleHolders = ({ column, digests, baseVersion }: ConflictRow): number[][] => {
     const eligible: number[][] = digests.map(() => []);
-    for (const [input, version] of column.entries())
-      if (version === baseVersion || (version > 0 && remaining[input]! > 0))
+    for (const [input, version] of column.entries()) {
+      if (version === baseVersion || (version > 0 && remaining[input]! > 0)) {
         eligible[version - 1]!.push(input);
+      }
+    }
     return eligible;
   };
   const charge = (inputs: readonly number[]): void => {

@@ -126,14 +126,20 @@ export function classify(column: readonly number[], rule: ClassRule): KeyClassif
   const exists = existence(held, column.length, rule);
   let winner = -1;
   let support = 0;
-  for (let version = rule.absence === 'abstain' ? 1 : 0; version < counts.length; version++)
+  for (let version = rule.absence === 'abstain' ? 1 : 0; version < counts.length; version++) {
     if (counts[version]! > support) {
       winner = version;
       support = counts[version]!;
     }
+  }
   const isPartial = rule.abstains === true && winner > 0 && held - support > rule.faults;
-  if (support >= settledBound(holders, rule.faults) && !isPartial && !outvotesAuthority(column, winner, rule))
+  if (
+    support >= settledBound(holders, rule.faults) &&
+    !isPartial &&
+    !outvotesAuthority(column, winner, rule)
+  ) {
     return { class: 'settled', winner, voterCount: holders, holderCount: held, support, exists };
+  }
   const unsettled = held <= rule.faults ? 'unvouched' : 'disputed';
   return { class: unsettled, winner: null, voterCount: holders, holderCount: held, support, exists };
 }

@@ -239,8 +239,9 @@ function attestedBallot(manifest: Manifest, header: DraftHeader, vote: EpochVote
   const { phase, slot, value, electorate, holdings } = vote;
   const members = electorateOf(header);
   if (phase !== 'prepare' || compareSlots(slot, header.slot) !== 0 || !holdings) return null;
-  if (electorate?.length !== members.length || !electorate.every((member, i) => member === members[i]))
+  if (electorate?.length !== members.length || !electorate.every((member, i) => member === members[i])) {
     return null;
+  }
   if (!areHoldings(holdings, header.inputs)) return null;
   const ballot = attestationBallot(manifest, header, holdings);
   return equalBytes(ballot.value, value) ? ballot : null;
@@ -326,8 +327,9 @@ export class AttestationTally implements VoteTally<EpochVote> {
     if (
       verified &&
       !this.suite.bls.verify(this.manifest.keys[bank]!, ballotDigest(this.manifest, ballot), signature)
-    )
+    ) {
       return;
+    }
     this.#attested.set(bank, { value: toHex(ballot.value), holdings: vote.holdings!, signature, verified });
   }
 
@@ -363,8 +365,9 @@ export class AttestationTally implements VoteTally<EpochVote> {
     const unattested = acknowledgements.filter(({ bank }) => !attesters.includes(bank));
     const pairs = new Map<string, Holding>();
     const nameOf = ({ dealer, root }: Holding): string => `${String(dealer).padStart(5, '0')}/${toHex(root)}`;
-    for (const { holdings } of [...groups, ...unattested])
+    for (const { holdings } of [...groups, ...unattested]) {
       for (const holding of holdings) pairs.set(nameOf(holding), holding);
+    }
     const names = [...pairs.keys()].sort();
     const place = new Map(names.map((name, i) => [name, i]));
     const placesOf = (holdings: readonly Holding[]) => holdings.map((holding) => place.get(nameOf(holding))!);

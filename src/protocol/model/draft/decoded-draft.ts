@@ -76,8 +76,9 @@ export function decodeDraft(
 function dealersOf(manifest: Manifest, inputs: readonly number[], plan: DisclosurePlan): readonly number[] {
   if (manifest.totalsRoute === 'sharing') return inputs;
   const dealing = new Set<number>();
-  for (const versions of plan.dealers.values())
+  for (const versions of plan.dealers.values()) {
     for (const places of versions) for (const place of places) dealing.add(place);
+  }
   return inputs.filter((_, place) => dealing.has(place));
 }
 

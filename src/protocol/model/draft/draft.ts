@@ -411,9 +411,11 @@ export function agreedFrom(
   lists: ReadonlyMap<number, readonly Holding[]>,
 ): AgreedSlices {
   const counts = new Map<string, { holding: Holding; count: number }>();
-  for (const list of lists.values())
-    for (const holding of list)
+  for (const list of lists.values()) {
+    for (const holding of list) {
       getOrInsert(counts, holdingKey(holding), () => ({ holding, count: 0 })).count++;
+    }
+  }
   const holdings = [...counts.values()]
     .filter(({ count }) => count >= manifest.quorum)
     .map(({ holding }) => holding)

@@ -71,11 +71,12 @@ function inConflict(a: Statement, b: Statement): boolean {
  */
 export function checkEvidence(manifest: Manifest, evidence: Evidence, suite: Suite): void {
   const reason = evidenceRefusal(manifest, suite, evidence);
-  if (reason)
+  if (reason) {
     throw new ConcordatError<EvidenceError>(
       { code: 'EVIDENCE_INVALID', reason },
       `evidence refused: ${reason}`,
     );
+  }
 }
 
 function evidenceRefusal(

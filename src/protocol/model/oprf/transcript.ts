@@ -47,12 +47,14 @@ export const oprfTranscriptCodec = struct<
  */
 export function verifyOprfTranscript(manifest: Manifest, transcript: Uint8Array): ProvenOprfOutput {
   const { commitments, shares, ...batch } = decode(oprfTranscriptCodec, transcript);
-  if (!commitments[0] || !equalBytes(commitments[0], oprfTermsOf(manifest).commitments[0]!))
+  if (!commitments[0] || !equalBytes(commitments[0], oprfTermsOf(manifest).commitments[0]!)) {
     throwOprfProtocolError('OPRF_NOT_PROVEN', 'the transcript is of another key');
+  }
   const group = nobleRistretto;
   const combined = unlessRefused(() => combine(group, commitments, batch, blind(group, batch), shares));
-  if (!combined || combined.culprits.length > 0)
+  if (!combined || combined.culprits.length > 0) {
     return throwOprfProtocolError('OPRF_NOT_PROVEN', 'the transcript lacks the proofs of a quorum');
+  }
   return {
     input: batch.inputs,
     oprfOutput: oprfOutputOf(batch.inputs, combined.elements),

@@ -168,17 +168,19 @@ function openBreak(request: ContestedRequest, row: ConflictRow): Break {
   const whole = { ...common, about: 'record' as const, state: 'unresolved' as const };
   const votes = `best version has ${classification.support} of ${classification.voterCount} votes`;
   const closed = request.closed.get(row);
-  if (closed === 'too-few-holders')
+  if (closed === 'too-few-holders') {
     return {
       ...whole,
       reason: `held by too few: ${classification.holderCount} of ${banks.length} hold it, and the profile discloses a key only if ${2 * faults + 1} do`,
     };
-  if (closed === 'rate-limit')
+  }
+  if (closed === 'rate-limit') {
     return {
       ...whole,
       reason: `${votes}; it stays closed in this epoch: its holders reached the disclosure rate limit`,
       cause: closed,
     };
+  }
   if (classification.class === 'unvouched') {
     return {
       ...common,

@@ -187,8 +187,9 @@ const tiesOf = (fields: readonly Field[]) =>
 function resolve(dispute: Dispute, f: number, answer: KeyAnswer | undefined): Resolution {
   const { fields } = dispute.request.schema;
   const field = fields[f]!;
-  if (dispute.request.hasFunction && !answer)
+  if (dispute.request.hasFunction && !answer) {
     return unresolved('no output of the reconcile function was certified');
+  }
   if (answer && answer.unresolved !== null) return unresolved(`${LEFT_BY_FUNCTION}: ${answer.unresolved}`);
   const given = answer?.values[f];
   if (given !== undefined) return decided('function', given, 0, fieldClaims(dispute, [f]), field);
@@ -197,8 +198,9 @@ function resolve(dispute: Dispute, f: number, answer: KeyAnswer | undefined): Re
   const whole = group.some((g) => answer?.values[g] !== undefined)
     ? unresolved('the function decided only some of them')
     : resolveGroup(dispute, group);
-  if (whole.state === 'decided' && whole.tied !== undefined)
+  if (whole.state === 'decided' && whole.tied !== undefined) {
     return f === group[0] ? whole : { ...whole, value: dispute.open[whole.tied]!.values[f]! };
+  }
   // A group that is decided without tied values is one on which all banks abstain.
   if (whole.state === 'decided' || fieldClaims(dispute, [f]).length <= 1) return applyRule(dispute, [f]);
   return unresolved(`${group.map((g) => fields[g]!.name).join(', ')} are decided together: ${whole.reason}`);
@@ -217,8 +219,9 @@ function resolveDate(dispute: Dispute, f: number, answer?: KeyAnswer): Resolutio
     if (g === f || datedBy(field) !== date.name || answer?.values[g] !== undefined) continue;
     const winner = resolveGroup(dispute, tiesOf(fields)[g]!.group);
     if (winner.state !== 'decided' || winner.instant === undefined) continue;
-    if (!newest || winner.instant > newest.instant)
+    if (!newest || winner.instant > newest.instant) {
       newest = { instant: winner.instant, margin: winner.margin };
+    }
   }
   return newest && decided('latest', newest.instant, newest.margin, fieldClaims(dispute, [f]), date);
 }

@@ -104,8 +104,9 @@ export function inputOf(call: FunctionCall, base: Base, signal: AbortSignal): Re
       return row && !row.isSuspended ? toRow(schema, decodeRecord(schema, row.bytes)) : undefined;
     },
     *[Symbol.iterator]() {
-      for (const row of base.rows())
+      for (const row of base.rows()) {
         if (!row.isSuspended) yield toRow(schema, decodeRecord(schema, row.bytes));
+      }
     },
   };
   return { schema, epoch, faults, datasets, disputes, agreed, signal };
@@ -134,8 +135,9 @@ export function resultOf(schema: Schema, { keys }: FunctionCall, output: unknown
       if (item.error !== undefined) errors.push(item.error);
     }
     const answer = encode(answerCodec(schema), answers);
-    if (answer.length > MAX_ANSWER_BYTES)
+    if (answer.length > MAX_ANSWER_BYTES) {
       throwValueError('output', `takes ${answer.length} bytes, more than 16 MiB`);
+    }
     return { answer, errors };
   } catch (error) {
     return { answer: 'invalid', errors: [error] };

@@ -82,8 +82,9 @@ function* inKeyOrder({ store, rows }: Dataset, others: readonly DecidedRecord[])
     const { first, keyDigests } = store.digestsAround(row);
     const at = DIGEST * (row - first);
     const keyDigest = keyDigests.subarray(at, at + DIGEST);
-    while (next < others.length && compareBytes(others[next]!.keyDigest, keyDigest) < 0)
+    while (next < others.length && compareBytes(others[next]!.keyDigest, keyDigest) < 0) {
       yield others[next++]!;
+    }
     const bytes = buffer.subarray(0, store.write(row, buffer, 0));
     const oprfElement = store.oprfElements?.(row)?.subarray(0, OPRF_ELEMENT_LENGTH);
     yield oprfElement ? { keyDigest, bytes, oprfElement } : { keyDigest, bytes };

@@ -130,8 +130,9 @@ export function uncomparedInputsOf(request: ContestedRequest, unanimous: number)
     return keys > 0 ? { bank, keys, cause: 'withheld' as const } : [];
   });
   const contested = new HolderCounts();
-  for (const row of request.table.rows)
+  for (const row of request.table.rows) {
     contested.add(banksWithVersion(request, row, (version) => version > 0));
+  }
   return [...withheld, ...withoutCommonKeys(request, unanimous, contested), ...writtenDifferently(request)];
 }
 

@@ -202,7 +202,7 @@ function toBreak(schema: Schema, source: OutcomeBreak, agreedRowOf: RowFinder): 
   const field = schema.fields[f];
   const key = entry && toKey(schema, entry.values);
   // In V8, an object that begins with a spread and then grows can get a hidden class of its own, of some 300 bytes.
-  if (field)
+  if (field) {
     return withJsonForm({
       key,
       keyId,
@@ -217,6 +217,7 @@ function toBreak(schema: Schema, source: OutcomeBreak, agreedRowOf: RowFinder): 
         ),
       ),
     });
+  }
   const agreed = entry && agreedRowOf(entry.keyDigest)?.values;
   return {
     key,

@@ -176,20 +176,23 @@ export function* storedChanges(
     forgotten.push(row);
     return true;
   };
-  for (const change of differingRows(earlier, later))
+  for (const change of differingRows(earlier, later)) {
     yield !change.after && keepIfUndecided(decodeRow(later, change.before!), mayLackRows)
       ? { ...change, isUndecided: true }
       : change;
+  }
   const suspended = earlier.list.undecidedRows.map(({ name }) =>
     decodeRow(earlier, earlier.base.findByDigest(name)!),
   );
   const undecided = suspended.concat(earlier.forgotten ?? []);
-  for (const before of earlier.isOtherTable ? undecided.map(converterBetween(earlier, later)) : undecided)
+  for (const before of earlier.isOtherTable ? undecided.map(converterBetween(earlier, later)) : undecided) {
     if (
       !findRow(later, plainKeyDigestOf(schema, before.values)) &&
       !keepIfUndecided(before, mayLackUndecidedKeys)
-    )
+    ) {
       yield { before, after: null };
+    }
+  }
 }
 
 function* differingRows(earlier: EarlierResult, later: Result): Generator<ResultChange<StoredRow>> {
@@ -207,8 +210,9 @@ function* differingRows(earlier: EarlierResult, later: Result): Generator<Result
     const after = visible(difference.after);
     if (before && after ? equalBytes(before.bytes, after.bytes) : before === after) continue;
     const { bytes } = (after ?? before)!;
-    if (listed.size === 0 || !listed.has(toHex(keyDigest(schema, decodeRecord(schema, bytes)))))
+    if (listed.size === 0 || !listed.has(toHex(keyDigest(schema, decodeRecord(schema, bytes))))) {
       yield { before, after };
+    }
   }
 }
 
@@ -217,8 +221,9 @@ export function* resultChanges(
   earlier: EarlierResult | null,
   later: LaterResult,
 ): Generator<ResultChange<OutcomeRow>> {
-  for (const { before, after, ...rest } of storedChanges(earlier, later))
+  for (const { before, after, ...rest } of storedChanges(earlier, later)) {
     yield { before: before && decodeRow(later, before), after: after && decodeRow(later, after), ...rest };
+  }
 }
 
 /**

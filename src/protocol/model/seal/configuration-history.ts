@@ -92,11 +92,12 @@ export class ConfigurationHistory {
   reconfigure(reconfiguration: Reconfiguration): void {
     const { epoch, successor, recovery } = reconfiguration;
     const expected = this.#chain.epoch;
-    if (recovery ? epoch < expected : epoch !== expected)
+    if (recovery ? epoch < expected : epoch !== expected) {
       refuseReconfiguration(
         { code: 'RECONFIGURATION_WRONG_EPOCH', epoch, expected },
         `it starts at epoch ${epoch}, but the next epoch is ${expected}`,
       );
+    }
     checkReconfiguration(this.#manifest, reconfiguration, this.suite);
     const parent = recovery ? this.#parentAfter(recovery, epoch) : this.#chain.parent;
     this.#chain = successorChain({ ...this.#chain, epoch, parent }, this.#manifest, successor);
@@ -109,8 +110,9 @@ export class ConfigurationHistory {
     const { lastSeal } = recovery;
     const skipped = firstSkippedEpoch(recovery, this.#firstEpoch);
     const parent = skipped === this.#chain.epoch ? this.#chain.parent : this.#parents.get(skipped);
-    if (!parent || (lastSeal && !equalBytes(lastSeal.next, parent)))
+    if (!parent || (lastSeal && !equalBytes(lastSeal.next, parent))) {
       refuseRecovery(`the history does not reach the seal of epoch ${skipped - 1}, which the recovery names`);
+    }
     if (epoch <= skipped) refuseRecovery(`it does not skip epoch ${skipped}, whose seal may exist`);
     return parent;
   }

@@ -97,7 +97,7 @@ export function readSeal(document: unknown, manifest: Manifest): Seal {
  * first.
  */
 function decodeSeal(canonical: Uint8Array, manifest: Manifest): Seal {
-  if (canonical.length >= 32 && !equalBytes(canonical.subarray(0, 32), manifest.consortiumId))
+  if (canonical.length >= 32 && !equalBytes(canonical.subarray(0, 32), manifest.consortiumId)) {
     throw new ConcordatError<SealError>(
       { code: 'SEAL_WRONG_CONSORTIUM' },
       [
@@ -105,5 +105,6 @@ function decodeSeal(canonical: Uint8Array, manifest: Manifest): Seal {
         'if the manifest has changed, give the first one and all its successors',
       ].join(' '),
     );
+  }
   return decode(sealCodec(manifest.size), canonical);
 }

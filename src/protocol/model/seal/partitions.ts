@@ -88,8 +88,9 @@ export interface VerifiedPartitions extends Pick<PartitionsDocument, 'epoch' | '
  * @internal
  */
 export function partitionBodies({ body }: Pick<Manifest, 'body'>): ManifestBody[] {
-  if (!body.schema.partition)
+  if (!body.schema.partition) {
     refuse({ code: 'PARTITIONS_MALFORMED' }, 'the manifest is not that of a partition');
+  }
   return allPartitions(body.schema).map((schema) => ({ ...body, schema }));
 }
 
@@ -99,27 +100,33 @@ export function checkPartitionSeals(trusted: Manifest, parts: unknown, suite: Su
   if (!Array.isArray(parts)) refuse({ code: 'PARTITIONS_MALFORMED' }, 'there is no list of partitions');
   const expected = ids.length;
   const got = parts.length;
-  if (got !== expected)
+  if (got !== expected) {
     refuse({ code: 'PARTITIONS_INCOMPLETE', expected, got }, `${got} seals for ${expected} partitions`);
+  }
   const seals = ids.map((id, partition) => {
     const part = parts[partition];
     const manifest = inPartition(partition, () => readManifest(part?.manifest, suite));
-    if (!equalBytes(manifest.consortiumId, id))
+    if (!equalBytes(manifest.consortiumId, id)) {
       refuse({ code: 'PARTITION_FOREIGN', partition }, `partition ${partition} has the wrong manifest`);
-    if (Object.keys(part).length !== 2)
+    }
+    if (Object.keys(part).length !== 2) {
       refuse({ code: 'PARTITIONS_MALFORMED' }, `partition ${partition} is not just a manifest and a seal`);
+    }
     return inPartition(partition, () => checkSeal(manifest, readSeal(part.seal, manifest), suite));
   });
   const first = seals[0]!;
-  for (const [partition, { epoch }] of seals.entries())
-    if (epoch !== first.epoch)
+  for (const [partition, { epoch }] of seals.entries()) {
+    if (epoch !== first.epoch) {
       refuse(
         { code: 'PARTITION_EPOCH', partition, epoch },
         `partition ${partition} is of epoch ${epoch}, partition 0 of ${first.epoch}`,
       );
+    }
+  }
   const totals = { ...first.totals };
-  for (const name of Object.keys(totals) as (keyof Totals)[])
+  for (const name of Object.keys(totals) as (keyof Totals)[]) {
     totals[name] = seals.reduce((sum, seal) => sum + seal.totals[name], 0);
+  }
   return {
     dryRun: trusted.dryRun,
     epoch: first.epoch,
@@ -139,11 +146,12 @@ function commonCut(seals: readonly VerifiedSeal[]): number {
   for (const [partition, cut] of cuts.entries()) {
     const detail = { code: 'PARTITION_CUT', partition, cut } as const;
     if (cut === null) refuse(detail, `partition ${partition} was sealed without a cut`);
-    if (cut !== cuts[0])
+    if (cut !== cuts[0]) {
       refuse(
         detail,
         `partition ${partition} has the cut ${cutText(cut)}, partition 0 has ${cutText(cuts[0]!)}`,
       );
+    }
   }
   return cuts[0]!;
 }
@@ -174,13 +182,15 @@ export const partitionsSummary = ({
  * `partition`
  */
 export function checkPartitions(trusted: Manifest, document: unknown, suite: Suite): VerifiedPartitions {
-  if ((document as PartitionsDocument | null)?.format !== 'concordat-partitions')
+  if ((document as PartitionsDocument | null)?.format !== 'concordat-partitions') {
     refuse({ code: 'PARTITIONS_MALFORMED' }, '"format" is not "concordat-partitions"');
+  }
   expectDocumentVersion(document);
   const { partitions, ...summary } = document as Record<string, unknown>;
   const verified = checkPartitionSeals(trusted, partitions, suite);
-  if (!matchesJson(summary, partitionsSummary(verified)))
+  if (!matchesJson(summary, partitionsSummary(verified))) {
     refuse({ code: 'PARTITIONS_MALFORMED' }, 'the summary disagrees with the seals');
+  }
   return verified;
 }
 

@@ -62,8 +62,9 @@ export function readReconfiguration(
   >;
   const isRecovery = version === RECOVERY_VERSION && typeof recovery === 'string';
   const isChange = version === 1 && recovery === undefined;
-  if (format !== RECONFIGURATION_FORMAT || !(isChange || isRecovery) || typeof succession !== 'string')
+  if (format !== RECONFIGURATION_FORMAT || !(isChange || isRecovery) || typeof succession !== 'string') {
     refuseMalformed('it is not a reconfiguration file');
+  }
   expectNoOtherMembers(others);
   const link = decodeReconfiguration(fromHex(succession, 'succession'), suite);
   if (!isRecovery) return { link, seal };
@@ -129,11 +130,12 @@ export class SealChainVerifier {
       // A manifest without a table passes on no parent, so its successor begins a new chain.
       else this.#history = new ConfigurationHistory(manifest, this.suite, chain);
       // The seals must end in the link's own, because retired keys could otherwise replace every seal before the link.
-      if (!equalBytes(this.#history.chain.parent, chain.parent))
+      if (!equalBytes(this.#history.chain.parent, chain.parent)) {
         refuseReconfiguration(
           { code: 'RECONFIGURATION_OTHER_PREDECESSOR' },
           `it follows another seal of epoch ${chain.epoch - 1}`,
         );
+      }
     }
     return this.#history.chain.epoch;
   }
@@ -152,11 +154,12 @@ function endOfChain({ manifest, chain }: Configuration, document: unknown, suite
   const seal = readSeal(document, manifest);
   checkSeal(manifest, seal, suite);
   const { epoch } = seal.header;
-  if (epoch < chain.epoch)
+  if (epoch < chain.epoch) {
     refuseReconfiguration(
       { code: 'RECONFIGURATION_WRONG_EPOCH', epoch, expected: chain.epoch },
       `its seal of epoch ${epoch} is older than the manifest that it replaces`,
     );
+  }
   return {
     ...chain,
     epoch: epoch + 1,

@@ -290,31 +290,39 @@ export interface VerifiedSeal {
  * @throws {@link SealError}
  */
 export function checkSeal(manifest: Manifest, seal: Seal, suite: SignatureSuite): VerifiedSeal {
-  if (!equalBytes(seal.consortiumId, manifest.consortiumId))
+  if (!equalBytes(seal.consortiumId, manifest.consortiumId)) {
     refuse({ code: 'SEAL_WRONG_CONSORTIUM' }, 'the seal belongs to another manifest');
+  }
   const { header, commit } = seal;
   const order = [...header.schedule].sort((a, b) => a - b);
-  if (order.length !== manifest.size || order.some((bank, i) => bank !== i))
+  if (order.length !== manifest.size || order.some((bank, i) => bank !== i)) {
     refuse({ code: 'SEAL_HEADER_INVALID', reason: 'schedule' }, 'the schedule does not list every bank once');
-  if (header.inputs.length < manifest.quorum)
+  }
+  if (header.inputs.length < manifest.quorum) {
     refuse({ code: 'SEAL_HEADER_INVALID', reason: 'inputs' }, 'fewer inputs than a quorum');
+  }
   const { agreed } = seal;
   const dealers = agreed.holdings.map(({ dealer }) => dealer);
-  if (!areHoldings(agreed.holdings, header.inputs) || agreed.summed.some((bank) => !dealers.includes(bank)))
+  if (!areHoldings(agreed.holdings, header.inputs) || agreed.summed.some((bank) => !dealers.includes(bank))) {
     refuse(
       { code: 'SEAL_HEADER_INVALID', reason: 'dealers' },
       'it lists slices of banks that are not inputs',
     );
+  }
   const { summed } = agreed;
-  if (!areAscending(summed, manifest.size))
+  if (!areAscending(summed, manifest.size)) {
     refuse({ code: 'SEAL_HEADER_INVALID', reason: 'summed' }, 'the summed banks are not ascending');
-  if (summed.length > 0 && summed.length < minSummedBanks(manifest))
+  }
+  if (summed.length > 0 && summed.length < minSummedBanks(manifest)) {
     refuse({ code: 'SEAL_HEADER_INVALID', reason: 'summed' }, 'the totals are over too few banks');
+  }
   const value = agreedValue(draftDigest(header), agreed);
-  if (commit.phase !== 'commit' || commit.epoch !== header.epoch || !equalBytes(commit.value, value))
+  if (commit.phase !== 'commit' || commit.epoch !== header.epoch || !equalBytes(commit.value, value)) {
     refuse({ code: 'SEAL_COMMIT_INVALID' }, 'the commit certificate is for something else');
-  if (!verifyCertificate(manifest, suite, commit))
+  }
+  if (!verifyCertificate(manifest, suite, commit)) {
     refuse({ code: 'SEAL_COMMIT_INVALID' }, 'the commit certificate does not verify');
+  }
   checkResult(manifest, seal, value, suite);
   const names = (banks: readonly number[]): string[] => banks.map((bank) => manifest.banks[bank]!.id);
   return {
@@ -345,31 +353,36 @@ function checkResult(manifest: Manifest, seal: Seal, value: Uint8Array, suite: S
     { signers, signature }: Omit<ResolutionCertificate, 'claim'>,
     statement: Statement,
   ): void => {
-    if (!areAscending(signers, manifest.size) || signers.length < manifest.sealQuorum)
+    if (!areAscending(signers, manifest.size) || signers.length < manifest.sealQuorum) {
       refuse({ code, reason: 'executors' }, 'fewer banks than a quorum signed');
+    }
     const keys = signers.map((bank) => manifest.keys[bank]!);
-    if (!suite.bls.fastAggregateVerify(keys, statementDigest(manifest.consortiumId, statement), signature))
+    if (!suite.bls.fastAggregateVerify(keys, statementDigest(manifest.consortiumId, statement), signature)) {
       refuse({ code, reason: 'signature' }, `the ${statement.type} signature does not verify`);
+    }
   };
-  if (unopened.length !== header.inputs.length)
+  if (unopened.length !== header.inputs.length) {
     refuse(
       { code: 'SEAL_RESULT_INVALID', reason: 'unopened' },
       'the counts of unopened versions do not match the inputs',
     );
+  }
   const result = resultStatement(header.epoch, { value, root, base, totals, unopened });
   expectSigned('SEAL_RESULT_INVALID', { signers: seal.executors, signature: seal.signature }, result);
   // Such a resolution would replace the result's root, and the seal's summary would not mention it.
-  if (resolution && !needsResolution(manifest, seal))
+  if (resolution && !needsResolution(manifest, seal)) {
     refuse(
       { code: 'SEAL_RESOLUTION_INVALID', reason: 'unexpected' },
       'it has a resolution, but leaves no key to a reconcile function',
     );
-  if (resolution)
+  }
+  if (resolution) {
     expectSigned(
       'SEAL_RESOLUTION_INVALID',
       resolution,
       resolutionStatement(header.epoch, root, resolution.claim),
     );
+  }
 }
 
 function refuse(detail: SealError, message: string): never {

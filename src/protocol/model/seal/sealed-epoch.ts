@@ -43,8 +43,9 @@ export function chainMismatch(chain: ChainState, { header }: Seal): 'epoch' | 'p
   if (header.epoch !== chain.epoch) return 'epoch';
   if (!equalBytes(header.parent, chain.parent)) return 'parent';
   const { schedule } = header;
-  if (schedule.length !== chain.schedule.length || schedule.some((bank, i) => bank !== chain.schedule[i]))
+  if (schedule.length !== chain.schedule.length || schedule.some((bank, i) => bank !== chain.schedule[i])) {
     return 'schedule';
+  }
   return null;
 }
 

@@ -32,8 +32,9 @@ export function* treeBytes({ base, list }: Result): Generator<Uint8Array> {
   // A program may overwrite or transfer the pieces that it gets.
   yield copyBytes(FORMAT_LINE);
   yield* frame(resultListCodec(base.format.schema), list);
-  for (let from = 0; from < base.summary.leaves; from += FRAME_LEAVES)
+  for (let from = 0; from < base.summary.leaves; from += FRAME_LEAVES) {
     yield* frame(leavesCodec, base.encodedLeaves(from, FRAME_LEAVES));
+  }
 }
 
 function frame<T>(codec: Codec<T>, value: T): Uint8Array[] {

@@ -136,8 +136,9 @@ function takeRow(schema: Schema, unseenByKey: Map<string, Values>, given: JsonRo
 
   // Among the whole rows, an undecided optional field would pass for an empty one.
   const rightList = isPartial(values) ? 'partialRows' : 'rows';
-  if (list !== rightList)
+  if (list !== rightList) {
     throw tableError(schema, given, 'altered', `a row of ${list} belongs in ${rightList}`);
+  }
 }
 
 /** Stands for an object or an invalid date. It equals no sealed value, and is safe to serialise however deep the object was. */
@@ -187,8 +188,9 @@ function tableError(
 /** Returns a remedy for each wrong type that a row has, as it may when it comes from a database driver. */
 function remediesForTypes({ fields }: Schema, row: JsonRow): string[] {
   const remedies: string[] = [];
-  if ([...row.values()].some((value) => Number.isFinite(value)))
+  if ([...row.values()].some((value) => Number.isFinite(value))) {
     remedies.push('it has a number, so pass integers as bigints or text, and decimals as text');
+  }
   // The JSON form of a `Date` has a T before its time.
   const day = fields.find(({ name, type }) => type === 'date' && /^[\d+-]+T/.test(String(row.get(name))));
   if (day) remedies.push(`"${day.name}" has a Date or a time, so pass its day as text, such as 2025-06-30`);

@@ -29,8 +29,9 @@ export class KeyIds {
 
   /** Returns the position of the first item with this id (bytes or hex), or −1. */
   find(id: string | Uint8Array): number {
-    if (typeof id !== 'string')
+    if (typeof id !== 'string') {
       return this.#slots[this.#slotOf(littleEndian32(id, 0) >>> 0, littleEndian32(id, 4) >>> 0)]! - 1;
+    }
     if (id.length !== 2 * KEY_ID_LENGTH) return -1;
     const low = swapBytes(Number.parseInt(id.slice(0, 8), 16));
     const high = swapBytes(Number.parseInt(id.slice(8), 16));

@@ -158,9 +158,10 @@ export class SketchDecoder {
     rest.extend(to);
     for (let symbol = from; symbol < to; symbol++) {
       rest.counts[symbol] = remote.counts[symbol - from]! - local.counts[symbol]!;
-      for (let lane = 0; lane < SYMBOL_LANES; lane++)
+      for (let lane = 0; lane < SYMBOL_LANES; lane++) {
         rest.lanes[symbol * SYMBOL_LANES + lane] =
           remote.lanes[(symbol - from) * SYMBOL_LANES + lane]! ^ local.lanes[symbol * SYMBOL_LANES + lane]!;
+      }
     }
     for (let i = 0; i < this.#assumed; i++) this.#subtract(i, null);
     for (let symbol = from; symbol < to; symbol++) this.#counts.push(rest.counts[symbol]!);

@@ -80,8 +80,9 @@ export function encodeSymbols(symbols: Symbols, from: number, count: number): Ui
     let rest = symbols.counts[symbol]!;
     for (; rest >= 128; rest >>>= 7) out[offset++] = (rest & 127) | 128;
     out[offset++] = rest;
-    for (let lane = 0; lane < SYMBOL_LANES; lane++, offset += 4)
+    for (let lane = 0; lane < SYMBOL_LANES; lane++, offset += 4) {
       view.setUint32(offset, symbols.lanes[symbol * SYMBOL_LANES + lane]!, true);
+    }
   }
   return out.slice(0, offset);
 }
@@ -96,8 +97,9 @@ export function encodeSymbols(symbols: Symbols, from: number, count: number): Ui
  */
 export function decodeSymbols(bytes: Uint8Array, limit: number, items: number | null): Symbols {
   const symbols = new Symbols();
-  if (bytes.length > limit * MAX_SYMBOL_LENGTH)
+  if (bytes.length > limit * MAX_SYMBOL_LENGTH) {
     throwSketchError({ code: 'SKETCH_MALFORMED', reason: 'limit', symbol: limit });
+  }
   symbols.extend(Math.min(limit, Math.floor(bytes.length / MIN_SYMBOL_LENGTH)));
   let most = items ?? MAX_COUNT;
   let symbol = 0;
@@ -109,16 +111,19 @@ export function decodeSymbols(bytes: Uint8Array, limit: number, items: number | 
       if (byte === undefined) throwSketchError({ code: 'SKETCH_MALFORMED', reason: 'truncated', symbol });
       count += (byte & 127) * 2 ** shift;
       // A final zero byte is a non-minimal encoding, and a varint of more than five bytes exceeds any count.
-      if ((byte === 0 && shift > 0) || count > most || (shift === 28 && byte >= 128))
+      if ((byte === 0 && shift > 0) || count > most || (shift === 28 && byte >= 128)) {
         throwSketchError({ code: 'SKETCH_MALFORMED', reason: 'count', symbol });
+      }
       if (byte < 128) break;
     }
-    if (offset + FIXED_LENGTH > bytes.length)
+    if (offset + FIXED_LENGTH > bytes.length) {
       throwSketchError({ code: 'SKETCH_MALFORMED', reason: 'truncated', symbol });
+    }
     if (symbol === 0 && items === null) most = count;
     symbols.counts[symbol] = count;
-    for (let lane = 0; lane < SYMBOL_LANES; lane++, offset += 4)
+    for (let lane = 0; lane < SYMBOL_LANES; lane++, offset += 4) {
       symbols.lanes[symbol * SYMBOL_LANES + lane] = littleEndian32(bytes, offset);
+    }
   }
   symbols.length = symbol;
   return symbols;

@@ -96,8 +96,9 @@ export function acceptSlices(
   const acceptedStatistics =
     statistics && unlessRefused(() => suite.dispersal.statistics(manifest.faults + 1, width, statistics));
   if (statistics && !acceptedStatistics) return 'statistics-invalid';
-  if (acceptedStatistics && !equalBytes(acceptedStatistics.commitment, header.commitment))
+  if (acceptedStatistics && !equalBytes(acceptedStatistics.commitment, header.commitment)) {
     return 'other-statistics';
+  }
   return {
     manifest,
     header,

@@ -25,8 +25,9 @@ import type { ClaimedVersions } from './slice-header.js';
 export function encodePadded(records: readonly Uint8Array[], padded: (length: number) => number): Uint8Array {
   const withPrefix = (length: number): number => encode(varint, length).length + length;
   let padding = 0;
-  for (const { length } of records)
+  for (const { length } of records) {
     if (padded(length) > length) padding += withPrefix(padded(length)) - withPrefix(length);
+  }
   const plain = encode(recordListCodec(records.length, MAX_PAYLOAD), { isCompressed: false, records });
   return concatBytes(plain, new Uint8Array(padding));
 }
@@ -41,8 +42,9 @@ export function decodePadded(records: number, padded: Uint8Array, limit = MAX_PA
   const read: Codec<RecordList>['read'] = (reader) => {
     const payload = codec.read(reader);
     const { offset } = reader;
-    if (reader.bytes(reader.left, 'padding').some((byte) => byte !== 0))
+    if (reader.bytes(reader.left, 'padding').some((byte) => byte !== 0)) {
       throwEncodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'padding', offset });
+    }
     return payload;
   };
   return decode({ ...codec, read }, padded);

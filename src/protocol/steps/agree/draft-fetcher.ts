@@ -107,8 +107,9 @@ export class DraftFetcher {
     const want = { epoch: chain.epoch, value: this.#wanted.value };
     const signature = wal.sign(wantStatement(want));
     const count = Math.min(this.#fanOut, signers.length - this.#asked);
-    for (let i = 0; i < count; i++)
+    for (let i = 0; i < count; i++) {
       sender.send(signers[this.#nextSigner++ % signers.length]!, { type: 'want', ...want, signature });
+    }
     this.#asked += count;
     this.#fanOut *= FAN_OUT_GROWTH;
     const hasAskedAll = this.#asked === signers.length;
@@ -125,8 +126,9 @@ export class DraftFetcher {
     const { drafts, slices, finalizer } = this.host;
     const contents = value && drafts.get(value);
     if (value === null ? !finalizer.seal : !contents) return null;
-    if (!verifyAndObserve(this.context, from, wantStatement(message), message.signature))
+    if (!verifyAndObserve(this.context, from, wantStatement(message), message.signature)) {
       return 'want-invalid';
+    }
     if (!value || !contents) {
       finalizer.sendSeal(from);
       return null;

@@ -67,8 +67,9 @@ export class DraftStore {
    */
   addCertified(context: Pick<EpochContext, 'observe'>, contents: ProposalContents): boolean {
     if (!this.#addIfComplete(contents)) return false;
-    for (const commitment of contents.draft.commitments.filter(isSignedCommitment))
+    for (const commitment of contents.draft.commitments.filter(isSignedCommitment)) {
       context.observe(commitment.bank, commitmentStatement(commitment), commitment.signature, true);
+    }
     return true;
   }
 
@@ -102,9 +103,11 @@ export class DraftStore {
   /** Drops all drafts except the pinned ones and those of the given values. */
   prune(needed: readonly Uint8Array[]): void {
     const names = new Set(needed.flatMap((value) => this.digestOf(value) ?? []).map(toHex));
-    for (const name of this.#drafts.keys())
+    for (const name of this.#drafts.keys()) {
       if (!names.has(name) && !this.#pinned.has(name)) this.#drafts.delete(name);
-    for (const [name, { digest }] of this.#values)
+    }
+    for (const [name, { digest }] of this.#values) {
       if (!this.#drafts.has(toHex(digest))) this.#values.delete(name);
+    }
   }
 }

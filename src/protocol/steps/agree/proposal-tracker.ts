@@ -33,13 +33,14 @@ export class ProposalTracker {
     if (slot.view > view || slot.index > lastSlotIndex(manifest.faults)) return true;
     const statement = proposalStatement(chain.epoch, slot, subject);
     if (!verifyAndObserve(this.context, leaderOf(chain, slot.view), statement, signature)) return false;
-    if (slot.view === view && !this.#first.has(slotKey(slot)))
+    if (slot.view === view && !this.#first.has(slotKey(slot))) {
       this.#first.set(slotKey(slot), {
         notice,
         announced: false,
         examined: false,
         tried: new Set(),
       });
+    }
     return true;
   }
 
@@ -81,8 +82,9 @@ export class ProposalTracker {
   /** Returns the last proposal seen in a view, or null. */
   last(view: number): ProposalNotice | null {
     let last: ProposalNotice | null = null;
-    for (const { notice } of this.#first.values())
+    for (const { notice } of this.#first.values()) {
       if (notice.slot.view === view && (!last || notice.slot.index > last.slot.index)) last = notice;
+    }
     return last;
   }
 

@@ -87,8 +87,9 @@ export class ProofDeadlines {
     const step = 2 * deltaIn(manifest, this.context.backoffLevel());
     if (draft.forward) {
       // The deadlines assume that every honest dealer has the draft 3Δ after this bank, whatever the leader has proposed since.
-      for (const bank of this.slices.undelivered(draft.decoded))
+      for (const bank of this.slices.undelivered(draft.decoded)) {
         sender.send(bank, { type: 'forward', ...draft.forward, wantsAcknowledgement: false });
+      }
       draft.forward = null;
       outbox.timer(id, step + provingTimeIn(manifest, this.context.backoffLevel()));
       return;
@@ -188,8 +189,9 @@ export class AcknowledgementSender {
     if (decoded.dealers.length === 0) return;
     const { index } = decoded.draft.header.slot;
     this.#pending.set(index, { decoded, askers, overdue: false });
-    for (const bank of this.slices.undelivered(decoded))
+    for (const bank of this.slices.undelivered(decoded)) {
       sender.send(bank, { type: 'forward', ...forward, wantsAcknowledgement: false });
+    }
     outbox.timer(ACKNOWLEDGE_TIMER + index, 2 * deltaIn(manifest, this.context.backoffLevel()));
     this.retry();
   }
@@ -289,8 +291,9 @@ export class AcknowledgementTracker {
 
   /** Stops waiting for overdue banks, except those that may still be waiting for proofs. */
   expire(): void {
-    for (const { header, overdue, received: held, late } of this.#waits.values())
+    for (const { header, overdue, received: held, late } of this.#waits.values()) {
       for (const bank of overdue) if (!held.has(bank) && !this.isExcused(header, bank)) late.add(bank);
+    }
   }
 
   /** Verifies and stores an acknowledgement, from its sender or relayed. Returns a refusal code, or null. */
@@ -299,8 +302,9 @@ export class AcknowledgementTracker {
     const { bank, slot, draftDigest: digest } = acknowledgement;
     const known = this.#waits.get(toHex(digest));
     const early = this.#early.get(earlyKey(slot.index, bank));
-    if (known?.received.has(bank) || (early && equalBytes(early.signature, acknowledgement.signature)))
+    if (known?.received.has(bank) || (early && equalBytes(early.signature, acknowledgement.signature))) {
       return null;
+    }
     if (bank >= manifest.size || acknowledgement.epoch !== chain.epoch) return 'acknowledgement-invalid';
     if (
       !verifyAndObserve(
@@ -309,8 +313,9 @@ export class AcknowledgementTracker {
         acknowledgementStatement(acknowledgement),
         acknowledgement.signature,
       )
-    )
+    ) {
       return 'acknowledgement-unsigned';
+    }
     if (known) return this.#take(acknowledgement);
     if (!early) this.#early.set(earlyKey(slot.index, bank), acknowledgement);
     return null;

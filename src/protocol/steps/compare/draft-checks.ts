@@ -53,12 +53,14 @@ export function checkDraft(
   if (
     header.schedule.length !== manifest.size ||
     header.schedule.some((bank, i) => bank !== chain.schedule[i])
-  )
+  ) {
     return 'wrong-chain';
+  }
   if (!isMadeUnder(newView, draft)) return 'wrong-vrf-proof';
   if (header.slot.index > LAST_DRAFT_INDEX) return 'wrong-slot';
-  if (header.includedByRequest.some((bank) => !header.inputs.includes(bank)))
+  if (header.includedByRequest.some((bank) => !header.inputs.includes(bank))) {
     return 'inclusion-request-wrong';
+  }
   if (electorateOf(header).length < manifest.quorum) return 'too-few-inputs';
   if (!matchesHeader(draft)) return 'header-mismatch';
   const signed = draft.commitments.filter(isSignedCommitment);
@@ -81,8 +83,9 @@ export function checkDraft(
   const common = own.common(newView.sketchKey, new Set(decoded.rows.keys()));
   const salt = draftSalt(draft.saltProof);
   const root = saltedRoot(salt, common.root);
-  if (common.size !== header.commonRecords || !equalBytes(root, header.commonRoot))
+  if (common.size !== header.commonRecords || !equalBytes(root, header.commonRoot)) {
     return 'common-root-wrong';
+  }
   if (partial && !equalBytes(inclusion.symbolsOf(root, decoded), draft.symbols)) return 'symbols-wrong';
   if (!inclusion.matchesRequests(decoded, inclusionRequests)) return 'inclusion-request-wrong';
   return null;

@@ -91,18 +91,23 @@ export class InclusionTracker {
     const { epoch, slot, inputs, includedByRequest: included } = decoded.draft.header;
     const omitted = isPartial(manifest, inputs) ? this.#outside(inputs) : [];
     if (omitted.length > 0) outbox.output({ type: 'partial-draft', epoch });
-    for (const bank of included)
-      if (bank !== self)
+    for (const bank of included) {
+      if (bank !== self) {
         sender.send(bank, { type: 'forward', ...forward, wantsAcknowledgement: inputs.includes(bank) });
-    if (inputs.includes(self))
-      for (const bank of omitted)
+      }
+    }
+    if (inputs.includes(self)) {
+      for (const bank of omitted) {
         sender.send(bank, { type: 'omitted', epoch, slot, draftDigest: decoded.digest });
+      }
+    }
   }
 
   /** Records that a bank asks for the last draft. Returns false if it was not notified, or has asked before. */
   addAsker(bank: number): boolean {
-    if (!this.#partial || this.#partial.draft.header.inputs.includes(bank) || this.#askers.has(bank))
+    if (!this.#partial || this.#partial.draft.header.inputs.includes(bank) || this.#askers.has(bank)) {
       return false;
+    }
     this.#askers.add(bank);
     return true;
   }
@@ -134,8 +139,9 @@ export class InclusionTracker {
     if (this.context.isProvenFaulty(to)) return;
     this.#answered.add(name);
     const digest = toHex(decoded.digest);
-    if (this.#own?.digest !== digest)
+    if (this.#own?.digest !== digest) {
       this.#own = { digest, request: makeInclusionRequest(this.context, decoded, commitment) };
+    }
     if (this.#own.request) sender.send(to, { type: 'inclusion-request', ...this.#own.request });
   }
 
@@ -175,8 +181,9 @@ export class InclusionTracker {
       ({ request }) => !this.#unresponsive.has(request.commitment.bank),
     );
     const { inputs } = this.#partial?.draft.header ?? {};
-    for (const bank of inputs ? this.#outside(inputs) : [])
+    for (const bank of inputs ? this.#outside(inputs) : []) {
       if (!this.#valid.has(bank)) this.#unresponsive.add(bank);
+    }
     return timely.map(({ request }) => request);
   }
 
@@ -208,8 +215,9 @@ export class InclusionTracker {
 
   #isSigned(request: InclusionRequest): boolean {
     const { commitment, signature } = request;
-    if (request.epoch !== this.context.chain.epoch || !acceptCommitment(this.context, commitment))
+    if (request.epoch !== this.context.chain.epoch || !acceptCommitment(this.context, commitment)) {
       return false;
+    }
     return verifyAndObserve(this.context, commitment.bank, inclusionRequestStatement(request), signature);
   }
 
@@ -343,8 +351,9 @@ export function decodeInclusionRequest(
   if (decoder.received > maxRequestSymbols(differences.size)) return null;
   // The limit above rests on an estimate from few symbols, and can be far too high. An honest bank never
   // sends more symbols than would decode both datasets entirely.
-  if (decoder.received > symbolsForBound(decoder.remoteCount + decoded.draft.header.commonRecords))
+  if (decoder.received > symbolsForBound(decoder.remoteCount + decoded.draft.header.commonRecords)) {
     return null;
+  }
   // Keys in the conflict table are not common records, so the sender has no claim on those that it does not list.
   for (const [id, version] of differencesInRows(context, decoded, listed)) differences.set(id, version);
   return equalBytes(keyed.dataTree.summarise(differences).root, dataRoot) ? differences : null;

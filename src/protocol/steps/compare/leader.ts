@@ -96,8 +96,9 @@ export class CompareLeader {
     const { commitment, opening, sketch } = message;
     if (commitment.bank !== from || sketch.part !== 0) return 'commitment-invalid';
     if (!acceptCommitment(this.context, commitment)) return 'commitment-invalid';
-    if (!verifyAndObserve(this.context, from, sketchStatement(sketch), sketch.signature))
+    if (!verifyAndObserve(this.context, from, sketchStatement(sketch), sketch.signature)) {
       return 'commitment-invalid';
+    }
 
     // A Byzantine bank can forward a different timeout certificate, and so make banks send commitments while
     // the leader is reproposing. Ignore them: a new draft would take the slot of the reproposal.
@@ -115,8 +116,9 @@ export class CompareLeader {
   onSketch(from: number, message: MessageOf<'sketch'>): RefusalCode | null {
     // The equivocation detector remembers every signed part, so the number of parts must be bounded first.
     if (message.part > MAX_PARTS) return 'sketch-invalid';
-    if (!verifyAndObserve(this.context, from, sketchStatement(message), message.signature))
+    if (!verifyAndObserve(this.context, from, sketchStatement(message), message.signature)) {
       return 'sketch-invalid';
+    }
 
     const state = this.#collecting;
     if (!state) return null;

@@ -56,14 +56,16 @@ function firstSymbols(
   const inputs = lastAgreed?.draft.header.inputs ?? [];
   const ownColumn = inputs.indexOf(self);
   const leaderColumn = inputs.indexOf(leader);
-  if (!lastAgreed || ownColumn < 0 || leaderColumn < 0)
+  if (!lastAgreed || ownColumn < 0 || leaderColumn < 0) {
     return Math.min(initialSymbols, symbolsForRepeat(EXPECTED_ITEMS_PER_KEY * tableSize(own.claims)));
+  }
   const items = inputs.map(() => 0);
   for (const row of lastAgreed.table.rows) {
     const leaderVersion = row.column[leaderColumn]!;
     const itemsOf = (version: number): number => (claimIn(row, version) === null ? 0 : 1);
-    for (const [place, version] of row.column.entries())
+    for (const [place, version] of row.column.entries()) {
       if (version !== leaderVersion) items[place]! += itemsOf(version) + itemsOf(leaderVersion);
+    }
   }
   const median = items.toSorted((a, b) => a - b)[inputs.length >> 1]!;
   // The leader may have inflated the difference in the previous epoch to get more symbols now. So these must decode
@@ -248,11 +250,12 @@ export class SketchResponder {
     this.#parts = part;
     const observed = { estimate, surplus, received: this.#sent };
     const count = furtherSymbols(observed, differenceLimit(manifest));
-    if (count === null)
+    if (count === null) {
       return {
         refused: 'symbols-too-many',
         suspected: 'asked for symbols of a difference that is larger than any that is drafted',
       };
+    }
     this.#further += count;
     const sendsList = shouldSendList(this.#further, this.context.own.claimCount);
     if (sendsList) this.#parts = MAX_PARTS;
@@ -298,13 +301,14 @@ export class LeaderSketchAudit {
         const version = row.column[own]!;
         return version !== row.column[place] || claimIn(row, version) === 'hidden';
       }).length;
-      if (keys > limit)
+      if (keys > limit) {
         outbox.output({
           type: 'suspected',
           epoch: chain.epoch,
           bank,
           reason: `requested symbols for a difference of at least ${keys} keys, but its input differs on ${limit}`,
         });
+      }
     }
     this.#differences.clear();
   }
@@ -475,8 +479,9 @@ export class SketchCollector {
     // If the bank does not attest, its column is checked against its data root. With a wrong root no bank
     // could vote for the draft.
     const { dataRoot } = entry.sketch!;
-    if (!dataRoot || !equalBytes(this.own.dataTree.summarise(differences).root, dataRoot))
+    if (!dataRoot || !equalBytes(this.own.dataTree.summarise(differences).root, dataRoot)) {
       return this.#giveUp(bank);
+    }
     entry.differences = differences;
     return { state: 'decoded' };
   }

@@ -116,8 +116,9 @@ export class SliceStore {
     const early = this.#early.get(slotKey(message.slot)) ?? new Map<number, SlicesMessage>();
     // Nothing can be checked without the draft, and a Byzantine bank may send slices for every slot, so the
     // buffer is bounded.
-    if (!early.has(from) && bufferedSizeOf(message) <= this.context.bufferSpaceFor(from))
+    if (!early.has(from) && bufferedSizeOf(message) <= this.context.bufferSpaceFor(from)) {
       this.#early.set(slotKey(message.slot), early.set(from, message));
+    }
     return null;
   }
 
@@ -174,8 +175,9 @@ export class SliceStore {
       fragment,
     }));
     const { wal, chain } = this.context;
-    if (slices.length > 0)
+    if (slices.length > 0) {
       wal.write({ type: 'slices-stored', epoch: chain.epoch, draftDigest: digest, slices });
+    }
   }
 
   /** Restores the slices that {@link SliceStore.persist} logged before a restart. */
@@ -208,8 +210,9 @@ export class SliceStore {
    */
   prune(kept: (digest: string) => boolean): void {
     this.close();
-    for (const byDraft of [this.#held, this.#reveals])
+    for (const byDraft of [this.#held, this.#reveals]) {
       for (const digest of byDraft.keys()) if (!kept(digest)) byDraft.delete(digest);
+    }
   }
 
   #take(from: number, { slot, dispersal: part, envelope }: SlicesMessage): RefusalCode | null {
@@ -223,8 +226,9 @@ export class SliceStore {
     const header = { ...position, dispersal, statistics };
     // The header may be signed for another draft in this slot. Then the leader equivocated, which proposal
     // notices will expose.
-    if (!verifyAndObserve(this.context, from, slicesStatement(header), part.signature))
+    if (!verifyAndObserve(this.context, from, slicesStatement(header), part.signature)) {
       return 'slices-unsigned';
+    }
     if (held.has(from)) return null;
     const accepted = acceptSlices(manifest, suite, header);
     if (typeof accepted === 'string') {
@@ -249,8 +253,9 @@ export class SliceStore {
     const { header } = accepted;
     if (!share) return isShareOf(accepted, self, null) ? null : 'wrong-share';
     const statement = envelopeStatement(accepted, self, share);
-    if (!signature || !verifySignedStatement(manifest, suite, header.dealer, { statement, signature }))
+    if (!signature || !verifySignedStatement(manifest, suite, header.dealer, { statement, signature })) {
       return 'envelope-unsigned';
+    }
     if (isShareOf(accepted, self, share)) return null;
     this.context.accuse(
       badShares({ header, signature: part.signature }, { receiver: self, share, signature }),

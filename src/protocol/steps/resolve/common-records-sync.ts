@@ -96,8 +96,9 @@ export class CommonRecordsSync {
     const { inputs, commonRoot } = decoded.draft.header;
     const common = context.own.common(decoded.newView.sketchKey, new Set(decoded.rows.keys()));
     this.#contested = common.contested;
-    if (equalBytes(saltedRoot(draftSalt(decoded.draft.saltProof), common.root), commonRoot))
+    if (equalBytes(saltedRoot(draftSalt(decoded.draft.saltProof), common.root), commonRoot)) {
       this.#common = common;
+    }
     // An input that has lost the records that it committed to cannot catch up, because the other inputs send
     // common records only to banks that were left out.
     else this.#gaveUp = inputs.includes(context.self);
@@ -159,9 +160,9 @@ export class CommonRecordsSync {
     }
     if (decoder.received !== message.from + this.#requestedSymbols) this.#tryNextHolder();
     else if (decoder.complete) this.#onDifference(decoder.localOnly, decoder.remoteOnly);
-    else if (this.#nextSymbolCount() > 0 && this.#rounds < MAX_ROUNDS)
+    else if (this.#nextSymbolCount() > 0 && this.#rounds < MAX_ROUNDS) {
       this.#requestSymbols(this.#nextSymbolCount());
-    else this.#tryNextHolder();
+    } else this.#tryNextHolder();
   }
 
   /** Handles a list of the items of all common records, sent in place of symbols. */
@@ -210,8 +211,9 @@ export class CommonRecordsSync {
     const { inputs } = this.decoded.draft.header;
     if (!inputs.includes(self) || !this.#common) return null;
     if (inputs.includes(bank) || !equalBytes(message.value, this.value)) return null;
-    if (!verifyAndObserve(this.context, bank, commonSketchRequestStatement(message), message.signature))
+    if (!verifyAndObserve(this.context, bank, commonSketchRequestStatement(message), message.signature)) {
       return 'common-sketch-request-invalid';
+    }
     const { from, count } = message;
     if (from + count > this.#maxSymbols()) return null;
     this.#sketch ??= commonSketch(this.context, this.decoded);

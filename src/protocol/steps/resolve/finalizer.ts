@@ -285,8 +285,9 @@ export class Finalizer {
     if (!this.#request || this.#outcome) return;
     this.#outcome = outcome;
     const { root, totals } = outcome;
-    if (!this.#seal)
+    if (!this.#seal) {
       this.#sealBuilder.vote({ root, base: outcome.base.summary, totals, unopened: this.#request.unopened });
+    }
     this.#advance();
   }
 
@@ -349,8 +350,9 @@ export class Finalizer {
    */
   sendSeal(to: number): void {
     const { rateLimiter, sender, chain } = this.context;
-    if (this.#seal && rateLimiter.take({ to, resource: `seal/${chain.epoch}`, isPolling: true }))
+    if (this.#seal && rateLimiter.take({ to, resource: `seal/${chain.epoch}`, isPolling: true })) {
       sender.respond(to, { type: 'seal', seal: this.#seal });
+    }
   }
 
   /** Returns the chain state of the next epoch, or null until this epoch is finished. */
@@ -397,8 +399,9 @@ export class Finalizer {
     const local = new Map<ConflictRow, Entry>();
     for (const row of decoded.table.rows) {
       const records = reconstructor.versions(row).map((dealt, v) => dealt ?? exchange.record(row, v + 1));
-      if (usesBaseVersion(row, decoded.plan))
+      if (usesBaseVersion(row, decoded.plan)) {
         records[row.baseVersion! - 1] = baseEntry(manifest.schema, decoded.baseRows.get(row)!);
+      }
       versions.set(row, records);
       invariant(records.length === row.digests.length, 'there is one entry for every version of a row');
       const mine = keyed.heldRecord(row.id);
@@ -443,9 +446,9 @@ export class Finalizer {
     for (const [from, message] of this.#earlyVotes) this.#certifier.onVote(from, message);
     this.#earlyVotes.clear();
     const outcome = this.#outcome;
-    if (outcome && equalBytes(outcome.root, seal.root))
+    if (outcome && equalBytes(outcome.root, seal.root)) {
       this.#certifier.onComputed({ request: this.#request!, outcome });
-    else if (outcome || gaveUp) this.#certifier.fail('no-data');
+    } else if (outcome || gaveUp) this.#certifier.fail('no-data');
     const { certificate } = this.#certifier;
     if (certificate) this.#seal = { ...seal, resolution: certificate };
   }
@@ -493,8 +496,10 @@ function unopenedBy(
   versions: ReadonlyMap<ConflictRow, readonly (Entry | null)[]>,
 ): number[] {
   const counts = draft.header.inputs.map(() => 0);
-  for (const [row, dealers] of plan.dealers)
-    for (const [v, columns] of dealers.entries())
+  for (const [row, dealers] of plan.dealers) {
+    for (const [v, columns] of dealers.entries()) {
       if (!versions.get(row)?.[v]) for (const column of columns) counts[column]!++;
+    }
+  }
   return counts;
 }

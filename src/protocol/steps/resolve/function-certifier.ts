@@ -197,8 +197,9 @@ export class FunctionCertifier {
     this.#certificate = certificate;
     this.#call = 'over';
     this.#wanted = null;
-    if (this.#signed && !equalBytes(this.#signed.digest, digest))
+    if (this.#signed && !equalBytes(this.#signed.digest, digest)) {
       outbox.output({ type: 'function-failed', epoch: chain.epoch, failure: 'differs' });
+    }
     if (this.#outputs.has(toHex(digest))) return;
     outbox.timer(DEADLINE_TIMER, GRACE_DELTAS * manifest.parameters.delta);
     this.#fetch(certificate);
@@ -209,8 +210,9 @@ export class FunctionCertifier {
     const { rateLimiter, sender, self } = this.context;
     const output = digest && this.#outputs.get(toHex(digest));
     const answer = output ? ({ type: 'resolution-output', epoch, output } as const) : this.#reports.get(self);
-    if (answer && rateLimiter.take({ to: from, resource: `${answer.type}/${epoch}`, isPolling: !output }))
+    if (answer && rateLimiter.take({ to: from, resource: `${answer.type}/${epoch}`, isPolling: !output })) {
       sender.respond(from, answer);
+    }
   }
 
   /** Takes the output that this bank is fetching. Any other is ignored, because it may be a late copy. */
@@ -257,12 +259,13 @@ export class FunctionCertifier {
     const others = (wanted?.signers ?? [...manifest.banks.keys()]).filter((bank) => bank !== self);
     // An honest signer may be down, so each attempt begins with another one.
     if (wanted) this.#wanted = { ...wanted, signers: [...others.slice(1), ...others.slice(0, 1)] };
-    for (const bank of wanted ? others.slice(0, manifest.faults + 1) : others)
+    for (const bank of wanted ? others.slice(0, manifest.faults + 1) : others) {
       sender.send(bank, {
         type: 'resolution-request',
         epoch: chain.epoch,
         digest: wanted?.claim.digest ?? null,
       });
+    }
     outbox.timer(POLL_TIMER, POLL_DELTAS * manifest.parameters.delta);
   }
 }

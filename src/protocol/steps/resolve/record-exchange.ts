@@ -118,8 +118,9 @@ export class RecordExchange {
       getOrInsert(byHolder, holder, () => []).push(row.id);
     }
     const isPushed = this.#attempt === 0 && this.decoded.draft.header.inputs.includes(self);
-    if (!isPushed)
+    if (!isPushed) {
       for (const [holder, ids] of byHolder) requestRecords(this.context, holder, this.value, ids);
+    }
     this.#attempt++;
     // One of f + 1 holders answers if Δ holds. The timeout grows only after that many were tried in vain.
     outbox.timer(FETCH_TIMER, manifest.parameters.delta * Math.max(3, 2 + this.#attempt - manifest.faults));
@@ -127,8 +128,9 @@ export class RecordExchange {
 
   /** Answers a request for records. */
   onFetch(from: number, message: MessageOf<'fetch'>): RefusalCode | null {
-    if (!verifyAndObserve(this.context, from, fetchStatement(message), message.signature))
+    if (!verifyAndObserve(this.context, from, fetchStatement(message), message.signature)) {
       return 'fetch-invalid';
+    }
     if (!equalBytes(message.value, this.value)) return null;
     const entitled = message.ids.flatMap((id) => this.#recordFor(from, toHex(id)) ?? []);
     if (entitled.length === 0) return null;

@@ -21,16 +21,18 @@ export type OutcomeError =
  * @throws {@link OutcomeError}
  */
 export function sealedOutcome({ epoch, outcome, seal }: SealedOutput, bank = 'this bank'): Outcome {
-  if (outcome === null)
+  if (outcome === null) {
     throw new ConcordatError<OutcomeError>(
       { code: 'OUTCOME_MISSING', epoch },
       `${bank} has the seal of epoch ${epoch} and not its rows: it was away, or too late`,
     );
-  if (!equalBytes(outcome.root, resultRootOf(seal)))
+  }
+  if (!equalBytes(outcome.root, resultRootOf(seal))) {
     throw new ConcordatError<OutcomeError>(
       { code: 'OUTCOME_UNSEALED', epoch },
       `what ${bank} computed for epoch ${epoch} is not what was sealed`,
     );
+  }
   return outcome;
 }
 

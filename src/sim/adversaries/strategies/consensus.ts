@@ -49,8 +49,9 @@ const MAX_OLD_CERTIFICATES = 16;
 function collectCertificates(context: AttackContext): OldCertificates {
   const { received } = context;
   const old = remember<OldCertificates>(context, 'old', () => ({ certificates: [], justifications: [] }));
-  if (received?.type === 'certificate' && old.certificates.length < MAX_OLD_CERTIFICATES)
+  if (received?.type === 'certificate' && old.certificates.length < MAX_OLD_CERTIFICATES) {
     old.certificates.push(received.certificate);
+  }
   const shown = received?.type === 'new-view' || received?.type === 'timeout' ? received.justification : null;
   if (shown && old.justifications.length < MAX_OLD_CERTIFICATES) old.justifications.push(shown);
   return old;
@@ -68,10 +69,12 @@ function withOldCertificate(
     const signature = sign(timeoutStatement(message.epoch, message.view, certificate?.slot ?? null));
     return { ...message, certificate, justification: random.pick([null, ...justifications]), signature };
   }
-  if (message.type === 'new-view' && message.justification)
+  if (message.type === 'new-view' && message.justification) {
     return { ...message, justification: random.pick([null, ...justifications]) };
-  if (message.type === 'certificate' && random.chance(0.5) && certificates.length > 0)
+  }
+  if (message.type === 'certificate' && random.chance(0.5) && certificates.length > 0) {
     return { ...message, certificate: random.pick(certificates) };
+  }
   return message;
 }
 
@@ -164,16 +167,18 @@ export const slowLeader = defineAdversary({
           kept.push(input);
           return NO_CORE_EFFECTS;
         }
-        if (input.type !== 'timer' || !STRETCHED_TIMERS.has(timerName(input.id)))
+        if (input.type !== 'timer' || !STRETCHED_TIMERS.has(timerName(input.id))) {
           return stretched(bank.step(input));
+        }
         // The slot is almost over. Deliver the held replies, dropping the vote of a different bank each time.
         do victim = (victim + 1) % manifest.size;
         while (victim === bank.index);
         const answers = kept.filter((answer) => !isVote(answer));
         kept = [];
         let effects = NO_CORE_EFFECTS;
-        for (const answer of answers)
+        for (const answer of answers) {
           if (!proposes(effects)) effects = concatEffects(effects, bank.step(answer));
+        }
         // The timer may have to fire twice: once for objections to the draft, and once for attestations.
         for (let i = 0; i < 2 && !proposes(effects); i++) effects = concatEffects(effects, bank.step(input));
         if (proposes(effects)) hasProposed = sends(effects, 'proposal');

@@ -21,9 +21,11 @@ export const falsify = defineAdversary({
   description: 'alters 5% of its records, then follows the protocol',
   records(dataset, { random }) {
     const records: Value[][] = [];
-    for (const row of dataset.rows)
-      if (random.next() < FALSIFIED_SHARE)
+    for (const row of dataset.rows) {
+      if (random.next() < FALSIFIED_SHARE) {
         records.push(falsifyRecord(dataset.schema, dataset.store.entry(row).values, random));
+      }
+    }
     return dataset.update({ records });
   },
 });

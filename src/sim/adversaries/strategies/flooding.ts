@@ -50,11 +50,12 @@ export const replay = defineAdversary({
     const old = remember<Uint8Array[]>({ memory }, 'old', () => []);
     if (input.type === 'message' && old.length < 256) old.push(input.bytes);
     const replays: AdversarialSend[] = [];
-    if (old.length > 0)
+    if (old.length > 0) {
       for (let i = 0; i < 2; i++) {
         const to = random.int(manifest.size);
         if (to !== index) replays.push({ to, bytes: random.pick(old) });
       }
+    }
     if (old.length < 256) old.push(...outgoing.slice(0, 1).map((send) => send.bytes));
 
     return [...outgoing, ...withinBudget(replays, MAX_REPLAYS, memory, `replayed/${bank.chain.epoch}`)];
@@ -117,7 +118,7 @@ export const earlySlicesFlood = defineAdversary({
     if (received?.type !== 'new-view' || count(context, `flooded/${epoch}`) > 0) return outgoing;
     const fragment = new Uint8Array(maxFragment(manifest.size));
     const more: AdversarialSend[] = [];
-    for (let view = 0; view < FLOODED_VIEWS; view++)
+    for (let view = 0; view < FLOODED_VIEWS; view++) {
       for (let slot = 0; slot <= lastSlotIndex(manifest.faults); slot++) {
         const bytes = encode({
           type: 'slices',
@@ -135,6 +136,7 @@ export const earlySlicesFlood = defineAdversary({
         const to = leaderOf(bank.chain, 0) === index ? (index + 1) % manifest.size : leaderOf(bank.chain, 0);
         more.push({ to, bytes });
       }
+    }
     return [...outgoing, ...more];
   },
 });

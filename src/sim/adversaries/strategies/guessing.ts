@@ -187,11 +187,12 @@ export const guessingAttack =
  */
 function* likelyDigests({ dataset: { schema, entries }, random }: OprfAttackContext): Generator<Uint8Array> {
   for (const { keyDigest, digest } of entries) yield* [keyDigest, digest];
-  for (let tries = 0; entries.length > 0 && tries < 16 * MAX_EVALUATIONS; tries++)
+  for (let tries = 0; entries.length > 0 && tries < 16 * MAX_EVALUATIONS; tries++) {
     yield recordDigest(
       schema,
       encodeRecord(schema, falsifyRecord(schema, random.pick(entries).values, random)),
     );
+  }
 }
 
 /** Tests as many guesses as the pooled OPRF budgets of the Byzantine banks allow. */
@@ -216,8 +217,9 @@ export const guessedRecords = defineAdversary({
     return Dataset.build(schema, (add) => {
       for (const { values } of entries) add(values);
       // Skip a guess whose key is already present or belongs to another partition.
-      for (const { values } of [...entries, ...entries])
+      for (const { values } of [...entries, ...entries]) {
         unlessRefused(() => add(restateField(schema, values, random.pick(schema.keyIndexes), random)));
+      }
     });
   },
 });

@@ -40,8 +40,9 @@ const SERVER_LIES = {
   'wrong evaluation': (answer, _, { group, random }) => {
     const elements = unpack(answer.evaluated, 'evaluated');
     const places = random.shuffle([...elements.keys()]).slice(0, 2);
-    for (const [i, place] of places.entries())
+    for (const [i, place] of places.entries()) {
       elements[place] = group.add(elements[place]!, group.multiplyBase(i === 0 ? 1n : ORDER - 1n));
+    }
     return { ...answer, evaluated: joinBytes(elements) };
   },
   /**
@@ -156,8 +157,9 @@ export const budgetThief = defineAdversary({
   description:
     "private profile: forges other banks' OPRF requests, and replays them at other servers, on later days and under other manifests",
   oprf: (outgoing, context) => {
-    if (context.isFirstStep)
+    if (context.isFirstStep) {
       for (const deltas of REPLAY_DELTAS) context.later(deltas, () => replayRequests(context));
+    }
     return outgoing;
   },
 });
@@ -178,11 +180,12 @@ export const oldKey = defineAdversary({
   oprf: (outgoing, context) => {
     if (!context.isFirstStep) return withOldShare(outgoing, context);
     const { dataset, former, group, manifest, random, forgeElement } = context;
-    for (const entry of dataset.entries.filter(() => random.chance(0.5)))
+    for (const entry of dataset.entries.filter(() => random.chance(0.5))) {
       for (const digest of [entry.keyDigest, entry.digest]) {
         const element = former ? former.cache.get(digest) : oprfElementOf(group, FOREIGN_KEY, digest);
         if (element) forgeElement(digest, element);
       }
+    }
     const version = manifest.oprf!.version - 1;
     return [...honestServers(context).map((to) => signRequest(to, context, { version })), ...outgoing];
   },

@@ -79,7 +79,7 @@ export async function compare(options: CompareOptions = {}): Promise<Comparison>
       }
     }
     if (parameters.records === 0) continue;
-    for (const protocol of ['concordat', 'naive'] as const)
+    for (const protocol of ['concordat', 'naive'] as const) {
       for (const fault of among(RECONCILIATION_FAULTS)) {
         onProgress?.(`${banks} banks, ${protocol}, fault: ${fault}`);
         const adversaries = fault === 'none' ? [] : [fault];
@@ -93,6 +93,7 @@ export async function compare(options: CompareOptions = {}): Promise<Comparison>
         });
         reconciliation.push(rowOf(report, fault));
       }
+    }
   }
   return { version: 1, parameters, reconciliation, operations };
 }
@@ -128,7 +129,7 @@ function engineTextbook(row: Omit<OperationsRow, 'textbook'>): Textbook {
     '≤ uplink · operations / (n − 1)P',
     Math.round((1000 * UPLINK_BYTES_PER_MS * row.answered) / copies),
   );
-  if (row.protocol === 'raft')
+  if (row.protocol === 'raft') {
     return {
       messages: is('2(n − 1)e', 2 * (n - 1) * e),
       bytes: is('(n − 1)P', copies),
@@ -136,7 +137,8 @@ function engineTextbook(row: Omit<OperationsRow, 'textbook'>): Textbook {
       certificateBytes: is('none', 0),
       throughput,
     };
-  if (row.protocol === 'pbft')
+  }
+  if (row.protocol === 'pbft') {
     return {
       messages: is('2n(n − 1)e', 2 * n * (n - 1) * e),
       bytes: is('(n − 1)P + 96 · 2n(n − 1)e', copies + 96 * 2 * n * (n - 1) * e),
@@ -144,6 +146,7 @@ function engineTextbook(row: Omit<OperationsRow, 'textbook'>): Textbook {
       certificateBytes: is('64q', 64 * quorum(n, row.faults)),
       throughput,
     };
+  }
   return {
     messages: is('5(n − 1)e', 5 * (n - 1) * e),
     bytes: is('(n − 1)P + 128 · 5(n − 1)e', copies + 128 * 5 * (n - 1) * e),
@@ -158,13 +161,14 @@ function engineTextbook(row: Omit<OperationsRow, 'textbook'>): Textbook {
  * banks lack.
  */
 function reconciliationTextbook(protocol: string, n: number): Textbook {
-  if (protocol === 'naive')
+  if (protocol === 'naive') {
     return {
       messages: is('2n(n − 1)', 2 * n * (n - 1)),
       bytes: is('n(n − 1)D'),
       delays: is('2', 2),
       certificateBytes: is('none', 0),
     };
+  }
   const toAll = n <= MAX_BANKS_VOTING_TO_ALL;
   return {
     messages: is(

@@ -131,12 +131,14 @@ export class EngineTrials {
     const { total, byLabel } = trafficBetween(before, world.traffic);
     const ofClients = (figure: keyof Volume): number => byLabel[REQUEST]?.[figure] ?? 0;
 
-    if (answered < this.workload.operations)
+    if (answered < this.workload.operations) {
       checker.violations.push(
         `termination: ${answered} of ${this.workload.operations} operations were answered`,
       );
-    for (const [index, { executor }] of honest)
+    }
+    for (const [index, { executor }] of honest) {
       if (executor.applied === checker.last) checker.state(index, executor);
+    }
     const kinds = checker.violations.map((violation) => violation.split(':')[0]);
     const most = (figure: (node: ReplicaNode) => number): number =>
       Math.max(...[...honest.values()].map(figure));

@@ -42,40 +42,48 @@ export class DecisionChecker {
     const voter = `${bank}/${attempt}`;
     const place = `${attempt}/${round}/${choice}`;
     if (this.#signers.get(place)?.has(bank)) return;
-    if ((this.#choices.get(voter) ?? choice) !== choice)
+    if ((this.#choices.get(voter) ?? choice) !== choice) {
       this.violations.add(`integrity: honest bank ${bank} signed two choices in attempt ${attempt}`);
+    }
     this.#choices.set(voter, choice);
-    if (round > 1 && !this.#canAssemble(attempt, round - 1, choice))
+    if (round > 1 && !this.#canAssemble(attempt, round - 1, choice)) {
       this.violations.add(`confirmation: bank ${bank} signed ${place} with no quorum in the round before`);
+    }
     this.#signers.set(place, (this.#signers.get(place) ?? new Set<number>()).add(bank));
     this.overruled ||= this.#opinions.get(voter) !== choice;
     if (round !== this.terms.rounds || !this.#canAssemble(attempt, round, choice)) return;
     this.certifiable.set(choice, attempt);
-    if (this.certifiable.size > 1)
+    if (this.certifiable.size > 1) {
       this.violations.add(
         `agreement: certificates can be assembled for ${[...this.certifiable].map((each) => each.join(' in attempt ')).join(' and ')}`,
       );
+    }
     if (!this.wasWanted(choice)) this.violations.add(`validity: no quorum ever wanted to ${choice}`);
   }
 
   /** Checks an output of an honest bank. */
   onOutput(bank: number, output: DecisionOutput): void {
-    if (output.type === 'invited' && output.attempt > this.attempts)
+    if (output.type === 'invited' && output.attempt > this.attempts) {
       this.violations.add(`attempts: bank ${bank} is invited to an attempt that no honest bank has reached`);
+    }
     if (output.type === 'contested') this.violations.add(`contest: bank ${bank} doubts its certificate`);
-    if (output.type === 'refused' && !this.byzantine.has(output.from))
+    if (output.type === 'refused' && !this.byzantine.has(output.from)) {
       this.violations.add(`integrity: bank ${bank} refused honest bank ${output.from}: ${output.reason}`);
+    }
   }
 
   /** Checks an honest bank's current result. */
   onResult(bank: number, { outcome, certificate, proofs, votes }: DecisionResult): void {
-    if ((this.final.get(bank) ?? outcome) !== outcome)
+    if ((this.final.get(bank) ?? outcome) !== outcome) {
       this.violations.add(`finality: bank ${bank} went from ${this.final.get(bank)} to ${outcome}`);
+    }
     for (const { first } of proofs) {
-      if (!this.byzantine.has(first.bank))
+      if (!this.byzantine.has(first.bank)) {
         this.violations.add(`accusation: honest bank ${first.bank} is accused`);
-      if (votes.some((vote) => vote.bank === first.bank))
+      }
+      if (votes.some((vote) => vote.bank === first.bank)) {
         this.violations.add(`counting: bank ${bank} counts bank ${first.bank}, which is proven faulty`);
+      }
     }
     if (outcome !== 'approved' && outcome !== 'rejected') return;
     this.final.set(bank, outcome);
@@ -83,10 +91,12 @@ export class DecisionChecker {
     const genuine = (certificate ?? [])
       .map((vote) => vote.bank)
       .filter((signer) => this.byzantine.has(signer) || this.#signers.get(place)?.has(signer));
-    if (new Set(genuine).size < this.terms.threshold)
+    if (new Set(genuine).size < this.terms.threshold) {
       this.violations.add(`certificate: bank ${bank} reports ${outcome}, which no quorum signed`);
-    if (new Set(this.final.values()).size > 1)
+    }
+    if (new Set(this.final.values()).size > 1) {
       this.violations.add('agreement: honest banks report both approved and rejected');
+    }
   }
 
   #canAssemble(attempt: number, round: number, choice: DecisionChoice): boolean {
@@ -99,8 +109,9 @@ export class DecisionChecker {
   protected wasWanted(choice: DecisionChoice): boolean {
     for (let attempt = 1; attempt <= this.attempts; attempt++) {
       let supporters = this.byzantine.size;
-      for (let bank = 0; bank < this.size; bank++)
+      for (let bank = 0; bank < this.size; bank++) {
         if (this.#opinions.get(`${bank}/${attempt}`) === choice) supporters++;
+      }
       if (supporters >= this.terms.threshold) return true;
     }
     return false;

@@ -81,9 +81,11 @@ export async function simulateDecision(options: SimulateDecisionOptions): Promis
   const byzantine = new Map(
     banks.flatMap(({ adversary }, bank) => (adversary ? [[bank, adversary] as const] : [])),
   );
-  for (const name of byzantine.values())
-    if (!DECISION_ADVERSARIES.includes(name))
+  for (const name of byzantine.values()) {
+    if (!DECISION_ADVERSARIES.includes(name)) {
       throwOptionError('adversary', `"${name}" is not one of ${DECISION_ADVERSARIES.join(', ')}`);
+    }
+  }
   if (byzantine.size === banks.length) throwOptionError('adversary', 'leaves no honest bank');
   const random = new Random(seed);
   const { manifest, secrets } = createConsortium({

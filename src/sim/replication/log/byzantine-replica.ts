@@ -33,8 +33,9 @@ export class ByzantineReplica implements SimNode {
   }
 
   message(from: number, bytes: Uint8Array): NodeEffects {
-    if (this.behavior.bothTwinsReceive?.(from, bytes))
+    if (this.behavior.bothTwinsReceive?.(from, bytes)) {
       return this.#stepAll((core) => core.message(from, bytes));
+    }
     return this.deliver(this.behavior.twin?.(from) ?? 0, from, bytes);
   }
 

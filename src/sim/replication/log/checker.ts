@@ -53,8 +53,9 @@ export class ReplicationChecker {
   committed(replica: number, index: number, payload: Uint8Array): void {
     const known = this.#order[index - 1];
     if (known) {
-      if (!equalBytes(known, payload))
+      if (!equalBytes(known, payload)) {
         this.violations.push(`order: ${replica} disagrees with the others on entry ${index}`);
+      }
       return;
     }
     if (index !== this.last + 1) {
@@ -64,9 +65,11 @@ export class ReplicationChecker {
     this.#order.push(payload);
     const batches = decodeEntry(payload);
     this.#expected.push(this.#model.apply(batches));
-    for (const { batch } of batches)
-      if (this.#model.hasExecuted(batchId(batch)) && !this.#executedIn.has(batchId(batch)))
+    for (const { batch } of batches) {
+      if (this.#model.hasExecuted(batchId(batch)) && !this.#executedIn.has(batchId(batch))) {
         this.#executedIn.set(batchId(batch), index);
+      }
+    }
   }
 
   /**
@@ -76,14 +79,15 @@ export class ReplicationChecker {
   executed(replica: number, index: number, results: readonly BatchResult[], root: Uint8Array | null): void {
     for (const [i, result] of results.entries()) {
       const first = this.#executedIn.get(batchId(result)) === index;
-      if ((result.status === 'executed') !== first)
+      if ((result.status === 'executed') !== first) {
         this.violations.push(
           `once: ${replica} calls batch ${batchId(result)} ${result.status} in entry ${index}`,
         );
-      else if (result.outcomes && outcomesText(result.outcomes) !== this.#expected[index - 1]![i])
+      } else if (result.outcomes && outcomesText(result.outcomes) !== this.#expected[index - 1]![i]) {
         this.violations.push(
           `outcome: ${replica} has ${outcomesText(result.outcomes)} for batch ${batchId(result)}`,
         );
+      }
     }
     if (root) this.checkpoint(replica, index, root);
   }
@@ -92,10 +96,11 @@ export class ReplicationChecker {
   checkpoint(replica: number, index: number, root: Uint8Array): void {
     const name = toHex(root);
     const known = getOrInsert(this.#roots, index, () => name);
-    if (known !== name)
+    if (known !== name) {
       this.violations.push(
         `checkpoint: ${replica} disagrees with the others on the state after entry ${index}`,
       );
+    }
   }
 
   /**
@@ -105,14 +110,15 @@ export class ReplicationChecker {
   acknowledged(client: number, tally: string, outcomes: readonly OperationOutcome[]): void {
     const done = outcomes[0]?.type === 'done';
     const count = this.#model.tally(tally);
-    if (count !== (done ? 1 : 0))
+    if (count !== (done ? 1 : 0)) {
       this.violations.push(
         `${count > 1 ? 'once' : 'acknowledged'}: ${client} got a result for ${tally}, which was executed ${count} times`,
       );
-    else if (outcomesText(outcomes) !== this.#model.answer(tally))
+    } else if (outcomesText(outcomes) !== this.#model.answer(tally)) {
       this.violations.push(
         `acknowledged: ${client} got the wrong outcomes ${outcomesText(outcomes)} for ${tally}`,
       );
+    }
   }
 
   /** Records that an honest replica has stopped, which no tolerated fault may cause. */
@@ -124,10 +130,11 @@ export class ReplicationChecker {
   state(replica: number, state: Pick<StateReader, 'get'>): void {
     for (const [key, value] of this.#model.state()) {
       const stored = state.get(key);
-      if ((stored && decode(u53, stored)) !== value)
+      if ((stored && decode(u53, stored)) !== value) {
         this.violations.push(
           `state: ${replica} has ${stored && decode(u53, stored)} for ${key}, not ${value}`,
         );
+      }
     }
   }
 }

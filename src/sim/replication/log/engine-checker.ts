@@ -28,16 +28,18 @@ export class EngineChecker {
   onSent(replica: number, messages: readonly OutgoingMessage[]): void {
     for (const [i, { bytes }] of messages.entries()) {
       if (i > 0 && messages[i - 1]!.bytes === bytes) continue;
-      if (bytes.length > MAX_MESSAGE + 1)
+      if (bytes.length > MAX_MESSAGE + 1) {
         this.violations.push(`size: ${replica} sends ${bytes.length} bytes`);
+      }
     }
   }
 
   /** Checks an output of an honest replica. */
   onOutput(replica: number, output: ReplicaOutput): void {
     if (output.type === 'leader') {
-      if (output.view < (this.views.get(replica) ?? 0))
+      if (output.view < (this.views.get(replica) ?? 0)) {
         this.violations.push(`view: ${replica} goes back to view ${output.view}`);
+      }
       this.views.set(replica, output.view);
     } else if (output.type === 'proven') this.#checkAccusation(replica, output.replica, output.fault);
     else if (output.type === 'task' && output.task.type === 'execute') this.#checkEntry(replica, output.task);
@@ -45,15 +47,18 @@ export class EngineChecker {
 
   #checkAccusation(replica: number, accused: number, fault: string): void {
     this.proven.add(accused);
-    if (!this.excused.has(accused) && this.cluster.byzantine.every((each) => each.replica !== accused))
+    if (!this.excused.has(accused) && this.cluster.byzantine.every((each) => each.replica !== accused)) {
       this.violations.push(`accusation: ${replica} has a proof of ${fault} against honest ${accused}`);
+    }
   }
 
   #checkEntry(replica: number, { index, payload }: { index: number; payload: Uint8Array }): void {
     if (index <= this.#checked) return;
     this.#checked = index;
-    for (const { batch, body, signature } of decodeEntry(payload))
-      if (!this.keys.verify(batch.bank, body, signature))
+    for (const { batch, body, signature } of decodeEntry(payload)) {
+      if (!this.keys.verify(batch.bank, body, signature)) {
         this.violations.push(`validity: ${replica} commits a batch that ${batch.bank} has not signed`);
+      }
+    }
   }
 }

@@ -111,15 +111,17 @@ export class ReplicaNode extends HostedProcess<HostInput, ReplicaStep> {
   #onPerformed(answer: TaskAnswer): void {
     const { checker, index } = this.options;
     if (answer.type === 'executed') checker?.executed(index, answer.index, answer.results, answer.root);
-    if (answer.type === 'restored')
+    if (answer.type === 'restored') {
       checker?.checkpoint(index, answer.checkpoint.index, answer.checkpoint.root);
+    }
   }
 
   #onReplicaOutput(output: ReplicaOutput): void {
     const { checker, engineChecker, index } = this.options;
     engineChecker?.onOutput(index, output);
     if (output.type === 'stable') checker?.checkpoint(index, output.checkpoint.index, output.checkpoint.root);
-    if (output.type === 'task' && output.task.type === 'execute')
+    if (output.type === 'task' && output.task.type === 'execute') {
       checker?.committed(index, output.task.index, output.task.payload);
+    }
   }
 }

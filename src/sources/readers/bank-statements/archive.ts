@@ -57,21 +57,23 @@ export async function listBankStatementFiles(
       continue;
     }
     first ??= { format: found, name };
-    if (found !== first.format)
+    if (found !== first.format) {
       throwSourceError(
         'SOURCE_INVALID',
         path,
         `${first.name} and ${name} differ in format: pack them separately`,
       );
+    }
     files.push({ diagnostics: own, size: member.size, read: () => buffer(unpack(own.file, member)) });
   }
   const endings = Object.keys(BANK_STATEMENT_FORMATS).join(', ');
-  if (!first)
+  if (!first) {
     throwSourceError(
       'SOURCE_INVALID',
       path,
       `it has no statement (${endings}): name it .csv.zip if it holds a table, unpack it, or give the "format" in a .source.json file`,
     );
+  }
   return { format: first.format, files };
 }
 

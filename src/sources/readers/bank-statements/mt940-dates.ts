@@ -29,7 +29,7 @@ export function bookingDateOf(
   period: Period,
   diagnostics: Diagnostics,
 ): bigint {
-  if (entryDate !== '')
+  if (entryDate !== '') {
     return (
       completeEntryDate(entryDate, valueDate, period) ??
       diagnostics.refuse(
@@ -37,6 +37,7 @@ export function bookingDateOf(
         `the entry date is neither within the period of the statement nor within half a year of the value date: ${REMEDY}`,
       )
     );
+  }
   const inferred = (day: bigint, how: string): bigint => {
     diagnostics.note(line, `an entry has no entry date, and is taken as booked on ${how}`);
     return day;
@@ -44,8 +45,9 @@ export function bookingDateOf(
   const [opening, closing] = period;
   if (opening !== null && closing !== null && opening <= closing) {
     if (isDaily(opening, closing)) return inferred(closing, 'the closing day of its daily statement');
-    if (valueDate < opening || valueDate > closing)
+    if (valueDate < opening || valueDate > closing) {
       return inferred(closing, `the last of the several days of its statement, ${DOUBT}`);
+    }
   }
   return inferred(valueDate, `its value date, ${DOUBT}`);
 }
@@ -60,8 +62,9 @@ export function valueDateOf(text: string, line: number, diagnostics: Diagnostics
   const [year, month, day] = civil(text);
   const date = daysFromCivil(year, month, day);
   if (date !== null) return date;
-  if (month !== 2 || (day !== 29 && day !== 30))
+  if (month !== 2 || (day !== 29 && day !== 30)) {
     diagnostics.refuse(line, `the value date is not a date: ${REMEDY}`);
+  }
   diagnostics.note(
     line,
     'a value date beyond the end of February, as in years of 360 days, is taken as its last day',

@@ -42,19 +42,21 @@ export function splitEntryLine({ line, lines }: MessageField, diagnostics: Diagn
   const [type, adjacent, spaced, unclear] = TYPE.exec(rest) ?? refuse();
   const code = (adjacent ?? spaced ?? unclear ?? '').trim();
   if (code === '') diagnostics.note(line, 'an entry has no transaction type');
-  else if (unclear)
+  else if (unclear) {
     diagnostics.note(
       line,
       'a rare transaction type follows a space: if the entry has none, its reference has lost four characters',
     );
-  else if (!/^[NFS]/.test(code))
+  } else if (!/^[NFS]/.test(code)) {
     diagnostics.note(
       line,
       'a transaction type does not begin with N, F or S: if the entry has none, its reference has lost four characters',
     );
+  }
   const { owner, bank, overflow } = splitReferences(rest.slice(type.length).trimEnd());
-  if (overflow !== '')
+  if (overflow !== '') {
     diagnostics.note(line, 'text after a reference may be a name, and is read as details, not as reference');
+  }
   return {
     valueDate,
     entryDate,

@@ -27,10 +27,12 @@ export function* fieldsOf(text: string, diagnostics: Diagnostics): Generator<Mes
     const content: string = isOpen ? written : written.replace(/^(.*\{4:|[\p{Cc}\ufeff]+)/su, '');
     const [head = '', tag] = TAG.exec(content) ?? [];
     if (tag === undefined || (field && continuesText(field, content, isOpen))) {
-      if (field && content.trim() !== '' && field.lines.push(content) > MAX_FIELD_LINES)
+      if (field && content.trim() !== '' && field.lines.push(content) > MAX_FIELD_LINES) {
         diagnostics.refuse(field.line, `the field has more than ${MAX_FIELD_LINES} lines: ${REMEDY}`);
-      if (!isOpen && /:6[02][FM]:/.test(content))
+      }
+      if (!isOpen && /:6[02][FM]:/.test(content)) {
         diagnostics.refuse(line, `a balance does not begin its line: ${REMEDY}`);
+      }
       continue;
     }
     if (field) yield field;

@@ -50,8 +50,9 @@ export function parseMt940(text: string, diagnostics: Diagnostics): BankStatemen
   let fields: MessageField[] = [];
   for (const field of fieldsOf(text, diagnostics)) {
     const { tag, line } = field;
-    if (/^(34|90)/.test(tag))
+    if (/^(34|90)/.test(tag)) {
       diagnostics.refuse(line, `:${tag}: is of an MT942, which has no balances: ask for an MT940`);
+    }
     if (tag === 'NS') diagnostics.note(line, "a field :NS:, which is not SWIFT's, is not read");
     // Skip the available balances and remarks that follow a closing balance.
     else if (fields.length > 0 || !/^(64|65|86)/.test(tag)) fields.push(field);
@@ -59,8 +60,9 @@ export function parseMt940(text: string, diagnostics: Diagnostics): BankStatemen
     pages.push(pageOf(fields, diagnostics));
     fields = [];
   }
-  if (fields[0])
+  if (fields[0]) {
     diagnostics.refuse(fields[0].line, `what begins here has no closing balance (:62F:): ${REMEDY}`);
+  }
   const periods = periodsOf(pages);
   const bankStatements = pages.map((page, i) => bankStatementOf(page, periods[i]!, diagnostics));
   checkWholeAmounts(bankStatements, diagnostics);
@@ -70,8 +72,9 @@ export function parseMt940(text: string, diagnostics: Diagnostics): BankStatemen
 function pageOf(fields: readonly MessageField[], diagnostics: Diagnostics): Page {
   const one = (tag: string): MessageField => {
     const [field, second] = fields.filter((each) => each.tag.startsWith(tag));
-    if (second)
+    if (second) {
       diagnostics.refuse(second.line, `field ${tag} comes again before a closing balance: ${REMEDY}`);
+    }
     return field ?? diagnostics.refuse(fields[0]!.line, `the statement has no field ${tag}: ${REMEDY}`);
   };
   const opening = balanceOf(one('60'), diagnostics);
@@ -101,13 +104,15 @@ function bankStatementOf(
     if (field.tag === '61') entries.push(entryOf(field, period, diagnostics));
     const texts = entries.at(-1)?.texts;
     // Lines are wrapped at a fixed width, even within words, so they are joined without a space.
-    if (field.tag === '86' && texts)
+    if (field.tag === '86' && texts) {
       texts.information = joinTexts(texts.information ?? '', field.lines.join(''));
+    }
   }
   // If all amounts are whole thousands, the statement balances in either reading.
   const grouped = entries.find(({ mayBeGrouped }) => mayBeGrouped);
-  if (grouped && decimalsOf(opening.currency) < 3)
+  if (grouped && decimalsOf(opening.currency) < 3) {
     diagnostics.refuse(grouped.line, `the point in the amount may separate thousands: ${REMEDY}`);
+  }
   const sequence = fields.find(({ tag }) => tag.startsWith('28'))?.lines[0] ?? '';
   const [number = 0, page = 0] = sequence.split('/', 2).map(Number);
   return {
@@ -175,10 +180,11 @@ function checkWholeAmounts(bankStatements: readonly Mt940BankStatement[], diagno
   if (bankStatements.some(showsUnit)) return;
   for (const { opening, entries } of bankStatements) {
     const doubtful = entries.find((entry) => whole(entry) !== 0n);
-    if (doubtful && decimalsOf(opening.currency) > 0)
+    if (doubtful && decimalsOf(opening.currency) > 0) {
       diagnostics.refuse(
         doubtful.line,
         `the amount has no comma, and the balances do not show whether it is in whole units or cents: ${REMEDY}`,
       );
+    }
   }
 }

@@ -26,17 +26,19 @@ export function xmlEncoding(bytes: Buffer, ofDialect: Encoding | null, diagnosti
   if (label === undefined) return ofDialect ?? shown ?? 'utf-8';
   const declared = encodingOf(label);
   if (ofDialect) {
-    if (!declared || familyOf(declared) !== familyOf(ofDialect))
+    if (!declared || familyOf(declared) !== familyOf(ofDialect)) {
       diagnostics.note(1, `the XML declares another encoding, but is read as the dialect's ${ofDialect}`);
+    }
     return ofDialect;
   }
   const refuse = (reason: string) =>
     diagnostics.refuse(1, `the XML declares ${reason}: declare the true "encoding" in a dialect`);
   if (!declared) return refuse('an encoding that is not supported');
-  if (shown)
+  if (shown) {
     return familyOf(shown) === familyOf(declared)
       ? shown
       : refuse(`${declared}, but its byte-order mark or first character is ${shown}`);
+  }
   if (familyOf(declared) === 'utf-16') refuse(`${declared}, but is not written in it`);
   // Text in another encoding is hardly ever valid UTF-8 by chance, so the file was probably converted.
   if (declared !== 'utf-8' && !isAscii(bytes) && isUtf8(bytes)) refuse(`${declared}, but looks like utf-8`);

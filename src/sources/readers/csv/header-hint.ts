@@ -26,11 +26,12 @@ export function missingHint(schema: Schema, text: string, dialect: Dialect): str
 function likelyHeader(schema: Schema, start: string, dialect: Dialect): { hint: string | null } | null {
   const fieldOf = fieldsByColumn(schema);
   let best = { matched: 0, delimiter: '', line: 0 };
-  for (const delimiter of [dialect.delimiter, ...DELIMITERS])
+  for (const delimiter of [dialect.delimiter, ...DELIMITERS]) {
     for (const { cells, line } of firstRows(start, delimiter, dialect)) {
       const matched = cells.filter((cell) => fieldOf.has(columnKey(cell))).length;
       if (matched > best.matched) best = { matched, delimiter, line };
     }
+  }
   if (best.matched === 0) return null;
   const declare = [
     ...(best.delimiter === dialect.delimiter ? [] : [`"delimiter": ${JSON.stringify(best.delimiter)}`]),
@@ -50,10 +51,11 @@ function noHeaderHint(schema: Schema, start: string, dialect: Dialect): string |
   const widest = [dialect.delimiter, ...DELIMITERS]
     .map((delimiter) => ({ delimiter, cells: firstRows(start, delimiter, dialect)[0]?.cells ?? [] }))
     .reduce((best, each) => (each.cells.length > best.cells.length ? each : best));
-  if (needed > 1 && widest.cells.length === 1)
+  if (needed > 1 && widest.cells.length === 1) {
     return DELIMITERS.some((delimiter) => widest.cells[0]!.includes(delimiter))
       ? 'its first line is one cell in quotes: export it again without quotes around whole lines'
       : 'its first line has no delimiter that is known: for columns of fixed width, declare "fixedWidth" in a dialect';
+  }
   // A row that contains a number is probably a record rather than a header.
   if (!widest.cells.some((cell) => /^[-+(]?[0-9][-0-9.,:/ ]*\)?$/.test(cell.trim()))) return null;
   const delimiter =
@@ -68,8 +70,9 @@ function noHeaderHint(schema: Schema, start: string, dialect: Dialect): string |
 function escapeHint(delimiter: string, start: string, dialect: Dialect): string {
   if (dialect.escape !== null) return '';
   const hasEscapes = /\\[\\N]/.test(start);
-  if (hasEscapes && /^[^\n]*"/.test(start))
+  if (hasEscapes && /^[^\n]*"/.test(start)) {
     return '; a file with quotes from MariaDB or MySQL also needs "escape": "\\\\" and "nulls": ["\\\\N"]';
+  }
   return delimiter === '\t' || hasEscapes ? `; ${ESCAPED_TEXT_HINT}` : '';
 }
 
@@ -79,8 +82,9 @@ export function malformedHint(schema: Schema, text: string, dialect: Dialect): s
   const hint = likelyHeader(schema, start, dialect)?.hint;
   if (hint) return hint;
   const mark = /^[^\n]*"([;\t|~^])"/.exec(start)?.[1];
-  if (mark !== undefined && mark !== dialect.delimiter)
+  if (mark !== undefined && mark !== dialect.delimiter) {
     return `another delimiter appears between quotes: declare "delimiter": ${JSON.stringify(mark)} in a dialect`;
+  }
   const { quote } = dialect;
   return quote !== null && dialect.escape === null && text.includes(`\\${quote}`)
     ? 'quotes after a backslash are read with "escape": "\\\\" in a dialect'
@@ -91,8 +95,9 @@ export function malformedHint(schema: Schema, text: string, dialect: Dialect): s
 export function firstRows(text: string, delimiter: string, dialect: Dialect, skip = 0): CsvRow[] {
   const rows: CsvRow[] = [];
   try {
-    for (const row of parseCsv(text, { ...dialect, delimiter }, skip))
+    for (const row of parseCsv(text, { ...dialect, delimiter }, skip)) {
       if (rows.push(row) === SCANNED_LINES) break;
+    }
   } catch {
     // The text is truncated within a cell, or is not CSV with this delimiter. Use the rows read so far.
   }

@@ -37,8 +37,9 @@ export function writerMetadata({ key_value_metadata: entries = [] }: FileMetaDat
     const temporalTypes = new Map(arrow ? arrowTemporalTypes(Buffer.from(arrow, 'base64')) : []);
     // Python writes NaN into JSON, which only a tolerant parser passes over.
     const pandas: PandasMetadata = parse(entry('pandas') ?? '{}');
-    for (const { field_name: name, numpy_type: type } of pandas.columns ?? [])
+    for (const { field_name: name, numpy_type: type } of pandas.columns ?? []) {
       if (/^(period|timedelta)/.test(type)) temporalTypes.set(name, `pandas' ${type}`);
+    }
     const rangeIndexes = (pandas.index_columns ?? []).flatMap((index) =>
       typeof index === 'string' || index.name === null ? [] : String(index.name),
     );

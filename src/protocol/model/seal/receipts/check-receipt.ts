@@ -24,7 +24,8 @@ export function checkReceipt(manifest: Manifest, document: unknown, suite: Signa
  */
 export function provenOprfOutput(manifest: Manifest, digest: Uint8Array, transcript: Uint8Array): Uint8Array {
   const { input, oprfOutput } = verifyOprfTranscript(manifest, transcript);
-  if (!equalBytes(input, digest))
+  if (!equalBytes(input, digest)) {
     throwReceiptError('RECEIPT_NOT_PROVEN', 'the transcript is for another key');
+  }
   return oprfOutput;
 }

@@ -112,12 +112,14 @@ export function checkReceiptWith(
   }
   const seal = decode(sealCodec(manifest.size), fromHex(receipt.seal));
   const sealed = checkSeal(manifest, seal, suite);
-  if (sealed.epoch !== epoch || sealed.resultRoot !== resultRoot)
+  if (sealed.epoch !== epoch || sealed.resultRoot !== resultRoot) {
     throwReceiptError('RECEIPT_MALFORMED', 'the seal in the receipt has another epoch or result root');
+  }
   expectFinalClaim(manifest, seal, claim);
   const entries = receipt.leaves.map((leaf) => provenEntry(fromHex(resultRoot), leaf));
-  if (!provesClaim(manifest.schema, receipt, leafNameOf(manifest, receipt, checkTranscript), entries))
+  if (!provesClaim(manifest.schema, receipt, leafNameOf(manifest, receipt, checkTranscript), entries)) {
     throwReceiptError('RECEIPT_NOT_PROVEN', 'the leaves of the receipt do not prove its claim');
+  }
   const { schema } = manifest;
   if (claim.state !== 'present') expectNormalKey(schema, key);
   const names = schema.fields.map(({ name }) => name);
@@ -143,8 +145,9 @@ type Leaf = ReceiptDocument['leaves'][number];
 /** Verifies that a leaf is under the root, and returns its entry. */
 function provenEntry(root: Uint8Array, leaf: Leaf): Uint8Array {
   const bytes = fromHex(leaf.entry);
-  if (!isPlaceOf(bytes, leaf))
+  if (!isPlaceOf(bytes, leaf)) {
     throwReceiptError('RECEIPT_MALFORMED', 'an entry states another place than its proof');
+  }
   const { size, index } = leaf;
   const proof = leaf.proof.map((hash) => fromHex(hash));
   verifyInclusion({ size, index, proof, leaf: leafHash(bytes), root });
@@ -181,8 +184,9 @@ function leafNameOf(
   if (!manifest.oprf) {
     if (!witness && !transcript) return digest;
   } else if (isRow && witness && !transcript) return oprfOutputOf(digest, fromHex(witness));
-  else if (!isRow && transcript && !witness && checkTranscript)
+  else if (!isRow && transcript && !witness && checkTranscript) {
     return checkTranscript(manifest, digest, fromHex(transcript));
+  }
   return throwReceiptError(
     'RECEIPT_NOT_PROVEN',
     'under the private profile, and only there, a row needs an OPRF element and any other key a transcript',

@@ -38,11 +38,12 @@ export interface SealedResult extends Result {
 function sealedTree(result: Result & Pick<SealedResult, 'seal'>): ResultTree {
   const tree = new ResultTree(result);
   const { header } = result.seal;
-  if (!equalBytes(tree.root, resultRootOf(result.seal)))
+  if (!equalBytes(tree.root, resultRootOf(result.seal))) {
     throwReceiptError(
       'RESULT_NOT_SEALED',
       `these rows and their tree are not the result of epoch ${header.epoch}`,
     );
+  }
   return tree;
 }
 
@@ -155,16 +156,18 @@ export class ReceiptIssuer {
     });
     const expectPermitted = (state: string, neighbours: string): void => {
       const cause = oprf ? 'was not asked for' : `lets up to ${neighbours} neighbouring keys be guessed`;
-      if (!absent)
+      if (!absent) {
         throwReceiptError('RECEIPT_KEY_ABSENT', `the key is ${state}, and a proof of that ${cause}`);
+      }
     };
 
     const suspended = search(undecidedRows, ({ name }) => name, digest);
-    if (typeof suspended === 'number')
+    if (typeof suspended === 'number') {
       return this.#openListed(
         undecided(undecidedRows[suspended]!),
         firstId + undecidedIds.length + suspended,
       );
+    }
 
     const id = search(undecidedIds, ({ name }) => name, keyIdUnder(idKey, digest));
     if (typeof id === 'number') {

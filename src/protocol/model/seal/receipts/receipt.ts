@@ -194,11 +194,12 @@ export function readReceipt(json: unknown): ReceiptDocument {
 export function expectFinalClaim(manifest: Manifest, seal: Seal, claim: ReceiptClaim): void {
   const isPartial =
     claim.state === 'present' && Object.keys(claim.row).length < manifest.schema.fields.length;
-  if (isPartial && needsResolution(manifest, seal) && !seal.resolution)
+  if (isPartial && needsResolution(manifest, seal) && !seal.resolution) {
     throwReceiptError(
       'RECEIPT_NOT_SIGNED',
       'the row is partial, and the seal has no certified output of the reconcile function',
     );
+  }
 }
 
 /**
@@ -208,8 +209,9 @@ export function expectFinalClaim(manifest: Manifest, seal: Seal, claim: ReceiptC
 export function parseCanonicalValue(field: Field, text: string): Value {
   if (field.type === 'string' || field.type === 'enum') return text;
   const value = parseValue(field.type === 'date' ? { ...field, formats: [] } : field, text);
-  if (value === null || formatValue(field, value) !== text)
+  if (value === null || formatValue(field, value) !== text) {
     throwValueError(field.name, 'is not written as reconciled.csv has it');
+  }
   return value;
 }
 
@@ -219,11 +221,12 @@ export function parseCanonicalValue(field: Field, text: string): Value {
  * @internal
  */
 export function parseCanonicalKey({ fields, keyIndexes }: Schema, key: readonly string[]): Value[] {
-  if (key.length !== keyIndexes.length)
+  if (key.length !== keyIndexes.length) {
     throwValueError(
       'key',
       `takes one value for each of ${keyIndexes.map((f) => fields[f]!.name).join(', ')}`,
     );
+  }
   return fields.map((field, f) =>
     keyIndexes.includes(f) ? parseCanonicalValue(field, key[keyIndexes.indexOf(f)]!) : null,
   );
@@ -249,10 +252,11 @@ export function digestOfKey(schema: Schema, key: readonly string[]): Uint8Array 
 export function expectNormalKey(schema: Schema, key: readonly string[]): void {
   for (const [i, text] of key.entries()) {
     const { name, type, normalise } = schema.fields[schema.keyIndexes[i]!]!;
-    if (type === 'string' && normaliseText(normalise, text) !== text)
+    if (type === 'string' && normaliseText(normalise, text) !== text) {
       throwReceiptError(
         'RECEIPT_SPELLING_UNCHECKED',
         `cannot check this spelling: "${name}" is not written as the schema normalises it on this runtime`,
       );
+    }
   }
 }

@@ -41,7 +41,7 @@ export function areTotalsFeasible(
   const subtractFromRest = statisticsUpdater(schema, rest, -1n);
   const inputs = banks.map((bank) => agreed.banks.indexOf(bank));
   let hidden = 0n;
-  for (const row of table.rows)
+  for (const row of table.rows) {
     for (const input of inputs) {
       const version = row.column[input]!;
       if (version === 0) continue;
@@ -49,6 +49,7 @@ export function areTotalsFeasible(
       if (record) subtractFromRest(record.bytes);
       else hidden++;
     }
+  }
   return statisticsFields(schema).every((field, f) =>
     areFiguresFeasible(field, hidden, rest.slice(FIGURES * f)),
   );

@@ -99,11 +99,13 @@ export function checkProof(
   if (proof.rows.length !== rows.length) return 'a proof of too few rows';
   for (const [i, { row, version }] of rows.entries()) {
     const mine = named.get(row);
-    if (mine?.version === version && !equalBytes(mine.commitment, proof.rows[i]!))
+    if (mine?.version === version && !equalBytes(mine.commitment, proof.rows[i]!)) {
       return 'a false row commitment';
+    }
   }
-  if (!linksTo(subject, proof, commitmentIn(decoded, dealer), common))
+  if (!linksTo(subject, proof, commitmentIn(decoded, dealer), common)) {
     return 'statistics that are not those of its records';
+  }
   return { claims, namedRows: namedRowsDigest(proof.rows.filter((_, i) => rows[i]!.named)) };
 }
 

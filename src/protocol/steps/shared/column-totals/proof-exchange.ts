@@ -135,12 +135,14 @@ export class ProofExchange {
     const round = this.#rounds.get(name);
     if (round === undefined) {
       const early = this.#early.get(name) ?? new Map<number, ProofMessage>();
-      if (!early.has(from) && bufferedSizeOf(message) <= this.context.bufferSpaceFor(from))
+      if (!early.has(from) && bufferedSizeOf(message) <= this.context.bufferSpaceFor(from)) {
         this.#early.set(name, early.set(from, message));
+      }
       return null;
     }
-    if (!round?.decoded.dealers.includes(from) || !equalBytes(message.draftDigest, round.decoded.digest))
+    if (!round?.decoded.dealers.includes(from) || !equalBytes(message.draftDigest, round.decoded.digest)) {
       return 'proof-unasked';
+    }
     if (round.received.has(from)) return null;
     round.received.add(from);
     const fault = this.#check(round, from, message);

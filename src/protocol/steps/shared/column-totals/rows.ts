@@ -159,10 +159,11 @@ export function expectProvable(
   const fields = statisticsFields(schema);
   const indices = fields.map((field) => schema.fields.indexOf(field));
   forEachNumber(dataset, indices, (which, value) => {
-    if (!isValue(value))
+    if (!isValue(value)) {
       throwValueError(
         fields[which]!.name,
         'has a value beyond 64 bits, which cannot be proven; set a min and a max in the schema to find its row',
       );
+    }
   });
 }

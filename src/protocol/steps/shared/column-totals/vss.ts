@@ -72,8 +72,9 @@ export class TotalsReconstructor {
 
   /** Stores a bank's share of the sum, unless that bank has sent one before. */
   addShare(bank: number, share: readonly bigint[]): void {
-    if (!this.#shares.has(bank) && !this.#checked.has(bank))
+    if (!this.#shares.has(bank) && !this.#checked.has(bank)) {
       this.#shares.set(bank, { x: bank + 1, ys: share });
+    }
   }
 
   /**
