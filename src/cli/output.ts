@@ -1,4 +1,5 @@
-// Printing for all commands. With `--json`, standard output carries exactly one JSON document and nothing else.
+// Printing for all commands. With `--json`, standard output carries exactly one JSON document and nothing
+// else.
 
 import type { Schema } from '../data/schema/schema.js';
 import { isConcordatError } from '../errors/error.js';
@@ -14,13 +15,19 @@ export interface JsonFlag {
   readonly json?: boolean;
 }
 
-/** Returns the colours for standard output, which are plain unless it is a terminal or the environment asks for them. */
+/**
+ * Returns the colours for standard output, which are plain unless it is a terminal or the environment asks
+ * for them.
+ */
 export const stdoutPaint = (): Paint => paintFor(process.stdout, process.env);
 
 /** Prints a JSON document to standard output. */
 export const printJson = (document: object): void => void process.stdout.write(jsonText(document));
 
-/** Prints `document` with `--json`, and otherwise a formatted page followed by an empty line. The page must be escaped already. */
+/**
+ * Prints `document` with `--json`, and otherwise a formatted page followed by an empty line. The page must be
+ * escaped already.
+ */
 export function printPage(
   flags: JsonFlag,
   document: object,
@@ -30,13 +37,18 @@ export function printPage(
   else process.stdout.write(`${page(stdoutPaint()).join('\n')}\n\n`);
 }
 
-/** Prints `document` with `--json`, and otherwise plain lines. Control characters are escaped, since other banks choose some of the text. */
+/**
+ * Prints `document` with `--json`, and otherwise plain lines. Control characters are escaped, since other
+ * banks choose some of the text.
+ */
 export function printLines(flags: JsonFlag, document: object, lines: readonly string[]): void {
   if (flags.json) printJson(document);
   else process.stdout.write(`${lines.map((line) => printable(line)).join('\n')}\n`);
 }
 
-/** Like {@link printLines}, for a command on one node. If that node runs a partition, both forms say which. */
+/**
+ * Like {@link printLines}, for a command on one node. If that node runs a partition, both forms say which.
+ */
 export function printForNode(
   flags: JsonFlag,
   { partition }: Schema,
@@ -49,7 +61,10 @@ export function printForNode(
 /** Prints one escaped line to standard error, after the program's name. */
 export const warn = (line: string): void => void process.stderr.write(`concordat: ${printable(line)}\n`);
 
-/** Runs a command. With `--json`, a failure that means exit code 1 is also printed as `{ valid: false, code, reason }`. */
+/**
+ * Runs a command. With `--json`, a failure that means exit code 1 is also printed as
+ * `{ valid: false, code, reason }`.
+ */
 export async function withJsonFailure({ json }: JsonFlag, command: () => Promise<void>): Promise<void> {
   try {
     await command();

@@ -27,8 +27,8 @@ function statusLine(partitions: readonly PartitionProgress[]): string {
 }
 
 /**
- * Returns a function that draws the partitions' states on a status line. It also prints each new failure once, so that the
- * log of a job without a terminal has it.
+ * Returns a function that draws the partitions' states on a status line. It also prints each new failure
+ * once, so that the log of a job without a terminal has it.
  * @param now a monotonic clock in milliseconds
  */
 export function partitionReporter(

@@ -66,7 +66,10 @@ export const REPLICATION_VERIFIER: JobVerifier = {
   },
 };
 
-/** Verifies a decision under the latest manifest. It has no epoch, so nothing shows that retired keys signed it while in force. */
+/**
+ * Verifies a decision under the latest manifest. It has no epoch, so nothing shows that retired keys signed
+ * it while in force.
+ */
 function verifyDecisionFile(input: Input, trusted: Manifest): Verified {
   const { file, json, flags } = input;
   const latest = followSuccessors(input, trusted);
@@ -103,7 +106,8 @@ async function verifyAuditLog(input: Input, trusted: Manifest): Promise<Verified
   const { file, json, flags, suite } = input;
   const { manifest: exportedUnder } = (json ?? {}) as { manifest?: unknown };
   let configuration = followSuccessors(input, trusted);
-  // The unsigned member may select retired keys. An old export needs that, but it must not pass for a current one.
+  // The unsigned member may select retired keys. An old export needs that, but it must not pass for a current
+  // one.
   let retiredAt: number | undefined;
   while (configuration?.previous && toHex(configuration.manifest.consortiumId) !== exportedUnder) {
     retiredAt = configuration.chain.epoch;

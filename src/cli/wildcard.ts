@@ -1,4 +1,5 @@
-// The shells of Windows leave wildcards to each program, so there the command line expands them in its lists of input files.
+// The shells of Windows leave wildcards to each program, so there the command line expands them in its lists
+// of input files.
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 
@@ -10,8 +11,9 @@ export function inputFiles(word: string, earlier: readonly string[] = []): strin
 }
 
 /**
- * Returns the existing paths that match a pattern, sorted. A `*` stands for any part of one name, and case is ignored. It
- * matches neither names that begin with a dot, nor the `~$` files that Excel keeps beside open workbooks.
+ * Returns the existing paths that match a pattern, sorted. A `*` stands for any part of one name, and case is
+ * ignored. It matches neither names that begin with a dot, nor the `~$` files that Excel keeps beside open
+ * workbooks.
  */
 function pathsMatching(pattern: string): string[] {
   if (!pattern.includes('*')) return existsSync(pattern) ? [pattern] : [];
@@ -28,7 +30,10 @@ function pathsMatching(pattern: string): string[] {
   );
 }
 
-/** Returns the sorted names in a folder. Like a shell, it finds none in a file or in a folder that it may not read. */
+/**
+ * Returns the sorted names in a folder. Like a shell, it finds none in a file or in a folder that it may not
+ * read.
+ */
 function namesIn(folder: string): string[] {
   try {
     return readdirSync(folder).sort();

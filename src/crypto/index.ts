@@ -2,9 +2,9 @@
  * Concordat's cryptographic primitives, in a form that serves protocols of your own. Whatever travels between
  * parties is bytes, and randomness comes from the platform.
  *
- * A function that checks untrusted input returns false or null. Every other failure is a `ConcordatError` with one
- * of the documented codes, or with `ARGUMENT_WRONG_TYPE` or `BYTES_NOT_BYTES` for an argument of the wrong type.
- * An unknown option is refused with `ARGUMENT_UNKNOWN_OPTION`. The code has not been audited.
+ * A function that checks untrusted input returns false or null. Every other failure is a `ConcordatError`
+ * with one of the documented codes, or with `ARGUMENT_WRONG_TYPE` or `BYTES_NOT_BYTES` for an argument of the
+ * wrong type. An unknown option is refused with `ARGUMENT_UNKNOWN_OPTION`. The code has not been audited.
  *
  * @categoryDescription Keys and signatures
  * Generate keys, sign, certify votes and elect leaders.
@@ -107,8 +107,8 @@ export * as merkle from './public/merkle.js';
  */
 export * as pedersen from './public/pedersen.js';
 /**
- * Shamir's secret sharing of bytes: any `threshold` of the shares restore the secret, and fewer reveal only its
- * length.
+ * Shamir's secret sharing of bytes: any `threshold` of the shares restore the secret, and fewer reveal only
+ * its length.
  *
  * @example
  * ```ts
@@ -123,8 +123,8 @@ export * as pedersen from './public/pedersen.js';
  */
 export * as shamir from './public/shamir.js';
 /**
- * Verifiable dispersal of a confidential payload, which tolerates a Byzantine dealer and Byzantine receivers. Each
- * slice is a fragment of the ciphertext and a share of its key (Krawczyk 1993; Cachin and Tessaro 2005).
+ * Verifiable dispersal of a confidential payload, which tolerates a Byzantine dealer and Byzantine receivers.
+ * Each slice is a fragment of the ciphertext and a share of its key (Krawczyk 1993; Cachin and Tessaro 2005).
  *
  * @example
  * ```ts
@@ -141,8 +141,8 @@ export * as shamir from './public/shamir.js';
  */
 export * as slices from './public/slices.js';
 /**
- * A verifiable random function, ECVRF-EDWARDS25519-SHA512-ELL2 of RFC 9381, and the leader election that Concordat
- * builds on it. The election is experimental.
+ * A verifiable random function, ECVRF-EDWARDS25519-SHA512-ELL2 of RFC 9381, and the leader election that
+ * Concordat builds on it. The election is experimental.
  *
  * @example
  * ```ts

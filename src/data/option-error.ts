@@ -19,8 +19,8 @@ export function throwOptionError(option: string, reason: string): never {
 }
 
 /**
- * Refuses options that are not in `known`. A misspelt option would otherwise silently get its default. An option
- * that is marked `internal` is accepted, but never suggested.
+ * Refuses options that are not in `known`. A misspelt option would otherwise silently get its default. An
+ * option that is marked `internal` is accepted, but never suggested.
  */
 export function expectKnownOptions<O extends object>(
   options: O,
@@ -38,7 +38,9 @@ export function expectKnownOptions<O extends object>(
   }
 }
 
-/** Returns `schema` if it is one. A definition looks much like a schema, so it is easily passed in its place. */
+/**
+ * Returns `schema` if it is one. A definition looks much like a schema, so it is easily passed in its place.
+ */
 export function expectSchema<S extends Schema>(schema: S): S {
   if (!Array.isArray(schema?.keyIndexes)) {
     throwOptionError('schema', 'is not a schema; defineSchema or parseSchema creates one');
@@ -54,7 +56,9 @@ export function signalOption(signal: AbortSignal | undefined): AbortSignal | und
   return signal;
 }
 
-/** Returns `value` if it is a whole number from `min` to `max`, and throws an {@link OptionError} otherwise. */
+/**
+ * Returns `value` if it is a whole number from `min` to `max`, and throws an {@link OptionError} otherwise.
+ */
 export function integerOption(option: string, value: number, min: number, max: number): number {
   if (!Number.isSafeInteger(value) || value < min || value > max) {
     throwOptionError(option, `is ${value}, not a whole number from ${min} to ${max}`);

@@ -3,11 +3,12 @@ import type { ErrorCode } from './error-codes.js';
 /**
  * The one error class of the library.
  *
- * `code` names the failure, and `detail` has the code with the facts that explain it. Both are for programs, and
- * the message is for people. `cause` is the underlying error, if there is one. None of them contains a secret key,
- * but an error about a row may quote a value of a field that is not marked as sensitive.
+ * `code` names the failure, and `detail` has the code with the facts that explain it. Both are for programs,
+ * and the message is for people. `cause` is the underlying error, if there is one. None of them contains a
+ * secret key, but an error about a row may quote a value of a field that is not marked as sensitive.
  *
- * The page `docs/generated/errors.md` in this package lists every code with its cause and remedy, and says which are stable.
+ * The page `docs/generated/errors.md` in this package lists every code with its cause and remedy, and says
+ * which are stable.
  *
  * @example
  * ```ts
@@ -40,7 +41,10 @@ export class ConcordatError<
     this.detail = detail;
   }
 
-  /** The failure's code, such as `SCHEMA_INVALID`. Only the codes that {@link ErrorCode} names as stable are promised. */
+  /**
+   * The failure's code, such as `SCHEMA_INVALID`. Only the codes that {@link ErrorCode} names as stable are
+   * promised.
+   */
   get code(): D['code'] {
     return this.detail.code;
   }
@@ -98,8 +102,9 @@ export function isConcordatError(
 }
 
 /**
- * The failure of a device that a state machine calls in the middle of a step, such as a hardware token. It is never
- * taken for the refusal of an input, because the step is half done and the state machine must not go on.
+ * The failure of a device that a state machine calls in the middle of a step, such as a hardware token. It is
+ * never taken for the refusal of an input, because the step is half done and the state machine must not go
+ * on.
  * @internal
  */
 export class DeviceError<Detail extends { readonly code: string }> extends ConcordatError<Detail> {}
@@ -135,7 +140,10 @@ export function typeName(value: unknown): string {
   return typeof value === 'object' ? Object.prototype.toString.call(value).slice(8, -1) : typeof value;
 }
 
-/** Returns whether a value is an error of any realm. Under Jest, even the errors of Node.js come from another one. */
+/**
+ * Returns whether a value is an error of any realm. Under Jest, even the errors of Node.js come from another
+ * one.
+ */
 export const isError = (value: unknown): value is Error =>
   value instanceof Error || typeName(value) === 'Error';
 
@@ -143,8 +151,8 @@ export const isError = (value: unknown): value is Error =>
 export const errorMessage = (error: unknown): string => (isError(error) ? error.message : String(error));
 
 /**
- * Formats the keys that lead to a member of a JSON document, as in `fields.amount.columns[1]`. Errors name members in
- * this form, and the search for a member's line and column relies on it.
+ * Formats the keys that lead to a member of a JSON document, as in `fields.amount.columns[1]`. Errors name
+ * members in this form, and the search for a member's line and column relies on it.
  */
 export const formatJsonPath = (path: readonly unknown[]): string =>
   path.map((key, i) => (typeof key === 'number' ? `[${key}]` : `${i > 0 ? '.' : ''}${String(key)}`)).join('');

@@ -2,8 +2,8 @@ import type { OutgoingMessage, TimerRequest } from '../consortium/machine/effect
 import type { Environment, HostedStep } from './host.js';
 
 /**
- * An environment in memory, in which nothing happens until its owner says so. It collects the messages and timer
- * requests of a host. The owner, such as a simulated network, decides when each arrives or expires.
+ * An environment in memory, in which nothing happens until its owner says so. It collects the messages and
+ * timer requests of a host. The owner, such as a simulated network, decides when each arrives or expires.
  */
 export class DeterministicEnvironment implements Environment {
   readonly #onExpiry = new Map<string, () => void>();

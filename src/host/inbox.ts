@@ -28,7 +28,8 @@ const DEFAULT_LIMITS: InboxLimits = {
 
 /**
  * Queues a peer's message. A message from an unknown index is dropped.
- * @returns `full` for the first message dropped since the peer's queue was last empty, `dropped` for later ones
+ * @returns `full` for the first message dropped since the peer's queue was last empty, `dropped` for later
+ * ones
  */
 export type Receiver = (from: number, bytes: Uint8Array) => 'taken' | 'full' | 'dropped';
 

@@ -7,7 +7,8 @@ export function realEnvironment(send: Environment['send'], clock: Clock = nodeCl
   return {
     timers: new Timers(clock),
     send,
-    // The inputs of one turn of the event loop share a batch, and links and timers get a turn between batches.
+    // The inputs of one turn of the event loop share a batch, and links and timers get a turn between
+    // batches.
     defer,
     // A view of a larger buffer would keep the transport's whole read buffer alive.
     retain: (bytes) => (bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes)),

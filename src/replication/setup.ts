@@ -31,9 +31,12 @@ export const ENGINE_NAMES: readonly EngineName[] = ['linear', 'pbft', 'raft'];
 /**
  * The consensus protocol that orders the operations.
  *
- * - `linear` tolerates fewer than a third of Byzantine banks, with a linear number of messages and BLS certificates.
- * - `pbft` tolerates the same, with two message delays fewer and a quadratic number of messages (Castro and Liskov, 1999).
- * - `raft` tolerates fewer than half of crashed banks, and **no** Byzantine one (Ongaro and Ousterhout, 2014).
+ * - `linear` tolerates fewer than a third of Byzantine banks, with a linear number of messages and BLS
+ *   certificates.
+ * - `pbft` tolerates the same, with two message delays fewer and a quadratic number of messages (Castro and
+ *   Liskov, 1999).
+ * - `raft` tolerates fewer than half of crashed banks, and **no** Byzantine one (Ongaro and Ousterhout,
+ *   2014).
  * @category Running a replica
  * @experimental
  */
@@ -175,7 +178,8 @@ export function replicaSetup(engine: EngineName, options: SetupOptions): Replica
  * Verifies an audit export of replicas that {@link replicaSetup} configured, using only the manifest. See
  * {@link checkAudit}.
  * @param manifest the manifest under which the log was exported
- * @param predecessors the log's earlier manifests, oldest first. The export proves that each closed the log for the next.
+ * @param predecessors the log's earlier manifests, oldest first. The export proves that each closed the log
+ * for the next.
  * @throws `AuditExportError`, `AuditError`, or an encoding error
  */
 export function verifyAuditDocument(
@@ -219,8 +223,9 @@ export async function verifyAuditLog(
 }
 
 /**
- * Verifies offline the `proof` of a replica's `evidence` event: that a bank signed two conflicting votes. A proof
- * does not show intent, because a bank that lost its log may do the same. Raft signs no votes, so it has no proofs.
+ * Verifies offline the `proof` of a replica's `evidence` event: that a bank signed two conflicting votes. A
+ * proof does not show intent, because a bank that lost its log may do the same. Raft signs no votes, so it
+ * has no proofs.
  *
  * @returns the name of the faulty bank, or null if the bytes prove nothing under this manifest and engine
  * @throws `OPTION_INVALID` for an unknown engine

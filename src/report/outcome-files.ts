@@ -6,7 +6,8 @@ import { nameOutcome } from './model/outcome-details.js';
 
 /**
  * Returns the reports of a sealed epoch by name: `breaks.csv`, `explain.jsonl` and `report.html`. They
- * show only what this bank may know of other banks' records. Each is rendered when it is read, and can be read once.
+ * show only what this bank may know of other banks' records. Each is rendered when it is read, and can be
+ * read once.
  * @param unmaskedBreaks whether to add `breaks-unmasked.csv`, if the schema has sensitive fields
  */
 export function outcomeFiles(result: BankResult, unmaskedBreaks = false): Map<string, Iterable<string>> {

@@ -1,6 +1,7 @@
 /**
- * A running checksum of 52 bits, by which readers compare what reaches no record. It takes a few operations for each
- * character, and allocates nothing. It is not a cryptographic hash, so it must never decide a record or leave the bank.
+ * A running checksum of 52 bits, by which readers compare what reaches no record. It takes a few operations
+ * for each character, and allocates nothing. It is not a cryptographic hash, so it must never decide a record
+ * or leave the bank.
  */
 export class Checksum {
   #low = 0;
@@ -13,7 +14,8 @@ export class Checksum {
 
   /** Adds the low 32 bits of a whole number. */
   addNumber(word: number): void {
-    // The multipliers are those of MurmurHash. Each step can be undone, so the two halves never lose a difference.
+    // The multipliers are those of MurmurHash. Each step can be undone, so the two halves never lose a
+    // difference.
     const low = Math.imul((this.#low ^ word) + 0x9e3779b9, 0x5bd1e995);
     const high = Math.imul(this.#high + low, 0x85ebca6b);
     this.#high = high ^ (high >>> 13);

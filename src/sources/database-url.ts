@@ -1,6 +1,6 @@
 /**
- * Checks the URL of a PostgreSQL source. The driver drops the parameters that it does not know, although they may choose
- * the data or ask for protection. So only those that take effect are accepted.
+ * Checks the URL of a PostgreSQL source. The driver drops the parameters that it does not know, although they
+ * may choose the data or ask for protection. So only those that take effect are accepted.
  */
 
 import { throwSourceError } from './source-error.js';
@@ -80,7 +80,10 @@ function unknownParameterFaults({ searchParams, hash }: URL): string[] {
   return faults;
 }
 
-/** Names the known parameters that are repeated, of which the driver would keep only the last, or that have a wrong value. */
+/**
+ * Names the known parameters that are repeated, of which the driver would keep only the last, or that have a
+ * wrong value.
+ */
 function valueFaults({ searchParams }: URL): string[] {
   return [...FREE_PARAMETERS, ...RESTRICTED_PARAMETERS.keys()].flatMap((name) => {
     const [value, ...repeats] = searchParams.getAll(name);

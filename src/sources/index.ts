@@ -1,8 +1,9 @@
 /**
- * Reads a bank's records from files and databases into a `Dataset`. A value is either read exactly or refused.
+ * Reads a bank's records from files and databases into a `Dataset`. A value is either read exactly or
+ * refused.
  *
- * {@link openSource} opens a file or a table, and {@link readSource} parses its cells under a schema. In a browser
- * bundle, this entry has only {@link readCsv}, {@link defineDialect} and {@link bankStatementSchema}.
+ * {@link openSource} opens a file or a table, and {@link readSource} parses its cells under a schema. In a
+ * browser bundle, this entry has only {@link readCsv}, {@link defineDialect} and {@link bankStatementSchema}.
  *
  * @module concordat/sources
  *
@@ -13,8 +14,8 @@
  * Describe how one bank writes its numbers, dates and columns, or use a schema for bank statements.
  */
 
-// To add a format, create `readers/FORMAT/open.ts` and list it in `open.ts` and `locate.ts`. A binary format gets a
-// `decoder.ts` instead, which runs in the process that `readers/sandbox-process.ts` defines.
+// To add a format, create `readers/FORMAT/open.ts` and list it in `open.ts` and `locate.ts`. A binary format
+// gets a `decoder.ts` instead, which runs in the process that `readers/sandbox-process.ts` defines.
 export { type DebitMarks, type Dialect, defineDialect } from './dialects/dialect.js';
 export type { Encoding } from './encodings/encodings.js';
 export type { Notice } from './notice.js';

@@ -1,4 +1,6 @@
-/** The functions of `node:fs` that a node may use, on the disk of the computer that the calling code runs on. */
+/**
+ * The functions of `node:fs` that a node may use, on the disk of the computer that the calling code runs on.
+ */
 
 import fs from 'node:fs';
 import { pathToFileURL } from 'node:url';
@@ -6,7 +8,10 @@ import { facility } from './platform.js';
 
 export const fileCalls = facility<Partial<Record<keyof typeof fs, unknown>>>(fs);
 
-/** Windows cannot sync a directory, and leaves names to its file system's journal. A simulated disk always can. */
+/**
+ * Windows cannot sync a directory, and leaves names to its file system's journal. A simulated disk always
+ * can.
+ */
 export const canSyncDirectories = (): boolean => process.platform !== 'win32' || fileCalls() !== fs;
 
 type FileCall = (...parameters: unknown[]) => unknown;

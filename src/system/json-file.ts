@@ -6,7 +6,10 @@ import { expectVersion } from '../crypto/encoding/versions.js';
 import { asInput, throwInputError } from './errors.js';
 import { readInput } from './input.js';
 
-/** The first member of the shape of a file that is written without a version. A later version will name itself. */
+/**
+ * The first member of the shape of a file that is written without a version. A later version will name
+ * itself.
+ */
 export const IMPLIED_VERSION = { version: v.optional(v.literal(1)) };
 
 /**
@@ -45,7 +48,10 @@ const textOf = (file: string): string => new TextDecoder().decode(readInput(file
 export const readJsonAs = <S extends v.GenericSchema>(shape: S, file: string): v.InferOutput<S> =>
   parseJsonAs(shape, textOf(file), file);
 
-/** Gives the text of a JSON object, which must not be empty, a first member with the CRC-32 of all that follows. */
+/**
+ * Gives the text of a JSON object, which must not be empty, a first member with the CRC-32 of all that
+ * follows.
+ */
 export const withChecksum = (json: string): string => `{"checksum":${crc32(json.slice(1))},${json.slice(1)}`;
 
 /**

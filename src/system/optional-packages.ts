@@ -30,7 +30,9 @@ export const SUPPORTED_VERSIONS = {
 /** The name of an optional package. */
 export type OptionalPackage = keyof typeof SUPPORTED_VERSIONS;
 
-/** The reason why a feature cannot use its packages. Each feature throws it under an error code of its own. */
+/**
+ * The reason why a feature cannot use its packages. Each feature throws it under an error code of its own.
+ */
 export interface PackageProblem {
   /** The command that installs the tested versions of all the feature's packages. */
   readonly install: string;
@@ -86,8 +88,8 @@ export function loadProblem(names: readonly OptionalPackage[], cause?: unknown):
 }
 
 /**
- * Checks the versions of a feature's packages, and then calls `load`. A package outside `node_modules`, as in a
- * bundled program, is loaded without a check.
+ * Checks the versions of a feature's packages, and then calls `load`. A package outside `node_modules`, as in
+ * a bundled program, is loaded without a check.
  * @param refuse throws the feature's error
  */
 export async function importPackages<T>(

@@ -1,4 +1,6 @@
-/** The signals that Concordat's own processes ignore, and those that they defer while they write their output. */
+/**
+ * The signals that Concordat's own processes ignore, and those that they defer while they write their output.
+ */
 
 import { isMainThread, workerData } from 'node:worker_threads';
 
@@ -10,8 +12,9 @@ export const STOP_SIGNALS = [
 ] as const;
 
 /**
- * Ignores the two signals with which log rotation asks a program to reopen its files. By default SIGUSR2 ends the process,
- * and SIGUSR1 opens the debugger of Node.js, through which any local user could read keys and records.
+ * Ignores the two signals with which log rotation asks a program to reopen its files. By default SIGUSR2 ends
+ * the process, and SIGUSR1 opens the debugger of Node.js, through which any local user could read keys and
+ * records.
  */
 export function ignoreUserSignals(): void {
   for (const signal of ['SIGUSR1', 'SIGUSR2']) process.on(signal, () => {});

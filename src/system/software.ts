@@ -9,5 +9,8 @@ function readVersion(): string {
   }
 }
 
-/** The version of this package. It is read once, because an upgrade may replace the files of a running process. */
+/**
+ * The version of this package. It is read once, because an upgrade may replace the files of a running
+ * process.
+ */
 export const SOFTWARE_VERSION = readVersion();

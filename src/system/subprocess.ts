@@ -52,8 +52,8 @@ export class Subprocess<Request extends Serializable, Reply> {
   }
 
   /**
-   * Sends a request and waits for the reply, or for the reason why none will come. Never rejects. Only one call
-   * may be pending.
+   * Sends a request and waits for the reply, or for the reason why none will come. Never rejects. Only one
+   * call may be pending.
    * @param timeoutMs the time after which the child is killed if it has not replied; unlimited by default
    */
   async request(request: Request, timeoutMs?: number): Promise<SubprocessResult<Reply>> {
@@ -107,7 +107,8 @@ const WATCHDOG = `
 
 /**
  * Starts a thread that kills this process if its resident memory exceeds `maxBytes` or its parent exits. A
- * timer would not do, because runaway code blocks timers. A heap limit would not cover buffers and native code.
+ * timer would not do, because runaway code blocks timers. A heap limit would not cover buffers and native
+ * code.
  */
 export async function startWatchdog(maxBytes = Number.POSITIVE_INFINITY): Promise<void> {
   await new Thread(WATCHDOG, { workerData: { maxBytes, parent: process.ppid } }).receive();

@@ -58,8 +58,8 @@ export class Thread {
   }
 
   /**
-   * Sends a message and waits for the reply, like {@link Thread.receive}. The thread's program must not await at its top
-   * level, because Deno drops the messages that arrive meanwhile.
+   * Sends a message and waits for the reply, like {@link Thread.receive}. The thread's program must not await
+   * at its top level, because Deno drops the messages that arrive meanwhile.
    */
   request<Reply>(message: unknown): Promise<Reply> {
     this.worker.postMessage(message);

@@ -1,4 +1,7 @@
-/** A simulated computer: a disk, a wall clock, and one process at a time, which has substitutes for all facilities. */
+/**
+ * A simulated computer: a disk, a wall clock, and one process at a time, which has substitutes for all
+ * facilities.
+ */
 
 import { nodeProcesses } from '../host/storage/processes.js';
 import { loadSqlite, sqliteLoader } from '../host/storage/sqlite.js';
@@ -15,7 +18,9 @@ import { simulatedSqlite } from './sqlite.js';
 /** The longest time that a sync takes, in milliseconds. */
 const MAX_SYNC_MS = 4;
 
-/** The environment of one process. After a crash its code may run on, but nothing that it does has any effect. */
+/**
+ * The environment of one process. After a crash its code may run on, but nothing that it does has any effect.
+ */
 export class SimulatedProcess {
   isAlive = true;
   /** The functions that are called when the process crashes. */

@@ -1,7 +1,8 @@
 /**
- * A disk in memory that tells what is durable from what is only written. It promises no more than POSIX does: a file's
- * content is durable once the file is synced, and its name once its directory is. See Pillai et al., "All File Systems
- * Are Not Created Equal" (OSDI 2014). Unsynced changes are lost from the end, independently for each file and directory.
+ * A disk in memory that tells what is durable from what is only written. It promises no more than POSIX does:
+ * a file's content is durable once the file is synced, and its name once its directory is. See Pillai et al.,
+ * "All File Systems Are Not Created Equal" (OSDI 2014). Unsynced changes are lost from the end, independently
+ * for each file and directory.
  */
 
 import { basename, dirname, resolve, sep } from 'node:path';

@@ -1,4 +1,7 @@
-/** Carries the calls of a test into a simulated process, and lets time move while the test waits for their answers. */
+/**
+ * Carries the calls of a test into a simulated process, and lets time move while the test waits for their
+ * answers.
+ */
 
 import { isObject } from '../errors/argument.js';
 import { typeName } from '../errors/error.js';
@@ -33,7 +36,10 @@ function remote<T extends object>(process: SimulatedProcess, target: T): T {
     }
     return isStream(answer) ? remote(process, answer) : answer;
   };
-  /** Handles a result, by itself or in the step of an iterator. Its rows are streams that read the bank's disk later. */
+  /**
+   * Handles a result, by itself or in the step of an iterator. Its rows are streams that read the bank's disk
+   * later.
+   */
   const withRemoteStreams = (answer: unknown): unknown => {
     if (!isObject(answer) || ArrayBuffer.isView(answer)) return answer;
     if (answer.done === false && isObject(answer.value)) {

@@ -1,7 +1,8 @@
 /**
- * Links between simulated computers, with the guarantees of `PeerTransport`: messages wait while a link is down, arrive
- * in order, are lost with their sender, and may arrive again at a receiver that has restarted. Nothing is encrypted.
- * If a bank's rate is limited, each link sends one frame after another, and the bank's links take turns packet by packet.
+ * Links between simulated computers, with the guarantees of `PeerTransport`: messages wait while a link is
+ * down, arrive in order, are lost with their sender, and may arrive again at a receiver that has restarted.
+ * Nothing is encrypted. If a bank's rate is limited, each link sends one frame after another, and the bank's
+ * links take turns packet by packet.
  */
 
 import type { Manifest } from '../consortium/manifest/manifest.js';
@@ -47,7 +48,10 @@ class Bottleneck {
 
   constructor(private readonly bytesPerSecond: number) {}
 
-  /** Queues a packet, and returns the whole milliseconds until it has passed. A fraction delays the next packet. */
+  /**
+   * Queues a packet, and returns the whole milliseconds until it has passed. A fraction delays the next
+   * packet.
+   */
   pass(now: number, bytes: number): number {
     this.#freeAt = Math.max(this.#freeAt, now) + (1000 * bytes) / this.bytesPerSecond;
     return Math.floor(this.#freeAt - now);
@@ -246,7 +250,10 @@ export class SimulatedNetwork {
     this.#relink();
   }
 
-  /** Limits the bytes a second that a bank sends to all its peers together, and those that it receives from them. */
+  /**
+   * Limits the bytes a second that a bank sends to all its peers together, and those that it receives from
+   * them.
+   */
   setRate(bank: string, { up = Infinity, down = Infinity }: { up?: number; down?: number }): void {
     this.#bottlenecks.set(bank, { up: new Bottleneck(up), down: new Bottleneck(down) });
   }

@@ -1,7 +1,7 @@
 /**
- * Virtual time for asynchronous code. The scheduler runs one event, lets every promise that it resolved run on, and
- * only then moves to the next event. Code that waits for nothing else therefore runs in one order, however fast or
- * busy the real computer is.
+ * Virtual time for asynchronous code. The scheduler runs one event, lets every promise that it resolved run
+ * on, and only then moves to the next event. Code that waits for nothing else therefore runs in one order,
+ * however fast or busy the real computer is.
  */
 
 import { AsyncLocalStorage } from 'node:async_hooks';
@@ -50,7 +50,10 @@ export class Scheduler {
     openSchedulers++;
   }
 
-  /** Schedules an action, and returns a function that cancels it. Actions of one time run in the order of their calls. */
+  /**
+   * Schedules an action, and returns a function that cancels it. Actions of one time run in the order of
+   * their calls.
+   */
   after(milliseconds: number, action: () => void): () => void {
     const event: Event = { at: this.now + milliseconds, action };
     this.#events.add(event.at, event);
@@ -77,7 +80,10 @@ export class Scheduler {
     return this.until(new Promise((resolve) => this.after(milliseconds, resolve)));
   }
 
-  /** Stops time while `work` waits for the real computer. Time moves again as soon as `work` waits for the simulation. */
+  /**
+   * Stops time while `work` waits for the real computer. Time moves again as soon as `work` waits for the
+   * simulation.
+   */
   hold<T>(work: () => Promise<T>): Promise<T> {
     let isHeld = true;
     const release = (): void => {
@@ -95,7 +101,10 @@ export class Scheduler {
     this.#wake();
   }
 
-  /** Ends the simulation, and rejects all waits with `error`. No simulated process may be waiting for the real computer. */
+  /**
+   * Ends the simulation, and rejects all waits with `error`. No simulated process may be waiting for the real
+   * computer.
+   */
   async close(error: unknown): Promise<void> {
     if (this.#end) return;
     this.#end = { error };

@@ -1,7 +1,8 @@
 /**
- * SQLite on a simulated disk. The real library runs each database in memory, and the simulated file holds a journal of
- * its committed writes. So a database is copied, lost and found full like any other file, and a power failure loses the
- * last commits unless `synchronous` was `FULL`. SQLite's own locks and recovery are not simulated.
+ * SQLite on a simulated disk. The real library runs each database in memory, and the simulated file holds a
+ * journal of its committed writes. So a database is copied, lost and found full like any other file, and a
+ * power failure loses the last commits unless `synchronous` was `FULL`. SQLite's own locks and recovery are
+ * not simulated.
  */
 
 import { deserialize, serialize } from 'node:v8';

@@ -1,4 +1,5 @@
-// Collects what the banks of a dry run report and exchange during one epoch. Reports are computed from this record.
+// Collects what the banks of a dry run report and exchange during one epoch. Reports are computed from this
+// record.
 
 import type { SignatureCounts } from '../consortium/signing/counting-suite.js';
 import { slotKey } from '../consortium/signing/slot.js';
@@ -11,7 +12,10 @@ import { resultRootOf } from '../protocol/model/seal/seal.js';
 import type { Message } from '../protocol/wire/messages.js';
 import { type Traffic, trafficBetween } from './traffic.js';
 
-/** The observations that are collected while an epoch runs. Arrays are indexed by bank unless stated otherwise. */
+/**
+ * The observations that are collected while an epoch runs. Arrays are indexed by bank unless stated
+ * otherwise.
+ */
 interface EpochObservations {
   /** The epoch's number, from 0. */
   readonly epoch: number;
@@ -37,7 +41,9 @@ interface EpochObservations {
   readonly senders: Set<number>;
   /** The same with those that only Byzantine banks heard. Among many banks, most send only to the leader. */
   readonly allSenders: Set<number>;
-  /** The banks from which an honest bank received a message after the first honest bank saw the inputs agreed. */
+  /**
+   * The banks from which an honest bank received a message after the first honest bank saw the inputs agreed.
+   */
   readonly lateSenders: Set<number>;
   /** The dealers whose payloads an honest bank had to rebuild from slices. */
   readonly rebuilt: Set<number>;
@@ -51,13 +57,16 @@ interface EpochObservations {
   torn: number;
   /** The number of crashes that lost the whole disk. */
   lost: number;
-  /** The banks that learnt from others about epochs sealed while they were down. Banks that lost their disk are not included. */
+  /**
+   * The banks that learnt from others about epochs sealed while they were down. Banks that lost their disk
+   * are not included.
+   */
   readonly caughtUp: Set<number>;
   /** Present under the `private` profile. `datasets` then have their OPRF outputs. */
   oprf?: OprfRecord;
   /**
-   * The length of the longest chain of statuses and OPRF messages that led an honest bank to begin. `delays` and
-   * `sealDelays` count the other messages.
+   * The length of the longest chain of statuses and OPRF messages that led an honest bank to begin. `delays`
+   * and `sealDelays` count the other messages.
    */
   startDelays: number;
   /** The part of the epoch's traffic that was sent before the first bank began. */
@@ -97,7 +106,9 @@ export interface Suspicion {
   readonly reason: string;
 }
 
-/** A leader's finding that another bank's records differ from its own on more keys than the manifest allows. */
+/**
+ * A leader's finding that another bank's records differ from its own on more keys than the manifest allows.
+ */
 export interface ExcessDifference {
   /** The index of the leader. */
   readonly by: number;
@@ -122,7 +133,10 @@ export interface ProofCost {
   bytes: number;
   /** Wall-clock milliseconds spent proving. */
   provingMs: number;
-  /** Wall-clock milliseconds spent verifying others' proofs. Each proof is timed once and counted for all its verifiers. */
+  /**
+   * Wall-clock milliseconds spent verifying others' proofs. Each proof is timed once and counted for all its
+   * verifiers.
+   */
   verifyingMs: number;
 }
 
@@ -163,10 +177,16 @@ export interface RunningEpoch extends EpochObservations {
   readonly workBefore: readonly SignatureCounts[];
 }
 
-/** Returns true if a message of this type counts as a message delay. Gossip about faults does not lead to agreement. */
+/**
+ * Returns true if a message of this type counts as a message delay. Gossip about faults does not lead to
+ * agreement.
+ */
 export const countsAsDelay = (type: string): boolean => type !== 'evidence' && type !== 'proposal-notice';
 
-/** Records the delivery of a message. `message` is null if the bytes were not decoded, or are no valid message. */
+/**
+ * Records the delivery of a message. `message` is null if the bytes were not decoded, or are no valid
+ * message.
+ */
 export function recordDelivery(
   running: RunningEpoch,
   { from, isToHonest }: { readonly from: number; readonly isToHonest: boolean },

@@ -13,7 +13,8 @@ export type NetworkError = {
 
 /**
  * A period during which banks in different groups cannot reach each other. A bank that is in no group can
- * reach all banks. A simulation of epochs counts its times from the moment at which a bank begins the first view.
+ * reach all banks. A simulation of epochs counts its times from the moment at which a bank begins the first
+ * view.
  * @category Networks
  * @stable
  */
@@ -100,7 +101,10 @@ export type Transmission =
   /** The message arrives, twice if the link duplicated it. Each arrival counts as one transmission. */
   | { readonly kind: 'sent'; readonly arrivals: readonly number[] };
 
-/** Returns a network without faults, on which a message takes between half of `latencyMs` and all of it, plus jitter. */
+/**
+ * Returns a network without faults, on which a message takes between half of `latencyMs` and all of it, plus
+ * jitter.
+ */
 export function synchronousNetwork(latencyMs: number): NetworkModel {
   return {
     name: 'synchronous',

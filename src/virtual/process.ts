@@ -1,6 +1,6 @@
 /**
- * Simulated processes, which connect a `Host` in the deterministic environment to a simulated network and disk, and crash
- * where a scenario says so.
+ * Simulated processes, which connect a `Host` in the deterministic environment to a simulated network and
+ * disk, and crash where a scenario says so.
  *
  * `BankProcess` in this folder runs the reconciliation protocol, for the dry run and for the simulator.
  * The processes of the log and the decisions are in `sim/replication`.
@@ -14,7 +14,10 @@ import type { NodeEffects, SimNode } from './world.js';
 
 /** A crash of a host while it carries out the effects of one step. */
 export interface Crash {
-  /** The phase that the crash interrupts. During `persist` nothing is sent; during `send` the log is already complete. */
+  /**
+   * The phase that the crash interrupts. During `persist` nothing is sent; during `send` the log is already
+   * complete.
+   */
   readonly during: 'persist' | 'send';
   /** The fraction, from 0 to 1, of the log bytes that are written or of the messages that are sent. */
   readonly share: number;
@@ -29,8 +32,9 @@ export interface CrashPoint extends Crash {
   /** The input during which the host crashes, counted from 1. A restart counts as an input. */
   readonly step: number;
   /**
-   * Erases the host's storage. With `lost`, the host notices and reports the loss. With `replaced`, it mistakes the empty disk
-   * for that of a bank that has never signed anything, which violates the fault model. By default the storage survives.
+   * Erases the host's storage. With `lost`, the host notices and reports the loss. With `replaced`, it
+   * mistakes the empty disk for that of a bank that has never signed anything, which violates the fault
+   * model. By default the storage survives.
    */
   readonly disk?: 'lost' | 'replaced';
 }
@@ -62,8 +66,8 @@ export interface HostedProcessOptions {
 export type InputBatch<Input> = readonly [Input, ...Input[]];
 
 /**
- * A process that runs its state machine in the same {@link Host} as a real node, on a simulated write-ahead log. An error
- * of the machine is thrown at whoever runs the simulation.
+ * A process that runs its state machine in the same {@link Host} as a real node, on a simulated write-ahead
+ * log. An error of the machine is thrown at whoever runs the simulation.
  */
 export abstract class HostedProcess<Input, Step extends SimulatedStep> implements SimNode {
   /** The number of crashes that left a partly written entry in the log. */
@@ -95,7 +99,10 @@ export abstract class HostedProcess<Input, Step extends SimulatedStep> implement
   /** Called in place of {@link report} after a crash. The step has only the messages that were sent. */
   protected onCrash?(step: Step, crash: NonNullable<Step['crash']>, isTorn: boolean): void;
 
-  /** Rebuilds the state machine after a crash, from the log entries that survived it. Only a process that restarts needs it. */
+  /**
+   * Rebuilds the state machine after a crash, from the log entries that survived it. Only a process that
+   * restarts needs it.
+   */
   protected onRestart?(log: readonly Uint8Array[]): NodeEffects;
 
   /** Makes a step durable. */
@@ -139,7 +146,10 @@ export abstract class HostedProcess<Input, Step extends SimulatedStep> implement
     this.host.stop();
   }
 
-  /** Runs an action in `after` milliseconds, unless the process crashes first. It replaces a timer with the same id. */
+  /**
+   * Runs an action in `after` milliseconds, unless the process crashes first. It replaces a timer with the
+   * same id.
+   */
   protected later(after: number, action: () => void, id = `later/${this.#anonymousTimers++}`): void {
     this.environment.timers.set(id, after, action);
   }
@@ -181,7 +191,10 @@ export abstract class HostedProcess<Input, Step extends SimulatedStep> implement
     return [{ ...step, send: completedBeforeCrash(step.send, step.crash.share) }];
   }
 
-  /** Writes a step, or crashes in the middle of that. It is the host that must then hold back the step's messages. */
+  /**
+   * Writes a step, or crashes in the middle of that. It is the host that must then hold back the step's
+   * messages.
+   */
   #write(step: Step): void {
     if (step.crash?.during !== 'persist') {
       this.write(step);

@@ -146,7 +146,8 @@ class SeededRandom implements Random {
 }
 
 /**
- * Creates a generator. The seed is a safe integer, a text or bytes; the number 1 and the text "1" are different seeds.
+ * Creates a generator. The seed is a safe integer, a text or bytes; the number 1 and the text "1" are
+ * different seeds.
  * @throws `RANDOM_SEED_INVALID` for a number that is not a safe integer
  * @internal
  */

@@ -4,8 +4,9 @@ import { hash } from '../crypto/hashes/hash.js';
 import { BankSecrets } from '../crypto/keys/keys.js';
 
 /**
- * Derives the secrets of a simulated bank from 32 bytes, with one hash for each. A real bank derives them from a
- * mnemonic, which is slow by design. Do not use this for real keys, because intermediate values are not erased.
+ * Derives the secrets of a simulated bank from 32 bytes, with one hash for each. A real bank derives them
+ * from a mnemonic, which is slow by design. Do not use this for real keys, because intermediate values are
+ * not erased.
  */
 export function dryRunSecrets(entropy: Uint8Array): BankSecrets {
   const secretFor = (purpose: string) => hash('simulation', entropy, utf8(purpose));

@@ -18,8 +18,9 @@ export interface DelayedAnswer {
 }
 
 /**
- * One call in each epoch, whose answer all banks get, because all have the same input. It takes no virtual time, so the
- * virtual network must stand still from the first request until {@link SharedCall.finish} has resolved.
+ * One call in each epoch, whose answer all banks get, because all have the same input. It takes no virtual
+ * time, so the virtual network must stand still from the first request until {@link SharedCall.finish} has
+ * resolved.
  */
 export class SharedCall {
   /** The request that has yet to be carried out, or null. */

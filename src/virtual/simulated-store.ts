@@ -11,9 +11,9 @@ import { compactLog, logEntryCodec } from '../protocol/effects/write-ahead-log.j
 import type { DurableLog } from './durable-log.js';
 
 /**
- * The storage of a simulated bank: the write-ahead log and the chain state of the current epoch, the bases, and the sealed epochs for banks
- * that catch up. Like a real node, it compacts the log when an epoch ends, so a bank that still needed a dropped entry would fail
- * here too.
+ * The storage of a simulated bank: the write-ahead log and the chain state of the current epoch, the bases,
+ * and the sealed epochs for banks that catch up. Like a real node, it compacts the log when an epoch ends, so
+ * a bank that still needed a dropped entry would fail here too.
  */
 export class SimulatedStore {
   readonly #sealed = new Map<number, Uint8Array>();
@@ -39,7 +39,10 @@ export class SimulatedStore {
     this.chain = initialChain;
   }
 
-  /** Returns the input, if any, that deletes the bases of the epochs that are no longer kept once `epoch` is sealed. */
+  /**
+   * Returns the input, if any, that deletes the bases of the epochs that are no longer kept once `epoch` is
+   * sealed.
+   */
   pruningAfter(epoch: number): Extract<Input, { type: 'prune-bases' }>[] {
     const before = this.#baseRoots.get(epoch + 1 - this.keepEpochs);
     return before ? [{ type: 'prune-bases', before }] : [];

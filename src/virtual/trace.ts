@@ -27,8 +27,8 @@ export function formatTraceEvent(event: TraceEvent): string {
 }
 
 /**
- * A hash chain over all events of a simulation. Two simulations have the same digest only if they had the same events with
- * the same bytes.
+ * A hash chain over all events of a simulation. Two simulations have the same digest only if they had the
+ * same events with the same bytes.
  */
 export class TraceDigest {
   /** The 32-byte SHA-256 chain over all events so far. */

@@ -91,8 +91,8 @@ export class VirtualOprf extends OprfParticipant {
 }
 
 /**
- * Returns the transcript that proves the OPRF output of a key's digest. The first bank requests it from servers that have
- * granted nothing yet, so it is never refused for lack of budget.
+ * Returns the transcript that proves the OPRF output of a key's digest. The first bank requests it from
+ * servers that have granted nothing yet, so it is never refused for lack of budget.
  */
 export function localTranscript(consortium: Consortium, suite: Suite, digest: Uint8Array): Uint8Array {
   const banks = consortium.secrets.map((_, bank) => new VirtualOprf({ consortium, suite }, bank));

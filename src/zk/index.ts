@@ -1,7 +1,7 @@
 /**
- * The Groth16 prover, which a bank needs if its manifest requires proofs of statistics. It needs Node.js and the
- * optional packages `snarkjs` and `circom2`, which run in child processes. Verifying needs none of these. The
- * command `concordat ceremony` generates the proving key.
+ * The Groth16 prover, which a bank needs if its manifest requires proofs of statistics. It needs Node.js and
+ * the optional packages `snarkjs` and `circom2`, which run in child processes. Verifying needs none of these.
+ * The command `concordat ceremony` generates the proving key.
  *
  * @module concordat/zk
  *

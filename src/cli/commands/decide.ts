@@ -187,7 +187,8 @@ async function run(subject: string, flags: DecideFlags): Promise<void> {
     seed,
   }).finally(progress.clear);
   const { manifest, result, violations } = simulated;
-  // The files are written even if nothing was certified, so that an older certificate is not mistaken for this run's.
+  // The files are written even if nothing was certified, so that an older certificate is not mistaken for
+  // this run's.
   if (out !== undefined) {
     writeDirectory(
       out,

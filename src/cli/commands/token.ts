@@ -86,7 +86,8 @@ async function enrol(keystore: string, flags: EnrolFlags): Promise<void> {
   const identity = toHex(secrets.publicIdentity());
   try {
     const pin = await findPin(flags.pinFile, keystoreTerminal);
-    // After a wrong PIN, only a typed one is tried. A script that repeats this command would otherwise lock the token.
+    // After a wrong PIN, only a typed one is tried. A script that repeats this command would otherwise lock
+    // the token.
     const isTyped = flags.pinFile === undefined && !process.env[PIN_VARIABLE];
     await enrolInToken(secrets, { module, label, pin, force: isTyped }, (enrolled) => {
       // The backup is durable first, because a token cannot give the keys back.

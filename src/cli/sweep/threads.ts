@@ -7,7 +7,10 @@ import { builtProgram, Thread } from '../../system/thread.js';
 /** A run creates many short-lived objects, so a larger young generation saves garbage collections. */
 const HEAP = { maxYoungGenerationSizeMb: 192 };
 
-/** The estimated work that justifies one more thread, which takes about three seconds to load and compile the simulator. */
+/**
+ * The estimated work that justifies one more thread, which takes about three seconds to load and compile the
+ * simulator.
+ */
 const SECONDS_PER_THREAD = 10;
 
 /** Returns the number of threads that suits a grid: one for a small grid, and at most one for each core. */

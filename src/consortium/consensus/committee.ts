@@ -1,4 +1,7 @@
-/** The facts about a consortium on which consensus depends. A manifest has them all, but consensus does not know manifests. */
+/**
+ * The facts about a consortium on which consensus depends. A manifest has them all, but consensus does not
+ * know manifests.
+ */
 
 import type { ProvenKey } from '../../crypto/bls/bls.js';
 

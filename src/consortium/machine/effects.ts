@@ -14,8 +14,8 @@ export interface OutgoingMessage {
 }
 
 /**
- * A request to set the timer `id` to fire `after` milliseconds from now, or to cancel it. It replaces an earlier
- * timer with that id.
+ * A request to set the timer `id` to fire `after` milliseconds from now, or to cancel it. It replaces an
+ * earlier timer with that id.
  *
  * @category Hosting a bank
  * @experimental
@@ -28,8 +28,8 @@ export interface TimerRequest {
 }
 
 /**
- * The effects of one step of a state machine, in the order in which a host carries them out. `O` is the type of
- * its events.
+ * The effects of one step of a state machine, in the order in which a host carries them out. `O` is the type
+ * of its events.
  *
  * @category Hosting a bank
  * @experimental

@@ -4,11 +4,11 @@ import { defaultSuite, type Suite } from '../signing/suite.js';
 import type { Profile } from './parameters.js';
 
 /**
- * Loads the fastest cryptographic backends that work on this platform. It never rejects: where a native backend
- * does not load, as in a browser, plain JavaScript gives the same bytes more slowly.
+ * Loads the fastest cryptographic backends that work on this platform. It never rejects: where a native
+ * backend does not load, as in a browser, plain JavaScript gives the same bytes more slowly.
  *
- * @param options `profile` is the consortium's privacy profile. Under `private` it also loads libsodium, which
- * makes the OPRF several times faster.
+ * @param options `profile` is the consortium's privacy profile. Under `private` it also loads libsodium,
+ * which makes the OPRF several times faster.
  * @category Hosting a bank
  * @experimental
  */

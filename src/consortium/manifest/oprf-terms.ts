@@ -6,8 +6,8 @@ export interface OprfTerms {
   /** The version of the OPRF key, from 1. Resharing keeps the version and all OPRF outputs. */
   readonly version: number;
   /**
-   * The daily allowance of each bank, in manifest order: the OPRF evaluations that every server grants it in a day,
-   * from 1 to 10^9. A new record takes two evaluations, and a changed record one.
+   * The daily allowance of each bank, in manifest order: the OPRF evaluations that every server grants it in
+   * a day, from 1 to 10^9. A new record takes two evaluations, and a changed record one.
    */
   readonly allowances: readonly number[];
   /**
@@ -20,8 +20,8 @@ export interface OprfTerms {
 /** The allowances that are chosen for a manifest before its OPRF key exists. */
 export interface OprfLimits {
   /**
-   * The daily allowance of each bank, in the order in which the banks are given. A bank without one keeps its allowance
-   * from the manifest in force. A new bank gets the one that it proposes, or 1,000.
+   * The daily allowance of each bank, in the order in which the banks are given. A bank without one keeps its
+   * allowance from the manifest in force. A new bank gets the one that it proposes, or 1,000.
    */
   readonly allowances?: readonly (number | undefined)[] | undefined;
 }
@@ -38,7 +38,9 @@ export const MAX_ALLOWANCE = 1_000_000_000;
 /** The allowance of a bank that states nothing, and the least that setup proposes. */
 const DEFAULT_ALLOWANCE = 1000;
 
-/** Returns the allowance that setup proposes for a bank with so many rows, and so many changed versions a day. */
+/**
+ * Returns the allowance that setup proposes for a bank with so many rows, and so many changed versions a day.
+ */
 export const proposedAllowance = (rows: number, dailyChanges = 0): number =>
   Math.min(MAX_ALLOWANCE, Math.max(DEFAULT_ALLOWANCE, rows + 2 * dailyChanges));
 
@@ -57,12 +59,15 @@ export function allowancesOf(
   );
 }
 
-/** Returns the tokens up to which a bucket refills. At the proposed allowance they pay for a new table about twice. */
+/**
+ * Returns the tokens up to which a bucket refills. At the proposed allowance they pay for a new table about
+ * twice.
+ */
 export const bucketCapacity = (allowance: number): number => 4 * allowance;
 
 /**
- * Returns twice the median of the allowances, beyond which every bank should question one before it signs. The median
- * is the lower of two middle values, so a minority cannot raise it.
+ * Returns twice the median of the allowances, beyond which every bank should question one before it signs.
+ * The median is the lower of two middle values, so a minority cannot raise it.
  */
 export const usualLimit = (allowances: readonly number[]): number =>
   2 * [...allowances].sort((a, b) => a - b)[(allowances.length - 1) >> 1]!;
@@ -71,9 +76,10 @@ export const usualLimit = (allowances: readonly number[]): number =>
 export const oprfThreshold = (faults: number): number => 2 * faults + 1;
 
 /**
- * Returns the most guesses that f Byzantine banks can test within so many days: ⌊(n − f)B/(f + 1)⌋, where B is what one
- * server grants the f largest allowances, a full bucket and the refill. A guess needs 2f + 1 shares. The banks hold f
- * and count no tokens for them, so it needs only f + 1 of the n − f honest servers, which they can choose for each guess.
+ * Returns the most guesses that f Byzantine banks can test within so many days: ⌊(n − f)B/(f + 1)⌋, where B
+ * is what one server grants the f largest allowances, a full bucket and the refill. A guess needs 2f + 1
+ * shares. The banks hold f and count no tokens for them, so it needs only f + 1 of the n − f honest servers,
+ * which they can choose for each guess.
  *
  * Top-ups and servers that start again with full buckets add to the bound.
  */

@@ -137,7 +137,10 @@ export function proofsConflict(
   return wide ? `cannot enforce the bounds of "${wide.name}", which are beyond 64 bits` : null;
 }
 
-/** The key that was decoded last. Successive manifests, and those of all partitions, nearly always have the same one. */
+/**
+ * The key that was decoded last. Successive manifests, and those of all partitions, nearly always have the
+ * same one.
+ */
 let decoded: VerificationKey | undefined;
 
 /**
@@ -189,8 +192,8 @@ export function proofTermsFault(body: {
 }
 
 /**
- * A manifest's settings for the zero-knowledge proofs of statistics, as its JSON document shows them. Digests are
- * in hexadecimal.
+ * A manifest's settings for the zero-knowledge proofs of statistics, as its JSON document shows them. Digests
+ * are in hexadecimal.
  *
  * @category Manifests and seals
  * @experimental
@@ -198,7 +201,9 @@ export function proofTermsFault(body: {
 export interface ProofTermsSummary {
   /** The milliseconds that a bank is given to make its proofs and to verify those of all others. */
   readonly provingTime: number;
-  /** The most rows of the conflict table that a bank proves. If any input has more, the epoch has no totals. */
+  /**
+   * The most rows of the conflict table that a bank proves. If any input has more, the epoch has no totals.
+   */
   readonly maxRows: number;
   /** The names of the banks that contributed to each of the ceremony's two phases, ascending. */
   readonly contributors: readonly (readonly string[])[];

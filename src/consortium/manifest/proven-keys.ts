@@ -1,6 +1,7 @@
 /**
- * Verifies each proof of possession once in a process. The check takes a pairing in JavaScript, a node reads all its manifests
- * again for every start and change, and each manifest repeats most keys of the one before it.
+ * Verifies each proof of possession once in a process. The check takes a pairing in JavaScript, a node reads
+ * all its manifests again for every start and change, and each manifest repeats most keys of the one before
+ * it.
  */
 
 import type { Bls, ProvenKey } from '../../crypto/bls/bls.js';
@@ -12,8 +13,8 @@ import { ConcordatError } from '../../errors/error.js';
 export const MAX_REMEMBERED_KEYS = 1024;
 
 /**
- * The keys that have passed, by all the bytes that the check reads. Refusals are never stored, and a `ProvenKey` is
- * immutable, so an entry cannot change a verdict.
+ * The keys that have passed, by all the bytes that the check reads. Refusals are never stored, and a
+ * `ProvenKey` is immutable, so an entry cannot change a verdict.
  */
 const remembered = new Map<string, ProvenKey>();
 

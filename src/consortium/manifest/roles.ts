@@ -17,8 +17,8 @@ export const CLASSIFICATIONS = [
   'restricted',
 ] as const satisfies readonly Classification[];
 /**
- * The sensitivity of an operation's data, from `public`, the lowest, to `restricted`. A role may submit data up to
- * its clearance.
+ * The sensitivity of an operation's data, from `public`, the lowest, to `restricted`. A role may submit data
+ * up to its clearance.
  *
  * @category Writing a state machine
  * @experimental

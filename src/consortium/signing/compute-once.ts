@@ -4,8 +4,8 @@ import { getOrInsert } from '../../data/maps.js';
 import type { Suite } from './suite.js';
 
 /**
- * Calls `compute`, unless another bank of the same dry run has done so. `operation` and `parts` must determine the result, and no
- * caller may change it.
+ * Calls `compute`, unless another bank of the same dry run has done so. `operation` and `parts` must
+ * determine the result, and no caller may change it.
  */
 export function computeOnce<T>(
   suite: Suite | undefined,

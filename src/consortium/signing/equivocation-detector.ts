@@ -2,7 +2,10 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 
 /** Describes the signed messages of one protocol to an {@link EquivocationDetector}. */
 interface EquivocationRules<Signed, Proof> {
-  /** Names the position (phase, round and so on) in which a signer may sign only one message. Null if it may sign many. */
+  /**
+   * Names the position (phase, round and so on) in which a signer may sign only one message. Null if it may
+   * sign many.
+   */
   positionOf(signed: Signed): string | null;
   /** Returns whether two messages in the same position differ in what they state. */
   conflict(earlier: Signed, later: Signed): boolean;
@@ -23,11 +26,11 @@ interface Observed<Signed> {
 }
 
 /**
- * Detects a signer that signs two conflicting messages in one position, and keeps one proof against each such signer. Both the
- * reconciliation protocol and the linear replication engine use it.
+ * Detects a signer that signs two conflicting messages in one position, and keeps one proof against each such
+ * signer. Both the reconciliation protocol and the linear replication engine use it.
  *
- * Votes are observed without verification, because verifying each would cost what aggregation saves. Signatures are verified only
- * when two messages differ.
+ * Votes are observed without verification, because verifying each would cost what aggregation saves.
+ * Signatures are verified only when two messages differ.
  */
 export class EquivocationDetector<Signed extends { readonly signature: Uint8Array }, Proof> {
   readonly #proofs = new Map<number, Proof>();
@@ -70,7 +73,10 @@ export class EquivocationDetector<Signed extends { readonly signature: Uint8Arra
     return this.#checkAgainstAggregate(signer, key);
   }
 
-  /** Records a verified aggregate signature. Returns proofs against the signers that it proves faulty for the first time. */
+  /**
+   * Records a verified aggregate signature. Returns proofs against the signers that it proves faulty for the
+   * first time.
+   */
   observeAggregate(signers: readonly number[], aggregate: Signed): Proof[] {
     return signers.flatMap((signer) => {
       const key = this.#keyOf(signer, aggregate);

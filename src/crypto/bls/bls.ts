@@ -5,7 +5,10 @@ import { type KeyWithProof, provenInBatch, type WeightedSum } from './possession
 
 export type { BlsError } from './core.js';
 
-/** The maximum number of keys in a batch. It bounds the memory, because the pairing precomputes a table for each key. */
+/**
+ * The maximum number of keys in a batch. It bounds the memory, because the pairing precomputes a table for
+ * each key.
+ */
 const MAX_KEYS = 1024;
 
 /** The constructor's token. It is private to this module, so no other can construct a {@link ProvenKey}. */
@@ -82,7 +85,10 @@ export class ProvenKey {
   }
 }
 
-/** Validates keys one by one with `proveKey`, and adds the position of the first invalid one to its error, as `index`. */
+/**
+ * Validates keys one by one with `proveKey`, and adds the position of the first invalid one to its error, as
+ * `index`.
+ */
 export function proveEach(batch: readonly KeyWithProof[], proveKey: Bls['proveKey']): ProvenKey[] {
   return batch.map(({ publicKey, possession }, index) => {
     try {
@@ -141,8 +147,9 @@ export interface Bls {
   proveKey(publicKey: Uint8Array, possession: Uint8Array): ProvenKey;
 
   /**
-   * Validates up to 1,024 untrusted keys and their proofs of possession as one batch, which is faster than {@link Bls.proveKey}
-   * for each. Every proof gets a 128-bit weight from a hash of the batch, so that invalid proofs cannot cancel out.
+   * Validates up to 1,024 untrusted keys and their proofs of possession as one batch, which is faster than
+   * {@link Bls.proveKey} for each. Every proof gets a 128-bit weight from a hash of the batch, so that
+   * invalid proofs cannot cancel out.
    * @returns the keys in the order of the batch
    * @throws the error of {@link Bls.proveKey} for the first invalid key, with its position as `index`
    */

@@ -50,7 +50,10 @@ export interface BlstModule {
   aggregateVerify(messages: Uint8Array[], keys: BlstPoint[], signature: BlstPoint): boolean;
 }
 
-/** The keys that each module has decoded and validated. Its adapters share them, because every verification loads a new one. */
+/**
+ * The keys that each module has decoded and validated. Its adapters share them, because every verification
+ * loads a new one.
+ */
 const decodedKeys = new WeakMap<BlstModule, WeakMap<ProvenKey, BlstPoint>>();
 
 /**
@@ -59,9 +62,10 @@ const decodedKeys = new WeakMap<BlstModule, WeakMap<ProvenKey, BlstPoint>>();
  * blst derives public keys and signs in C and assembly that is written to run in constant time. The
  * JavaScript checks and copies around it have no such guarantee.
  *
- * The package exposes no pairing, and its domain separation tag is fixed to that of signatures. Proofs of possession are
- * therefore made, hashed and paired in JavaScript, which is not constant-time; blst validates and sums those of a batch.
- * blst validates points only on request; this adapter validates each point once, when it decodes it.
+ * The package exposes no pairing, and its domain separation tag is fixed to that of signatures. Proofs of
+ * possession are therefore made, hashed and paired in JavaScript, which is not constant-time; blst validates
+ * and sums those of a batch. blst validates points only on request; this adapter validates each point once,
+ * when it decodes it.
  * @param blst the module `@chainsafe/blst`
  */
 export function blstBls(blst: BlstModule): Bls {
@@ -84,7 +88,8 @@ export function blstBls(blst: BlstModule): Bls {
     return blst.Signature.fromBytes(signature, true, true);
   };
 
-  // blst multiplies only by weights that it keeps secret, so this doubles and adds, for all signatures at once.
+  // blst multiplies only by weights that it keeps secret, so this doubles and adds, for all signatures at
+  // once.
   const weightedSum: WeightedSum = (signatures, weights) => {
     const decoded = unlessThrown(() => signatures.map(decodeSignature));
     if (!decoded) return null;

@@ -1,5 +1,6 @@
-// Batch verification of proofs of possession, with the small-exponents test of Bellare, Garay and Rabin ("Fast batch verification
-// for modular exponentiation and digital signatures", 1998). The weights come from a hash of the batch (Fiat-Shamir).
+// Batch verification of proofs of possession, with the small-exponents test of Bellare, Garay and Rabin
+// ("Fast batch verification for modular exponentiation and digital signatures", 1998). The weights come from
+// a hash of the batch (Fiat-Shamir).
 import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { unlessRefused } from '../../errors/error.js';
 import { isBytes } from '../encoding/bytes.js';
@@ -21,8 +22,8 @@ export interface KeyWithProof {
 }
 
 /**
- * A backend's way to compute Σ weights[i]·signatures[i], for weights below 2^128. It returns null unless every signature is a
- * compressed point of the subgroup other than infinity, and also if the sum is infinity.
+ * A backend's way to compute Σ weights[i]·signatures[i], for weights below 2^128. It returns null unless
+ * every signature is a compressed point of the subgroup other than infinity, and also if the sum is infinity.
  * @internal
  */
 export type WeightedSum = (
@@ -31,12 +32,13 @@ export type WeightedSum = (
 ) => SignaturePoint | null;
 
 /**
- * Checks that Π e(wᵢ·keyᵢ, H(keyᵢ)) = e(G, Σ wᵢ·proofᵢ), and returns the validated keys, or null if the check fails. It takes
- * one Miller loop for each key and one final exponentiation in all; a single check takes two loops and its own exponentiation.
+ * Checks that Π e(wᵢ·keyᵢ, H(keyᵢ)) = e(G, Σ wᵢ·proofᵢ), and returns the validated keys, or null if the check
+ * fails. It takes one Miller loop for each key and one final exponentiation in all; a single check takes two
+ * loops and its own exponentiation.
  *
- * Without the weights, errors in two proofs could cancel out. They have 128 bits and depend on every key and proof, so a batch
- * with an invalid proof passes with a probability of 2^-128 for each hash that an attacker computes. That bound needs groups of
- * prime order, so each key and each proof gets its own subgroup check.
+ * Without the weights, errors in two proofs could cancel out. They have 128 bits and depend on every key and
+ * proof, so a batch with an invalid proof passes with a probability of 2^-128 for each hash that an attacker
+ * computes. That bound needs groups of prime order, so each key and each proof gets its own subgroup check.
  * @internal
  */
 export function provenInBatch(batch: readonly KeyWithProof[], weightedSum: WeightedSum): Uint8Array[] | null {
@@ -57,8 +59,8 @@ export function provenInBatch(batch: readonly KeyWithProof[], weightedSum: Weigh
 type Pair = readonly [PublicPoint, SignaturePoint];
 
 /**
- * Returns whether the product of the pairings is one. All points must be in their subgroups and not infinity. noble's
- * `pairingBatch` is not used, because it would check that again, at half the cost of a Miller loop.
+ * Returns whether the product of the pairings is one. All points must be in their subgroups and not infinity.
+ * noble's `pairingBatch` is not used, because it would check that again, at half the cost of a Miller loop.
  */
 function isPairingProductOne(pairs: readonly Pair[]): boolean {
   const { Fp12 } = bls12_381.fields;

@@ -3,7 +3,10 @@
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
 import { type Codec, throwEncodingError } from '../encoding/encoding.js';
 
-/** The order of the prime-order subgroup, EIP-2494's `l`, a prime of 251 bits. Scalars are the integers from 0 below it. */
+/**
+ * The order of the prime-order subgroup, EIP-2494's `l`, a prime of 251 bits. Scalars are the integers from 0
+ * below it.
+ */
 export const ORDER: bigint = 2736030358979909402780800718157159386076813972158567259200215660948447373041n;
 
 /** The maximum number of values in a commitment. */

@@ -1,5 +1,5 @@
-// Arithmetic on the scalars of Baby Jubjub: polynomials and interpolation. This file does not import the curve, so
-// that secret sharing bundles without it.
+// Arithmetic on the scalars of Baby Jubjub: polynomials and interpolation. This file does not import the
+// curve, so that secret sharing bundles without it.
 import { Field } from '@noble/curves/abstract/modular.js';
 import { bytesToNumberBE } from '@noble/curves/utils.js';
 import { ConcordatError } from '../../errors/error.js';
@@ -8,7 +8,9 @@ import { ORDER } from './scalar-codec.js';
 
 export { isScalar, ORDER, SCALAR_LENGTH, scalar } from './scalar-codec.js';
 
-/** The minimum input length of {@link scalarFromBytes}, in bytes: 128 bits more than the order, rounded up. */
+/**
+ * The minimum input length of {@link scalarFromBytes}, in bytes: 128 bits more than the order, rounded up.
+ */
 export const WIDE_LENGTH = 48;
 
 /**

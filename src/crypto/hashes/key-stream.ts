@@ -1,5 +1,5 @@
-// The key stream of ChaCha20 (RFC 8439), by `node:crypto` where the runtime has that cipher and by @noble/ciphers
-// elsewhere. A table needs 96 bytes of salts for each row.
+// The key stream of ChaCha20 (RFC 8439), by `node:crypto` where the runtime has that cipher and
+// by @noble/ciphers elsewhere. A table needs 96 bytes of salts for each row.
 
 import { chacha20 } from '@noble/ciphers/chacha.js';
 import { nodeCrypto } from './node-crypto.js';
@@ -9,7 +9,9 @@ const SHORT_BYTES = 512;
 const NONCE = new Uint8Array(12);
 
 const host = nodeCrypto();
-/** The native module. Null also where OpenSSL lacks the cipher, or may not use it because it is in FIPS mode. */
+/**
+ * The native module. Null also where OpenSSL lacks the cipher, or may not use it because it is in FIPS mode.
+ */
 const native = host?.getCiphers?.().includes('chacha20') && !host.getFips?.() ? host : null;
 
 /**

@@ -1,6 +1,6 @@
 // Leader election from a chain of VRF outputs. Each epoch has a seed, which shuffles the parties, and the VRF
-// output of the leader that completes the epoch is the source of the next seed. Algorand (Gilad et al., SOSP 2017,
-// §5.2) chains its seeds in the same way, but its leaders are secret, whereas this order is public.
+// output of the leader that completes the epoch is the source of the next seed. Algorand (Gilad et al., SOSP
+// 2017, §5.2) chains its seeds in the same way, but its leaders are secret, whereas this order is public.
 import { compareBytes, uint64 } from '../encoding/bytes.js';
 import { hash } from './hash.js';
 
@@ -18,7 +18,8 @@ export function firstSchedule(seed: Uint8Array, vrfKeys: readonly Uint8Array[]):
 }
 
 /**
- * Returns the seed and the order of leaders of `epoch`. Leaders whose views failed in the previous epoch come last.
+ * Returns the seed and the order of leaders of `epoch`. Leaders whose views failed in the previous epoch come
+ * last.
  * @param previous the previous epoch's order
  * @param view the view that completed the previous epoch
  * @param leaderOutput the verified VRF output of that view's leader

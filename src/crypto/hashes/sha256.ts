@@ -1,5 +1,6 @@
-// SHA-256 (FIPS 180-4) and HMAC (RFC 2104), by `node:crypto` where the runtime has it and by @noble/hashes elsewhere.
-// This file only lays out messages, in one reused buffer, so that hashing a large dataset allocates little.
+// SHA-256 (FIPS 180-4) and HMAC (RFC 2104), by `node:crypto` where the runtime has it and by @noble/hashes
+// elsewhere. This file only lays out messages, in one reused buffer, so that hashing a large dataset
+// allocates little.
 
 import { hmac } from '@noble/hashes/hmac.js';
 import { sha256 as nobleSha256 } from '@noble/hashes/sha2.js';
@@ -31,7 +32,9 @@ function firstBytes(length: number): Uint8Array {
 }
 
 const PAIR_LENGTH = 2 * DIGEST_LENGTH;
-/** The views of consecutive pairs of hashes from offset 1 of {@link scratch}, each with the byte before it. */
+/**
+ * The views of consecutive pairs of hashes from offset 1 of {@link scratch}, each with the byte before it.
+ */
 const pairViews = Array.from({ length: 64 }, (_, i) =>
   scratch.subarray(PAIR_LENGTH * i, PAIR_LENGTH * (i + 1) + 1),
 );
@@ -39,8 +42,8 @@ const pairViews = Array.from({ length: 64 }, (_, i) =>
 let nativeModule: NodeCrypto | null | undefined;
 
 /**
- * Returns `node:crypto`, which is loaded at the first hash to keep imports fast. Returns null also in runtimes that imitate it
- * without its one-shot `hash`.
+ * Returns `node:crypto`, which is loaded at the first hash to keep imports fast. Returns null also in
+ * runtimes that imitate it without its one-shot `hash`.
  */
 export function nativeCrypto(): NodeCrypto | null {
   if (nativeModule === undefined) {
@@ -76,7 +79,8 @@ export function sha256(bytes: Uint8Array): Uint8Array {
 }
 
 /**
- * SHA-256 of a message that `write` puts into the shared buffer, which saves an allocation. The message is erased afterwards.
+ * SHA-256 of a message that `write` puts into the shared buffer, which saves an allocation. The message is
+ * erased afterwards.
  * @param length of the message, in bytes
  * @returns 32 bytes
  */

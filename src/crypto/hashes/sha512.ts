@@ -11,5 +11,8 @@ function digestOf(message: Uint8Array): Uint8Array<ArrayBuffer> {
   return digest;
 }
 
-/** Computes the 64-byte digest of a message. It has the properties of a noble hash, which `expand_message_xmd` reads. */
+/**
+ * Computes the 64-byte digest of a message. It has the properties of a noble hash, which `expand_message_xmd`
+ * reads.
+ */
 export const sha512: typeof nobleSha512 = /* @__PURE__ */ Object.assign(digestOf, nobleSha512);

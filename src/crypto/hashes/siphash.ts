@@ -1,13 +1,13 @@
 /**
- * SipHash-2-4 with 128 bits of output (Aumasson, Bernstein, "SipHash: a fast short-input PRF", INDOCRYPT 2012; the
- * 128-bit output is that of the authors' reference code).
+ * SipHash-2-4 with 128 bits of output (Aumasson, Bernstein, "SipHash: a fast short-input PRF", INDOCRYPT
+ * 2012; the 128-bit output is that of the authors' reference code).
  *
  * It is a pseudorandom function for short messages under a 16-byte secret key, and much faster than
- * SHA-256 for them. Sketches evaluate it three times per record. It is NOT a cryptographic hash: anyone who knows the key can
- * find collisions and preimages.
+ * SHA-256 for them. Sketches evaluate it three times per record. It is NOT a cryptographic hash: anyone who
+ * knows the key can find collisions and preimages.
  *
- * Branches and indices depend only on the length, not on the key or message. The JavaScript runtime's optimizations
- * are outside this guarantee.
+ * Branches and indices depend only on the length, not on the key or message. The JavaScript runtime's
+ * optimizations are outside this guarantee.
  *
  * 64-bit words are pairs of 32-bit lanes, low lane first; bytes are little-endian as in the paper.
  */
@@ -49,7 +49,8 @@ export function sipHashLanes(
 const scratch = new Uint32Array(256);
 
 /**
- * Computes SipHash-2-4-128 of a message of any length into four lanes of `out`, and allocates nothing for a message of up to 1 KiB.
+ * Computes SipHash-2-4-128 of a message of any length into four lanes of `out`, and allocates nothing for a
+ * message of up to 1 KiB.
  * @param key from {@link sipHashKey}
  */
 export function sipHashBytes(key: Uint32Array, message: Uint8Array, out: Uint32Array): void {

@@ -46,7 +46,8 @@ export function createBankKeystore(
 }
 
 /**
- * Like {@link createBankKeystore}, but delegates the key derivation to `derive`, which can run it in another thread.
+ * Like {@link createBankKeystore}, but delegates the key derivation to `derive`, which can run it in another
+ * thread.
  * @throws as {@link createBankKeystore}, and any error of `derive`
  */
 export async function createBankKeystoreWith(

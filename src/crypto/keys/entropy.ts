@@ -4,7 +4,9 @@ import { expectAnyBytes } from '../encoding/bytes.js';
 /** The minimum length of a seed or key, in bytes. */
 const MIN_LENGTH = 32;
 
-/** The fewest distinct values that are accepted. 32 uniform bytes have fewer with a probability below 2^-116. */
+/**
+ * The fewest distinct values that are accepted. 32 uniform bytes have fewer with a probability below 2^-116.
+ */
 const MIN_DISTINCT = 8;
 
 /**

@@ -5,16 +5,16 @@ import { nativeEd25519 } from './identity-native.js';
 /**
  * Ed25519 (RFC 8032), the scheme of a bank's identity key.
  *
- * Verification is strict. Point encodings must be canonical, S must be below the group order (so signatures are not
- * malleable), and public keys of small order are rejected. It uses RFC 8032's cofactored equation, so a key with a
- * small-order component is accepted. Cofactorless implementations may judge such signatures differently, so all banks
- * of a consortium must use this one.
+ * Verification is strict. Point encodings must be canonical, S must be below the group order (so signatures
+ * are not malleable), and public keys of small order are rejected. It uses RFC 8032's cofactored equation, so
+ * a key with a small-order component is accepted. Cofactorless implementations may judge such signatures
+ * differently, so all banks of a consortium must use this one.
  *
- * On Node, `node:crypto` signs and serves as a fast path for verification. The JavaScript implementation rechecks
- * every signature that it rejects, and so defines what is valid.
+ * On Node, `node:crypto` signs and serves as a fast path for verification. The JavaScript implementation
+ * rechecks every signature that it rejects, and so defines what is valid.
  *
- * Messages are signed as given, so callers must put a domain into each. Signing in JavaScript is not guaranteed to be
- * constant-time, because the secret scalar is a bigint. Secret keys may remain in memory.
+ * Messages are signed as given, so callers must put a domain into each. Signing in JavaScript is not
+ * guaranteed to be constant-time, because the secret scalar is a bigint. Secret keys may remain in memory.
  */
 export const identity = {
   /**

@@ -47,7 +47,8 @@ export const KEY_PATHS = {
 } as const satisfies Record<keyof SecretBytes, string>;
 
 /**
- * A bank's five secret keys as plain bytes, 32 each. Unlike {@link BankSecrets}, such an object is not safe to log.
+ * A bank's five secret keys as plain bytes, 32 each. Unlike {@link BankSecrets}, such an object is not safe
+ * to log.
  */
 export interface SecretBytes {
   /** The BLS12-381 secret key. */
@@ -78,8 +79,9 @@ const redacted = 'BankSecrets [redacted]';
 const PURPOSES = Object.keys(KEY_PATHS) as readonly (keyof SecretBytes)[];
 
 /**
- * A bank's secret keys, which a program can only pass on and erase. They are held in private fields, so JSON, string conversion,
- * spreading, structured cloning and Node's inspector do not reveal them, and logging a bank's state is safe.
+ * A bank's secret keys, which a program can only pass on and erase. They are held in private fields, so JSON,
+ * string conversion, spreading, structured cloning and Node's inspector do not reveal them, and logging a
+ * bank's state is safe.
  *
  * Erasure is best effort: the garbage collector copies objects and does not clear freed memory, and strings
  * and bigints cannot be overwritten. Other code in the same process can still read the keys.
@@ -96,7 +98,10 @@ export class BankSecrets {
   /** The length of `#dependents` at which dead references are next removed. */
   #pruneAt = 64;
   #isErased = false;
-  /** The identity key, if it is inside a token. The bytes in its place are then zeros, and are never handed out. */
+  /**
+   * The identity key, if it is inside a token. The bytes in its place are then zeros, and are never handed
+   * out.
+   */
   #tokenKey: TokenKey | null = null;
 
   /**
@@ -253,7 +258,10 @@ export class BankSecrets {
     return this.#trackedCopy('x25519');
   }
 
-  /** @internal The vault key, from which the bank derives blinding factors and other secrets. It has no public key. */
+  /**
+   * @internal The vault key, from which the bank derives blinding factors and other secrets. It has no public
+   * key.
+   */
   get vault(): Uint8Array {
     return this.#trackedCopy('vault');
   }
@@ -371,7 +379,8 @@ export function deriveSecrets(mnemonic: string, passphrase = ''): BankSecrets {
 /**
  * Derives a bank's public keys from its secrets. Temporary copies of the secrets are erased, except those
  * inside the libraries.
- * @throws `BlsError` `BLS_SECRET_KEY_INVALID` if `secrets.bls` is not a valid scalar; {@link KeysError} `KEYS_ERASED`.
+ * @throws `BlsError` `BLS_SECRET_KEY_INVALID` if `secrets.bls` is not a valid scalar; {@link KeysError}
+ * `KEYS_ERASED`.
  */
 export function publicKeys(bls: Bls, secrets: BankSecrets): BankPublicKeys {
   const { bls: publicKey, ...others } = unprovenPublicKeys(bls, secrets);

@@ -1,6 +1,6 @@
 // Password-encrypted keystores of EIP-2335, version 4. Keystores with scrypt or PBKDF2 can be opened; new
-// ones always use scrypt. micro-key-producer implements the format too, but with one fixed cost. This code lets
-// the cost be chosen, and refuses an excessive one before it does any work. It has not been audited.
+// ones always use scrypt. micro-key-producer implements the format too, but with one fixed cost. This code
+// lets the cost be chosen, and refuses an excessive one before it does any work. It has not been audited.
 
 import { ctr } from '@noble/ciphers/aes.js';
 import { pbkdf2 } from '@noble/hashes/pbkdf2.js';
@@ -143,7 +143,10 @@ const keystoreShape = v.strictObject({
   version: v.literal(4),
 });
 
-/** The members by which a keystore of a later version is recognised. Versions below 4 belong to another standard. */
+/**
+ * The members by which a keystore of a later version is recognised. Versions below 4 belong to another
+ * standard.
+ */
 const versionedShape = v.object({ crypto: v.object({}), version: v.pipe(v.number(), v.minValue(4)) });
 
 /** Limits on the work of opening a keystore. */
@@ -157,8 +160,8 @@ export interface OpeningLimits {
 }
 
 /**
- * An EIP-2335 keystore as JSON: scrypt with r = 8 and p = 1, or PBKDF2 with HMAC-SHA-256; AES-128 in counter mode;
- * SHA-256. Bytes are lower-case hexadecimal.
+ * An EIP-2335 keystore as JSON: scrypt with r = 8 and p = 1, or PBKDF2 with HMAC-SHA-256; AES-128 in counter
+ * mode; SHA-256. Bytes are lower-case hexadecimal.
  */
 export type Keystore = v.InferOutput<typeof keystoreShape>;
 
@@ -212,7 +215,10 @@ export async function encryptKeystoreWith(
   }
 }
 
-/** Checks the options of a new keystore. Returns its key derivation, and a function that makes it from the key and erases that. */
+/**
+ * Checks the options of a new keystore. Returns its key derivation, and a function that makes it from the key
+ * and erases that.
+ */
 function prepareKeystore(secret: Uint8Array, options: KeystoreOptions) {
   const {
     password,

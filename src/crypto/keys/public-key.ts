@@ -7,8 +7,8 @@ const { Point } = ed25519;
 const { Fp } = Point;
 
 /**
- * The encoded points that have passed, in hex. Decoding and the subgroup check are slow, and a manifest is read again for
- * every seal or receipt that a program verifies.
+ * The encoded points that have passed, in hex. Decoding and the subgroup check are slow, and a manifest is
+ * read again for every seal or receipt that a program verifies.
  */
 const checkedPoints = new Set<string>();
 const MAX_CHECKED_POINTS = 1024;

@@ -15,8 +15,9 @@ export interface Inclusion {
 }
 
 /**
- * Returns the side of each sibling in a leaf's audit path (RFC 9162 section 2.1.3). At each height, `node` is the index of
- * the leaf's ancestor and `last` that of the last node. A last node with an even index has no sibling and is promoted.
+ * Returns the side of each sibling in a leaf's audit path (RFC 9162 section 2.1.3). At each height, `node` is
+ * the index of the leaf's ancestor and `last` that of the last node. A last node with an even index has no
+ * sibling and is promoted.
  * @param index below `size`; the caller checks this
  * @param size at most 2^53 − 1
  */

@@ -22,7 +22,10 @@ export const PROOF_LENGTH = 64;
 export interface Evaluation {
   /** The products key·element, concatenated, 32 bytes each. */
   readonly evaluated: Uint8Array;
-  /** The DLEQ proof that all products use the secret of the public key (RFC 9497 §2.2): 64 bytes, or empty if omitted. */
+  /**
+   * The DLEQ proof that all products use the secret of the public key (RFC 9497 §2.2): 64 bytes, or empty if
+   * omitted.
+   */
   readonly proof: Uint8Array;
 }
 

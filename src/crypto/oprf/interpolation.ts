@@ -59,8 +59,9 @@ function gcd(a: bigint, b: bigint): bigint {
 }
 
 /**
- * Returns a function that interpolates one element of each holder at 0. Among few holders, the coefficients are small
- * integers over a common denominator. It then needs at most one multiplication, in place of one for each holder.
+ * Returns a function that interpolates one element of each holder at 0. Among few holders, the coefficients
+ * are small integers over a common denominator. It then needs at most one multiplication, in place of one for
+ * each holder.
  * @throws `OprfError` `OPRF_BAD_SHAPE`
  */
 export function interpolator(

@@ -36,9 +36,9 @@ export async function sodiumOrNoble(load: () => Promise<{ default: SodiumModule 
 }
 
 /**
- * Loads the fastest backend that works: libsodium, or noble where libsodium does not load (as in a bundle for the browser) or
- * fails a self-test. Never rejects; `name` says which one it is, and `fallback` why it is not libsodium. Only the `private`
- * profile needs it.
+ * Loads the fastest backend that works: libsodium, or noble where libsodium does not load (as in a bundle for
+ * the browser) or fails a self-test. Never rejects; `name` says which one it is, and `fallback` why it is not
+ * libsodium. Only the `private` profile needs it.
  * @param prefer `'noble'` does not try libsodium
  */
 export async function loadRistretto(prefer: Ristretto['name'] = 'sodium'): Promise<Ristretto> {

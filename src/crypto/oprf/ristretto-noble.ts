@@ -35,7 +35,8 @@ export const nobleRistretto: Ristretto = {
   addMultiples(elements, scalars, base) {
     expectTerms(scalars, elements);
     const point = decode(base);
-    // A table of the base's multiples pays for itself after a few products, and a wider one after about a hundred.
+    // A table of the base's multiples pays for itself after a few products, and a wider one after about a
+    // hundred.
     if (scalars.length > 8) point.precompute(scalars.length > 128 ? 6 : 4);
     return scalars.map((scalar, i) => decode(elements[i]!).add(times(scalar, point)).toBytes());
   },

@@ -1,6 +1,6 @@
-// ristretto255 by libsodium. Its interface takes and returns encoded elements, one operation per call, and it has no
-// multi-scalar multiplication, so sums are computed term by term. This file adapts it to `Ristretto`: libsodium refuses to
-// return the identity from a multiplication, and its errors carry no codes.
+// ristretto255 by libsodium. Its interface takes and returns encoded elements, one operation per call, and it
+// has no multi-scalar multiplication, so sums are computed term by term. This file adapts it to `Ristretto`:
+// libsodium refuses to return the identity from a multiplication, and its errors carry no codes.
 
 import { equalBytes, expectBytes } from '../encoding/bytes.js';
 import {
@@ -92,9 +92,10 @@ export function sodiumRistretto(sodium: SodiumModule): Ristretto {
   const multiply = (scalar: bigint, element: Uint8Array) => times(encodeScalar(scalar), element);
 
   /**
-   * Returns Σ values[i]·elements[i] for two or more small nonzero integers, by additions, each of which costs less than a
-   * quarter of a multiplication. This is the method of Bos and Coster (de Rooij, EUROCRYPT 1994): it keeps rewriting the
-   * two largest terms as aP + bQ = (a − b)P + b(Q + P), and halves a coefficient that is far above the next.
+   * Returns Σ values[i]·elements[i] for two or more small nonzero integers, by additions, each of which costs
+   * less than a quarter of a multiplication. This is the method of Bos and Coster (de Rooij, EUROCRYPT 1994):
+   * it keeps rewriting the two largest terms as aP + bQ = (a − b)P + b(Q + P), and halves a coefficient that
+   * is far above the next.
    */
   function smallSum(values: readonly number[], elements: readonly Uint8Array[]): Uint8Array {
     let terms = values.map((value, i) => ({ value, element: elements[i]! }));

@@ -49,7 +49,10 @@ export interface Ristretto {
   readonly name: 'noble' | 'sodium';
   /** The reason why libsodium is not used. Present only if it was tried and failed. */
   readonly fallback?: string;
-  /** Whether this is the canonical encoding of an element other than the identity: RFC 9497's DeserializeElement. Never throws. */
+  /**
+   * Whether this is the canonical encoding of an element other than the identity: RFC 9497's
+   * DeserializeElement. Never throws.
+   */
   isElement(bytes: Uint8Array): boolean;
   /** The element derived from 64 uniform bytes (RFC 9496 §4.3.4). */
   fromUniform(bytes: Uint8Array): Uint8Array;

@@ -54,8 +54,9 @@ export const blindedCount = (inputs: number): number => (inputs > 1 ? inputs + 1
 const WIDE = 64;
 
 /**
- * Derives a blind and a weight for each input, and the mask, which is the blind of the check element. The weights and the
- * mask must never leave this file, not even as evidence: a retry reuses them, and one known weight lets a false element pass.
+ * Derives a blind and a weight for each input, and the mask, which is the blind of the check element. The
+ * weights and the mask must never leave this file, not even as evidence: a retry reuses them, and one known
+ * weight lets a false element pass.
  */
 function secretsOf(batch: OprfBatch): { blinds: bigint[]; weights: Uint8Array[]; mask: bigint } {
   const inputs = unpack(expectObject(batch, 'batch').inputs, 'inputs');
@@ -93,7 +94,10 @@ export function blind(group: Ristretto, batch: OprfBatch): Uint8Array {
 const elementsOf = ({ evaluated }: Evaluation): Uint8Array[] =>
   unpack(evaluated, 'evaluated').map(expectNoIdentity);
 
-/** Interpolates evaluations of equal length. The result is the evaluation under the full key if all are correct. */
+/**
+ * Interpolates evaluations of equal length. The result is the evaluation under the full key if all are
+ * correct.
+ */
 function interpolate(group: Ristretto, shares: readonly ShareEvaluation[]): Uint8Array[] {
   const holders = shares.map(({ holder }) => holder);
   const atZero = interpolator(group, holders);
@@ -104,8 +108,9 @@ function interpolate(group: Ristretto, shares: readonly ShareEvaluation[]): Uint
 /**
  * Interpolates the holders' evaluations, verifies the result and unblinds it. The evaluations are
  * verified together against the public key with the check element; a wrong OPRF element passes with
- * probability 2^-128. If that check fails, the same check against each holder's public share finds the culprits. It
- * never names a holder whose evaluation is correct. A single input has no check element, so only its proofs are read.
+ * probability 2^-128. If that check fails, the same check against each holder's public share finds the
+ * culprits. It never names a holder whose evaluation is correct. A single input has no check element, so only
+ * its proofs are read.
  *
  * A result without culprits has correct elements, but holders whose errors cancel each other go unnoticed.
  *

@@ -28,8 +28,8 @@ export interface ChunkRow {
 }
 
 /**
- * The input of one Groth16 proof, which covers a chunk of up to 32 rows in two columns. It contains the rows' values,
- * so it must go only to the bank's own prover. It is plain data that can be posted to a worker.
+ * The input of one Groth16 proof, which covers a chunk of up to 32 rows in two columns. It contains the rows'
+ * values, so it must go only to the bank's own prover. It is plain data that can be posted to a worker.
  *
  * @category Proving
  * @experimental
@@ -55,8 +55,9 @@ export interface ChunkWitness {
 export type ChunkInstance = Omit<ChunkWitness, 'rows' | 'blinding'>;
 
 /**
- * A Groth16 prover for chunks of rows, as {@link openProver} returns it. Pass it to `simulate` as `prover`; a bank opens
- * its own from `proofKeys` in its configuration. Its processes exist only during a call, so it needs no closing.
+ * A Groth16 prover for chunks of rows, as {@link openProver} returns it. Pass it to `simulate` as `prover`; a
+ * bank opens its own from `proofKeys` in its configuration. Its processes exist only during a call, so it
+ * needs no closing.
  *
  * @category Proving
  * @experimental
@@ -73,7 +74,9 @@ export interface Prover {
     witnesses: readonly ChunkWitness[],
     progress?: (done: number, total: number) => void,
   ): Promise<Uint8Array[]>;
-  /** A blocking `prove`, for simulations. A single process creates one proof after another, using all cores. */
+  /**
+   * A blocking `prove`, for simulations. A single process creates one proof after another, using all cores.
+   */
   proveSync(witnesses: readonly ChunkWitness[]): Uint8Array[];
 }
 

@@ -57,8 +57,8 @@ const millerLoop = (pairs: readonly (readonly [G1, Lines])[]) =>
   );
 
 /**
- * The key under which Groth16 proofs (Groth, EUROCRYPT 2016) of one circuit are verified on bn254, by the equation
- * e(A, B) = e(α, β) · e(Σ signal·IC, γ) · e(C, δ).
+ * The key under which Groth16 proofs (Groth, EUROCRYPT 2016) of one circuit are verified on bn254, by the
+ * equation e(A, B) = e(α, β) · e(Σ signal·IC, γ) · e(C, δ).
  *
  * Soundness requires that nobody knows the key's trapdoor, which the ceremony must ensure. Proofs are
  * malleable: anybody can derive another valid proof from one. Security is about 100 bits, and none against a

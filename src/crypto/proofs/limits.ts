@@ -1,4 +1,5 @@
-// The sizes and ranges of the statistics circuit. Checking a manifest needs them, and none of the circuit's arithmetic.
+// The sizes and ranges of the statistics circuit. Checking a manifest needs them, and none of the circuit's
+// arithmetic.
 
 import { throwWrongType } from '../../errors/argument.js';
 

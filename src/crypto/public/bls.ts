@@ -9,7 +9,8 @@ import { randomBytes } from './random.js';
 export { type Committee, type CommitteeOptions, createCommittee } from './committee.js';
 
 /**
- * A BLS key pair with its proof of possession. Publish `publicKey` and `possession`, and never the whole object.
+ * A BLS key pair with its proof of possession. Publish `publicKey` and `possession`, and never the whole
+ * object.
  * @stable
  */
 export interface KeyPair {
@@ -26,7 +27,8 @@ const expectSecretKey = (secretKey: Uint8Array): Uint8Array =>
 
 /**
  * Generates a key pair with KeyGen of draft-irtf-cfrg-bls-signature §2.3, with the salt that EIP-2333 uses.
- * @param seed at least 32 secret random bytes, if the same pair must be derived again. Defaults to fresh randomness.
+ * @param seed at least 32 secret random bytes, if the same pair must be derived again. Defaults to fresh
+ * randomness.
  * @throws `RANDOMNESS_DEGENERATE` for a seed that is too short, constant or a simple pattern.
  * @example
  * ```ts

@@ -31,11 +31,11 @@ export interface CommitteeOptions {
 }
 
 /**
- * A fixed set of signers whose votes on a message aggregate into a quorum certificate. Votes and certificates are
- * bytes, and are valid only for this domain, these members and this threshold.
+ * A fixed set of signers whose votes on a message aggregate into a quorum certificate. Votes and certificates
+ * are bytes, and are valid only for this domain, these members and this threshold.
  *
- * A committee keeps no state. Your protocol must put the round into the message, and must keep an honest member
- * from voting for two conflicting messages.
+ * A committee keeps no state. Your protocol must put the round into the message, and must keep an honest
+ * member from voting for two conflicting messages.
  * @stable
  */
 export interface Committee {
@@ -52,9 +52,9 @@ export interface Committee {
   /** Checks that `vote` is this member's vote for `message`. Returns false for a malformed vote. */
   verifyVote(member: number, message: Uint8Array, vote: Uint8Array): boolean;
   /**
-   * Aggregates untrusted votes into a certificate of 98 + ⌈size / 8⌉ bytes, or returns null if too few members
-   * voted for `message`. Malformed, forged and repeated votes are ignored, and cannot displace a valid one.
-   * Each vote costs at most one signature check, so limit how many one peer may send.
+   * Aggregates untrusted votes into a certificate of 98 + ⌈size / 8⌉ bytes, or returns null if too few
+   * members voted for `message`. Malformed, forged and repeated votes are ignored, and cannot displace a
+   * valid one. Each vote costs at most one signature check, so limit how many one peer may send.
    * @param votes at most 65,536, in any order
    */
   certify(message: Uint8Array, votes: readonly Uint8Array[]): Uint8Array | null;
@@ -80,8 +80,9 @@ const voteCodec = struct<{ member: number; signature: Uint8Array }>({
 });
 
 /**
- * Creates a committee after verifying every member's proof of possession. That rules out rogue-key attacks, in
- * which a key is crafted to cancel the others in an aggregate. It loads the native BLS backend if there is one.
+ * Creates a committee after verifying every member's proof of possession. That rules out rogue-key attacks,
+ * in which a key is crafted to cancel the others in an aggregate. It loads the native BLS backend if there is
+ * one.
  * @throws `COMMITTEE_MEMBER_INVALID` or `COMMITTEE_MEMBER_REPEATED`, with the `member` at fault;
  * `DOMAIN_INVALID`; `ARGUMENT_OUT_OF_RANGE`.
  * @example

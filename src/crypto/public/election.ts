@@ -20,20 +20,21 @@ export interface ElectionOptions {
   /** The VRF public keys of 1 to 65,535 parties. A party is identified by its index in this list. */
   readonly publicKeys: readonly Uint8Array[];
   /**
-   * At least 32 public random bytes that no party could choose, or know before all keys were fixed. Otherwise a
-   * party can try keys until one makes it the leader.
+   * At least 32 public random bytes that no party could choose, or know before all keys were fixed. Otherwise
+   * a party can try keys until one makes it the leader.
    */
   readonly seed: Uint8Array;
 }
 
 /**
- * An immutable state of a leader election. In each round, a seed puts the parties into a uniformly random order,
- * and they lead one view each until one succeeds. That leader's VRF output seeds the next round. The order is
- * public throughout its round.
+ * An immutable state of a leader election. In each round, a seed puts the parties into a uniformly random
+ * order, and they lead one view each until one succeeds. That leader's VRF output seeds the next round. The
+ * order is public throughout its round.
  *
  * A leader cannot choose its output, but it sees it first and can withhold it. Its view then fails, the next
- * leader's output is used, and it comes last in the next round. Colluding parties that hold the first k places can
- * thus choose among k known draws and one unknown. The seeds are therefore no unbiased random beacon.
+ * leader's output is used, and it comes last in the next round. Colluding parties that hold the first k
+ * places can thus choose among k known draws and one unknown. The seeds are therefore no unbiased random
+ * beacon.
  *
  * The parties must agree, for example through a quorum certificate, on the view that completes a round.
  * @experimental
@@ -58,8 +59,8 @@ export interface Election {
   next(proof: Uint8Array): Election | null;
   /**
    * Returns this round with the next leader, after the current one has failed.
-   * @param views the number of leaders to skip, 1 by default. Never take it from one party's word: a party that
-   * can choose the view can choose among many outputs.
+   * @param views the number of leaders to skip, 1 by default. Never take it from one party's word: a party
+   * that can choose the view can choose among many outputs.
    */
   skip(views?: number): Election;
   /** Encodes this state canonically, so that the parties can sign or compare it. It contains no secret. */
@@ -81,7 +82,8 @@ const stateCodec = struct({
 /**
  * Starts a leader election at round 0.
  * @throws `ELECTION_KEY_INVALID` or `ELECTION_KEY_REPEATED`, with the `party` at fault; `DOMAIN_INVALID`;
- * `RANDOMNESS_DEGENERATE` for a seed that is too short, constant or a simple pattern; `ARGUMENT_OUT_OF_RANGE`.
+ * `RANDOMNESS_DEGENERATE` for a seed that is too short, constant or a simple pattern;
+ * `ARGUMENT_OUT_OF_RANGE`.
  * @example
  * ```ts
  * import { vrf } from 'concordat/crypto';

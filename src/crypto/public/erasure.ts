@@ -17,8 +17,8 @@ export interface EncodeOptions {
 }
 
 /**
- * Encodes data into fragments of ⌈length / threshold⌉ + 46 bytes, with a systematic Reed-Solomon code over GF(2^8).
- * Each fragment records its number, the threshold and the data's hash.
+ * Encodes data into fragments of ⌈length / threshold⌉ + 46 bytes, with a systematic Reed-Solomon code over
+ * GF(2^8). Each fragment records its number, the threshold and the data's hash.
  *
  * Fragments hide nothing: the first ones contain the data in the clear. Use `shamir` or `slices` for secrets.
  * The code is not constant-time.
@@ -49,11 +49,11 @@ export function encode(data: Uint8Array, options: EncodeOptions): Uint8Array[] {
 }
 
 /**
- * Recovers the data from at least `threshold` fragments, in any order. If one of them is genuine, the result is
- * the original data or an error.
+ * Recovers the data from at least `threshold` fragments, in any order. If one of them is genuine, the result
+ * is the original data or an error.
  *
- * It repairs lost fragments but not wrong ones: leave out a damaged fragment and call again. If senders may be
- * Byzantine, use `slices`, which finds the valid pieces by itself.
+ * It repairs lost fragments but not wrong ones: leave out a damaged fragment and call again. If senders may
+ * be Byzantine, use `slices`, which finds the valid pieces by itself.
  * @throws `PIECES_TOO_FEW`; `PIECE_REPEATED`, `PIECE_DAMAGED` or `PIECES_MIXED` (different data), with the
  * `position` in the list; `PIECES_FORGED`.
  * @example

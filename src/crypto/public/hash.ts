@@ -3,12 +3,12 @@ import { hash as hashInDomain } from '../hashes/hash.js';
 import { domainBytes } from './arguments.js';
 
 /**
- * Hashes byte strings with SHA-256 in a domain of your own. Another domain, or another split of the same bytes
- * into parts, gives another digest. No domain that you can name collides with one that Concordat uses.
+ * Hashes byte strings with SHA-256 in a domain of your own. Another domain, or another split of the same
+ * bytes into parts, gives another digest. No domain that you can name collides with one that Concordat uses.
  *
- * The preimage is the byte 23 and the text `concordat/1/application`, followed by the domain and then each part,
- * each preceded by its length in 8 bytes, big-endian. This is not a MAC: a secret part does not authenticate
- * the others, because SHA-256 allows length extension.
+ * The preimage is the byte 23 and the text `concordat/1/application`, followed by the domain and then each
+ * part, each preceded by its length in 8 bytes, big-endian. This is not a MAC: a secret part does not
+ * authenticate the others, because SHA-256 allows length extension.
  *
  * @param domain 1 to 255 bytes in UTF-8, unique to your application and purpose
  * @returns 32 bytes

@@ -12,8 +12,8 @@ import { randomBytes } from './random.js';
 export type { BankPublicKeys, BankSecrets } from '../keys/keys.js';
 
 /**
- * Generates a BIP-39 mnemonic of 24 English words. Use it for one bank and nothing else: an Ethereum validator
- * would derive the same BLS key from it.
+ * Generates a BIP-39 mnemonic of 24 English words. Use it for one bank and nothing else: an Ethereum
+ * validator would derive the same BLS key from it.
  * @param entropy 32 secret random bytes, if you have your own source. Defaults to the platform's randomness.
  * @throws `BYTES_WRONG_LENGTH`, or `RANDOMNESS_DEGENERATE` for entropy that is constant or a simple pattern.
  * @example
@@ -40,7 +40,8 @@ export function generateMnemonic(entropy?: Uint8Array): string {
  * Derives all secret keys of a bank from its mnemonic, by EIP-2333 and SLIP-0010.
  * @param mnemonic 24 English words in lower case, separated by single spaces
  * @param passphrase the passphrase of BIP-39. A wrong one gives other keys, not an error. Keystores use none.
- * @throws `KEYS_MNEMONIC_INVALID`, or `RANDOMNESS_DEGENERATE` for a test mnemonic such as "abandon abandon … art".
+ * @throws `KEYS_MNEMONIC_INVALID`, or `RANDOMNESS_DEGENERATE` for a test mnemonic such as "abandon abandon …
+ * art".
  * @example
  * ```ts
  * import { keys } from 'concordat/crypto';
@@ -94,8 +95,8 @@ export function createKeystore(
 }
 
 /**
- * Decrypts a keystore from {@link createKeystore} or `concordat keygen`, and derives the bank's secret keys. It
- * blocks the thread for as long as creating the keystore did.
+ * Decrypts a keystore from {@link createKeystore} or `concordat keygen`, and derives the bank's secret keys.
+ * It blocks the thread for as long as creating the keystore did.
  * @param keystore the text of the keystore file
  * @param options `maxCost` is the highest cost that the file may demand, at most 22. The default is 18.
  * @throws `KEYSTORE_NOT_OPENED` for a wrong password or an altered file; `KEYSTORE_MALFORMED`;

@@ -5,8 +5,8 @@ import * as trees from '../merkle/merkle.js';
 import { expectInteger } from './arguments.js';
 
 /**
- * The root of a tree together with its size. A root alone does not determine the size, so publish and sign both.
- * A verifier must get them from a source that it trusts, and never from the prover.
+ * The root of a tree together with its size. A root alone does not determine the size, so publish and sign
+ * both. A verifier must get them from a source that it trusts, and never from the prover.
  * @stable
  */
 export interface TreeHead {
@@ -34,8 +34,8 @@ export interface Tree {
  * Builds the tree of RFC 6962 over items of any length. Pass the data itself: it is hashed here and by the
  * verifiers, so an inner node can never pass as an item.
  *
- * The tree does not hide items that can be guessed, because a proof contains the hashes of their neighbours. Add 32
- * random bytes to each such item.
+ * The tree does not hide items that can be guessed, because a proof contains the hashes of their neighbours.
+ * Add 32 random bytes to each such item.
  * @throws `BYTES_NOT_BYTES`
  * @example
  * ```ts
@@ -62,8 +62,8 @@ const leavesOf = (items: readonly Uint8Array[]): Uint8Array[] =>
   );
 
 /**
- * Checks that `item` is at `index` of the tree (RFC 9162 §2.1.3.2). Returns false for a malformed index, item or
- * proof, and throws only for a malformed head.
+ * Checks that `item` is at `index` of the tree (RFC 9162 §2.1.3.2). Returns false for a malformed index, item
+ * or proof, and throws only for a malformed head.
  * @example
  * ```ts
  * import { merkle } from 'concordat/crypto';

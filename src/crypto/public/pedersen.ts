@@ -50,11 +50,12 @@ const openingOf = (amount: bigint, blinding: bigint): Opening => ({
 });
 
 /**
- * Commits to a signed amount under a fresh random blinding (Pedersen 1991, on Baby Jubjub). The commitment of 32
- * bytes reveals nothing about the amount, and opens to no other unless discrete logarithms can be computed.
+ * Commits to a signed amount under a fresh random blinding (Pedersen 1991, on Baby Jubjub). The commitment of
+ * 32 bytes reveals nothing about the amount, and opens to no other unless discrete logarithms can be
+ * computed.
  *
- * There is no range proof. An opened sum does not show that each of its terms is in range, or is not negative.
- * The arithmetic is not constant-time.
+ * There is no range proof. An opened sum does not show that each of its terms is in range, or is not
+ * negative. The arithmetic is not constant-time.
  * @throws `PEDERSEN_AMOUNT_OUT_OF_RANGE`
  * @example
  * ```ts
@@ -92,8 +93,8 @@ export function verify(commitment: Uint8Array, opening: Opening): boolean {
 }
 
 /**
- * Returns the commitment to the sum of two amounts, which {@link addOpenings} opens. A party that has seen the
- * others' commitments can choose its own to cancel them, so have all parties fix theirs first.
+ * Returns the commitment to the sum of two amounts, which {@link addOpenings} opens. A party that has seen
+ * the others' commitments can choose its own to cancel them, so have all parties fix theirs first.
  * @throws `GROUP_POINT_INVALID` if an argument is not a commitment.
  * @example
  * ```ts

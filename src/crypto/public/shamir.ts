@@ -1,9 +1,9 @@
-// Shamir's secret sharing of byte strings. The shared payload is a random salt, a tag and the padded secret. Each
-// block of it is shared with its own polynomial, by the same code that verifiable secret sharing uses.
+// Shamir's secret sharing of byte strings. The shared payload is a random salt, a tag and the padded secret.
+// Each block of it is shared with its own polynomial, by the same code that verifiable secret sharing uses.
 //
-// The tag is a hash of the salt and the secret, and is shared along with them. A holder who alters a share shifts
-// the payload without knowing the salt, and so cannot make the tag fit. A tag outside the sharing would let one
-// holder test guesses of the secret.
+// The tag is a hash of the salt and the secret, and is shared along with them. A holder who alters a share
+// shifts the payload without knowing the salt, and so cannot make the tag fit. A tag outside the sharing
+// would let one holder test guesses of the secret.
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
 import { copyBytes, equalSecrets, eraseBytes, expectAnyBytes } from '../encoding/bytes.js';
 import { encode } from '../encoding/encoding.js';
@@ -21,7 +21,10 @@ import { randomBytes } from './random.js';
 export interface SplitOptions {
   /** The number of shares to make, from 2 to 256. */
   readonly shares: number;
-  /** The number of shares that recover the secret, from 2 to `shares`. With 1, every share would be the secret. */
+  /**
+   * The number of shares that recover the secret, from 2 to `shares`. With 1, every share would be the
+   * secret.
+   */
   readonly threshold: number;
 }
 
@@ -38,13 +41,15 @@ const blockCount = (length: number): number => Math.ceil((SECRET_OFFSET + length
 const blockOf = (bytes: Uint8Array, block: number, length: number): Uint8Array =>
   bytes.subarray(block * length, (block + 1) * length);
 
-/** The tag covers the padding too. Otherwise, whether an altered share is accepted could depend on the secret. */
+/**
+ * The tag covers the padding too. Otherwise, whether an altered share is accepted could depend on the secret.
+ */
 const tagOf = (facts: Split, payload: Uint8Array): Uint8Array =>
   hash('piece', payload.subarray(0, SALT_LENGTH), encode(splitCodec, facts), payload.subarray(SECRET_OFFSET));
 
 /**
- * Splits a secret of any length into shares (Shamir 1979), with the platform's randomness. Fewer than `threshold`
- * shares reveal only the secret's length, even to unlimited computing power.
+ * Splits a secret of any length into shares (Shamir 1979), with the platform's randomness. Fewer than
+ * `threshold` shares reveal only the secret's length, even to unlimited computing power.
  *
  * A share is longer than the secret by at most 3.3% plus 145 bytes. It records its split, its number and the
  * threshold. The time grows with length × shares × threshold. The arithmetic is not constant-time, and leaves
@@ -93,11 +98,11 @@ export function split(secret: Uint8Array, options: SplitOptions): Uint8Array[] {
 }
 
 /**
- * Recovers the secret from at least `threshold` shares, in any order. If one of them is genuine and unknown to
- * whoever altered the others, the result is the dealer's secret or an error.
+ * Recovers the secret from at least `threshold` shares, in any order. If one of them is genuine and unknown
+ * to whoever altered the others, the result is the dealer's secret or an error.
  *
- * All given shares are used, so one forged share makes the call fail, and the error cannot say which. Shares are
- * not signed: if all come from an attacker, they can hold any secret.
+ * All given shares are used, so one forged share makes the call fail, and the error cannot say which. Shares
+ * are not signed: if all come from an attacker, they can hold any secret.
  * @throws `PIECES_TOO_FEW`; `PIECE_REPEATED`, `PIECE_DAMAGED` or `PIECES_MIXED` (different splits), with the
  * `position` in the list; `PIECES_FORGED`.
  * @example
@@ -122,7 +127,8 @@ export function combine(shares: readonly Uint8Array[]): Uint8Array {
   );
 
   const payload = new Uint8Array(blocks * BLOCK_LENGTH);
-  // A block that is out of range does not end the loop, since the time would show a forger which block it was.
+  // A block that is out of range does not end the loop, since the time would show a forger which block it
+  // was.
   let isInRange = true;
   for (let block = 0; block < blocks; block++) {
     const ys = pieces.map(({ body }) => bytesToNumberBE(blockOf(body, block, SCALAR_LENGTH)));

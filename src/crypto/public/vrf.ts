@@ -7,7 +7,8 @@ import { randomBytes } from './random.js';
 export { type Election, type ElectionOptions, startElection } from './election.js';
 
 /**
- * A VRF key pair. Use it for nothing else: an Ed25519 signature under the same secret key can reveal that key.
+ * A VRF key pair. Use it for nothing else: an Ed25519 signature under the same secret key can reveal that
+ * key.
  * @stable
  */
 export interface KeyPair {
@@ -21,8 +22,10 @@ const expectSecretKey = (secretKey: Uint8Array): Uint8Array =>
   expectRandom(expectBytes(secretKey, 32, 'secretKey'), 'secretKey');
 
 /**
- * Generates a key pair. The secret key is a hash of the seed, so one seed can also serve `bls.generateKeyPair`.
- * @param seed at least 32 secret random bytes, if the same pair must be derived again. Defaults to fresh randomness.
+ * Generates a key pair. The secret key is a hash of the seed, so one seed can also serve
+ * `bls.generateKeyPair`.
+ * @param seed at least 32 secret random bytes, if the same pair must be derived again. Defaults to fresh
+ * randomness.
  * @throws `RANDOMNESS_DEGENERATE` for a seed that is too short, constant or a simple pattern.
  * @example
  * ```ts
@@ -41,8 +44,8 @@ export function generateKeyPair(seed?: Uint8Array): KeyPair {
 }
 
 /**
- * Computes the pseudorandom output for an input, and the proof that it is right (RFC 9381 §5.1). The input is used
- * as given, so if one key serves several purposes, pass `hash(domain, input)`. It is not constant-time.
+ * Computes the pseudorandom output for an input, and the proof that it is right (RFC 9381 §5.1). The input is
+ * used as given, so if one key serves several purposes, pass `hash(domain, input)`. It is not constant-time.
  * @returns an output of 64 bytes and a proof of 80 bytes. Whoever has the proof can compute the output.
  * @throws `BYTES_WRONG_LENGTH`, or `RANDOMNESS_DEGENERATE` for a key that is constant or a simple pattern.
  * @example
@@ -65,8 +68,8 @@ export function prove(secretKey: Uint8Array, input: Uint8Array): { output: Uint8
 /**
  * Verifies a proof (RFC 9381 §5.3) and returns its output, or null if the key or the proof is invalid.
  *
- * Even a malicious key has only one output for an input. It can have many proofs, so compare outputs and never
- * proofs. The output is unpredictable only if the key was fixed before the input was known.
+ * Even a malicious key has only one output for an input. It can have many proofs, so compare outputs and
+ * never proofs. The output is unpredictable only if the key was fixed before the input was known.
  * @example
  * ```ts
  * import { hash, vrf } from 'concordat/crypto';

@@ -115,8 +115,8 @@ export function verify(commitment: Uint8Array, values: readonly bigint[], blindi
 }
 
 /**
- * Checks an opening that is no secret, of at most {@link MAX_VALUES} values. It gives the verdict of {@link verify},
- * but its time depends on the scalars, so it is faster for small values.
+ * Checks an opening that is no secret, of at most {@link MAX_VALUES} values. It gives the verdict of
+ * {@link verify}, but its time depends on the scalars, so it is faster for small values.
  */
 export function verifyPublic(commitment: Uint8Array, values: readonly bigint[], blinding: bigint): boolean {
   if (![...values, blinding].every(isScalar)) return false;

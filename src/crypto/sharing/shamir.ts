@@ -89,8 +89,8 @@ export function polynomialOf(secret: bigint, threshold: number, randomness: Uint
  * against unbounded computing power. A zero leading coefficient is allowed, because excluding it would leak
  * information.
  *
- * Holders cannot check their shares; use verifiable-sharing.ts if the dealer is untrusted. The arithmetic is not
- * constant-time, and the secret and coefficients are bigints that cannot be erased.
+ * Holders cannot check their shares; use verifiable-sharing.ts if the dealer is untrusted. The arithmetic is
+ * not constant-time, and the secret and coefficients are bigints that cannot be erased.
  *
  * @throws {@link ShamirError} `SHAMIR_BAD_THRESHOLD` or `SHAMIR_SECRET_OUT_OF_RANGE`; `BytesError`
  * `BYTES_WRONG_LENGTH` for the wrong amount of randomness; `ArgumentError` without options.

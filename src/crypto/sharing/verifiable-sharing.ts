@@ -253,8 +253,8 @@ export class SharingCommitments {
 
   /**
    * Reconstructs the shared scalars from untrusted candidates. It succeeds if at least
-   * {@link SharingCommitments.threshold} of them are valid shares with distinct x-coordinates, and returns undefined
-   * if too few remain. Any valid subset gives the same result.
+   * {@link SharingCommitments.threshold} of them are valid shares with distinct x-coordinates, and returns
+   * undefined if too few remain. Any valid subset gives the same result.
    *
    * It first combines unverified shares and checks the result against the first commitment, which is binding.
    * Only if that fails does it verify each share, so a Byzantine holder can cost only time.

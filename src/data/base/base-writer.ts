@@ -32,9 +32,9 @@ interface OpenBlock extends Block {
 }
 
 /**
- * Writes a new base leaf by leaf, and keeps the tree, the indexes and the statistics in step with the leaves. It
- * serves both an epoch's changes and leaves from a peer. Besides a few blocks, it holds about 10 bytes for each new
- * key and index, and 1 kB for each changed page of the tree.
+ * Writes a new base leaf by leaf, and keeps the tree, the indexes and the statistics in step with the leaves.
+ * It serves both an epoch's changes and leaves from a peer. Besides a few blocks, it holds about 10 bytes for
+ * each new key and index, and 1 kB for each changed page of the tree.
  */
 export class BaseWriter {
   #leaves: number;
@@ -52,7 +52,8 @@ export class BaseWriter {
 
   /**
    * @param parent the base whose pages `version` begins with, or null to begin without any leaf
-   * @param saltKey the ChaCha20 key whose block i salts leaf i if that is written, or null if leaves bring their salts
+   * @param saltKey the ChaCha20 key whose block i salts leaf i if that is written, or null if leaves bring
+   * their salts
    */
   constructor(
     private readonly format: WireRecordFormat,
@@ -95,7 +96,9 @@ export class BaseWriter {
     return floorLeaf(this.#keyIndex, (number) => this.leaf(number), keyDigest);
   }
 
-  /** Replaces a leaf, or appends one if `number` is the number of leaves. The writer takes ownership of it. */
+  /**
+   * Replaces a leaf, or appends one if `number` is the number of leaves. The writer takes ownership of it.
+   */
   set(number: number, leaf: Uint8Array): void {
     const block = this.#block(number);
     const slot = number % BLOCK_LEAVES;
@@ -202,7 +205,10 @@ export class BaseWriter {
     this.#blocks.clear();
   }
 
-  /** Salts and hashes the changed leaves of these blocks. One batch for all saves the allocations for each block. */
+  /**
+   * Salts and hashes the changed leaves of these blocks. One batch for all saves the allocations for each
+   * block.
+   */
   #hashChanged(blocks: readonly [index: number, block: OpenBlock][]): void {
     const numbers: number[] = [];
     const leaves: Uint8Array[] = [];
@@ -249,7 +255,10 @@ export class BaseWriter {
   }
 }
 
-/** Gives each leaf the block of the key stream that has its number. Consecutive leaves share one call of the cipher. */
+/**
+ * Gives each leaf the block of the key stream that has its number. Consecutive leaves share one call of the
+ * cipher.
+ */
 function saltLeaves(key: Uint8Array, numbers: readonly number[], leaves: readonly Uint8Array[]): void {
   const stream = new Uint8Array(SALTS * leaves.length);
   for (let from = 0, to = 1; from < leaves.length; from = to++) {
@@ -262,7 +271,10 @@ function saltLeaves(key: Uint8Array, numbers: readonly number[], leaves: readonl
   }
 }
 
-/** Returns the concatenated roots of blocks. They are hashed side by side, and a partial block is then corrected. */
+/**
+ * Returns the concatenated roots of blocks. They are hashed side by side, and a partial block is then
+ * corrected.
+ */
 function blockRoots(blocks: readonly Block[]): Uint8Array {
   let roots = joinBytes(blocks.map(({ hashes }) => hashes));
   for (let height = 0; height < BLOCK_HEIGHT; height++) roots = layerAbove(roots);

@@ -2,8 +2,9 @@
  * An ordered index from digests to row numbers, by linear hashing (Litwin, 1980) on the leading bits.
  *
  * With n buckets, the buckets are the nodes n to 2n − 1 of a binary trie in heap order, so the index grows by
- * splitting node n and is never rebuilt. A bucket lists, in ascending order, entries of 8 bytes: the first 32 bits
- * of a digest (its prefix) and a row number. Digests can share a prefix, so callers compare the rows themselves.
+ * splitting node n and is never rebuilt. A bucket lists, in ascending order, entries of 8 bytes: the first 32
+ * bits of a digest (its prefix) and a row number. Digests can share a prefix, so callers compare the rows
+ * themselves.
  */
 
 import { compareBytes } from '../../crypto/encoding/bytes.js';
@@ -100,11 +101,15 @@ export class DigestIndex {
   }
 }
 
-/** An index that is being changed. Changes are collected, and {@link flush} writes each bucket for them once. */
+/**
+ * An index that is being changed. Changes are collected, and {@link flush} writes each bucket for them once.
+ */
 export class DigestIndexWriter extends DigestIndex {
   readonly added: IndexEntries = new IndexEntries();
   readonly removed: IndexEntries = new IndexEntries();
-  /** The page that was read last. Keys are looked up in ascending order, so many in a row need the same one. */
+  /**
+   * The page that was read last. Keys are looked up in ascending order, so many in a row need the same one.
+   */
   #last: { readonly page: number; readonly bytes: Uint8Array } | null = null;
 
   constructor(
@@ -174,8 +179,8 @@ export class DigestIndexWriter extends DigestIndex {
 }
 
 /**
- * Returns the number of the leaf with the greatest key digest that is not above the given one. That is the key's
- * own row if it has one, and the sentinel if no key is lower.
+ * Returns the number of the leaf with the greatest key digest that is not above the given one. That is the
+ * key's own row if it has one, and the sentinel if no key is lower.
  */
 export function floorLeaf(
   index: DigestIndex,

@@ -40,7 +40,9 @@ export interface Block {
   readonly hashes: Uint8Array;
 }
 
-/** In a block, each leaf follows its length and its hash. So one changed leaf is one range of changed bytes. */
+/**
+ * In a block, each leaf follows its length and its hash. So one changed leaf is one range of changed bytes.
+ */
 const SLOT_HEADER = 4 + HASH_LENGTH;
 
 export function encodeBlock({ leaves, hashes }: Block): Uint8Array {

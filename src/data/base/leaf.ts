@@ -1,9 +1,10 @@
 /**
  * The encoding of a base's leaves, which is the same in storage and on the wire, and their hashes.
  *
- * A leaf is: row salt (32 bytes), gap salt (32), next key digest (32), state (1), key digest (32) and a body. The
- * body of a row is its record, followed under the `private` profile by its key's OPRF element. The body of the
- * sentinel is the base's secret. A tombstone has no body, and zeros for both digests, which is an empty gap.
+ * A leaf is: row salt (32 bytes), gap salt (32), next key digest (32), state (1), key digest (32) and a body.
+ * The body of a row is its record, followed under the `private` profile by its key's OPRF element. The body
+ * of the sentinel is the base's secret. A tombstone has no body, and zeros for both digests, which is an
+ * empty gap.
  */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
@@ -33,7 +34,9 @@ export function writeUint32(number: number, bytes: Uint8Array, at: number): void
 /** Returns a view of the salt or digest at an offset. */
 export const digestAt = (bytes: Uint8Array, at: number): Uint8Array => bytes.subarray(at, at + HASH_LENGTH);
 
-/** Copies a salt or digest. An unrolled loop is faster than `set` on a view that would have to be allocated. */
+/**
+ * Copies a salt or digest. An unrolled loop is faster than `set` on a view that would have to be allocated.
+ */
 export function copyAt(source: Uint8Array, from: number, target: Uint8Array, to: number): void {
   for (let i = 0; i < 32; i += 4) {
     target[to + i] = source[from + i]!;
@@ -113,8 +116,8 @@ export const hashLeaves = (
 ): Uint8Array => leafHashes(leaves.length, entryWriter(format, numbers, leaves));
 
 /**
- * Returns whether an untrusted leaf can be hashed and stored. Its hash binds every byte but the OPRF element, so
- * the element is checked against the key digest, which is bound.
+ * Returns whether an untrusted leaf can be hashed and stored. Its hash binds every byte but the OPRF element,
+ * so the element is checked against the key digest, which is bound.
  */
 function isWellFormed(format: WireRecordFormat, leaf: Uint8Array): boolean {
   if (leaf.length < AT.body || leaf.length > MAX_LEAF_BYTES) return false;
@@ -124,8 +127,9 @@ function isWellFormed(format: WireRecordFormat, leaf: Uint8Array): boolean {
 }
 
 /**
- * Returns the concatenated hashes of consecutive encoded leaves from a peer, starting at number `from`, or null if
- * one of them is malformed. Leaves whose hashes lead to a base's root are that base's leaves, byte for byte.
+ * Returns the concatenated hashes of consecutive encoded leaves from a peer, starting at number `from`, or
+ * null if one of them is malformed. Leaves whose hashes lead to a base's root are that base's leaves, byte
+ * for byte.
  */
 export function hashEncodedLeaves(
   format: WireRecordFormat,

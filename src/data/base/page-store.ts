@@ -1,9 +1,9 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 
 /**
- * The storage under a `BaseStore`: byte strings in numbered spaces, and an index of names. It is the only part in
- * which bases in memory and on disk differ. Spaces are below 2^31 and keys below 2^32. Nobody modifies bytes that
- * were put or returned.
+ * The storage under a `BaseStore`: byte strings in numbered spaces, and an index of names. It is the only
+ * part in which bases in memory and on disk differ. Spaces are below 2^31 and keys below 2^32. Nobody
+ * modifies bytes that were put or returned.
  */
 export interface PageStore {
   get(space: number, key: number): Uint8Array | null;
@@ -17,7 +17,10 @@ export interface PageStore {
   lookUp(name: Uint8Array): number | null;
   /** Gives a name to a number, or deletes the name. */
   setName(name: Uint8Array, number: number | null): void;
-  /** Runs `write`, whose changes are durable when it returns, and are all undone if it throws. All writes are in one. */
+  /**
+   * Runs `write`, whose changes are durable when it returns, and are all undone if it throws. All writes are
+   * in one.
+   */
   transaction<T>(write: () => T): T;
   /** Throws, because the caller has found that something which it stored is missing or unreadable. */
   throwDamaged(): never;

@@ -1,6 +1,7 @@
 /**
- * Builds the datasets of several banks from row objects, and parses, hashes and stores a row that they have in common
- * only once. The datasets share one store, so the roots and statistics of one are updated to those of the next.
+ * Builds the datasets of several banks from row objects, and parses, hashes and stores a row that they have
+ * in common only once. The datasets share one store, so the roots and statistics of one are updated to those
+ * of the next.
  */
 
 import { unlessRefused } from '../../errors/error.js';
@@ -14,16 +15,22 @@ import { DIGEST, RecordStore } from './record-store.js';
 import { loadAsync, numberingRows, rowValues } from './row-loader.js';
 
 /**
- * The total length of the rows that are remembered while datasets are loaded, in characters. It bounds the memory, and
- * further rows are parsed for each bank.
+ * The total length of the rows that are remembered while datasets are loaded, in characters. It bounds the
+ * memory, and further rows are parsed for each bank.
  */
 const MAX_KNOWN_LENGTH = 2 ** 27;
 /** The length that each remembered row counts for besides its own. */
 const ROW_OVERHEAD = 32;
-/** Longer rows are not remembered, because V8 hashes such a string by its length alone, which makes a map quadratic. */
+/**
+ * Longer rows are not remembered, because V8 hashes such a string by its length alone, which makes a map
+ * quadratic.
+ */
 const MAX_ROW_LENGTH = 2 ** 14 - 1;
 
-/** Returns a function that loads one bank's rows, with the records and the errors of {@link Dataset.fromAsync}. */
+/**
+ * Returns a function that loads one bank's rows, with the records and the errors of
+ * {@link Dataset.fromAsync}.
+ */
 export function commonRowsLoader(
   schema: Schema,
   signal?: AbortSignal,
@@ -50,8 +57,8 @@ export function commonRowsLoader(
 }
 
 /**
- * Returns a function that checks a row and returns its number in the store, to which it adds an unknown row. It
- * remembers a row as one text of its unparsed cells, so a source may change or reuse its objects.
+ * Returns a function that checks a row and returns its number in the store, to which it adds an unknown row.
+ * It remembers a row as one text of its unparsed cells, so a source may change or reuse its objects.
  */
 function rowInterner(schema: Schema, store: RecordStore): (row: unknown) => number {
   const valuesOf = rowValues(schema, {});

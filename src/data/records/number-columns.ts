@@ -24,7 +24,9 @@ export function forEachNumber(
   }
 }
 
-/** Returns a function that does the work of {@link forEachNumber} for the canonical bytes of one valid record. */
+/**
+ * Returns a function that does the work of {@link forEachNumber} for the canonical bytes of one valid record.
+ */
 export function numberReader(
   schema: Dataset['schema'],
   fields: readonly number[],

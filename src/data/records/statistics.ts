@@ -58,7 +58,9 @@ export function columnStatistics(dataset: Dataset): bigint[] {
   return [...figures];
 }
 
-/** The statistics that were last computed for each storage. Those of similar rows follow from the difference. */
+/**
+ * The statistics that were last computed for each storage. Those of similar rows follow from the difference.
+ */
 const lastStatistics = new WeakMap<
   RecordStorage,
   { readonly rows: Uint32Array; readonly figures: bigint[] }
@@ -71,7 +73,9 @@ function rowsWithout(rows: Uint32Array, others: Uint32Array, size: number): Uint
   return rows.filter((row) => isOther[row] === 0);
 }
 
-/** Returns a function that adds one record's canonical bytes to `figures`, or subtracts them if `sign` is −1. */
+/**
+ * Returns a function that adds one record's canonical bytes to `figures`, or subtracts them if `sign` is −1.
+ */
 export const statisticsUpdater = (
   schema: Schema,
   figures: bigint[],
@@ -133,8 +137,8 @@ export function scalarsToStatistics(scalars: readonly bigint[]): bigint[] {
 }
 
 /**
- * The totals of the banks' column statistics. Without proofs they are as declared by the banks: totals that no data
- * can have are left out of the result, but it is not guaranteed that the others match the records.
+ * The totals of the banks' column statistics. Without proofs they are as declared by the banks: totals that
+ * no data can have are left out of the result, but it is not guaranteed that the others match the records.
  */
 export interface OpenedStatistics {
   /** Names of the banks whose statistics are included, at most 1024. */

@@ -11,8 +11,8 @@ export function bankNameProblem(name: string): string | null {
 }
 
 /**
- * Returns why no manifest can have a bank of this name, or null. Names appear in reports and in the names of files. Every
- * runtime gives the same verdict, because Unicode never changes the set of control characters.
+ * Returns why no manifest can have a bank of this name, or null. Names appear in reports and in the names of
+ * files. Every runtime gives the same verdict, because Unicode never changes the set of control characters.
  */
 export function signedNameProblem(name: string): string | null {
   if (name === '') return 'is empty';

@@ -12,11 +12,12 @@ import { majority } from './majority.js';
  * still at least 2f + 1 with at most f Byzantine ones, which is all that the argument at {@link median}
  * needs. Withholding can narrow the honest range, but cannot move the result outside it.
  *
- * With fewer numbers, `majority` decides over all claims, so that one outlier cannot veto what f + 1 banks hold. That vote has
- * no tolerance, under which a Byzantine 95 could beat an honest 100. The tolerance still says who supports the winner.
+ * With fewer numbers, `majority` decides over all claims, so that one outlier cannot veto what f + 1 banks
+ * hold. That vote has no tolerance, under which a Byzantine 95 could beat an honest 100. The tolerance still
+ * says who supports the winner.
  *
- * Numbers with different tied fields, such as amounts in two currencies, cannot be compared. A majority of the
- * numbers' holders then decides the tied fields, and only the numbers of that majority count.
+ * Numbers with different tied fields, such as amounts in two currencies, cannot be compared. A majority of
+ * the numbers' holders then decides the tied fields, and only the numbers of that majority count.
  */
 function orderRule(rule: string, pick: (sorted: readonly bigint[], faults: number) => bigint): Resolver {
   return (claims, context): Resolution => {

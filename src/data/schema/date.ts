@@ -58,7 +58,10 @@ export function civilFromDays(days: bigint | number): { year: number; month: num
 
 const pad = (value: number, width: number): string => value.toString().padStart(width, '0');
 
-/** The texts from `00` to `59`. A table of results has millions of dates, and looking these up is faster than padding. */
+/**
+ * The texts from `00` to `59`. A table of results has millions of dates, and looking these up is faster than
+ * padding.
+ */
 const TWO_DIGITS = Array.from({ length: 60 }, (_, value) => pad(value, 2));
 
 /** Formats a day as `yyyy-MM-dd`. */
@@ -136,8 +139,8 @@ export interface TimestampForm {
   /** Parses the date into days since 1970-01-01, or returns null. */
   readonly day: (text: string) => bigint | null;
   /**
-   * Returns the UTC offset of a local time that states none, or null to refuse it. Both are in milliseconds, the
-   * local time since 1970-01-01T00:00.
+   * Returns the UTC offset of a local time that states none, or null to refuse it. Both are in milliseconds,
+   * the local time since 1970-01-01T00:00.
    */
   readonly offset: (local: number) => number | null;
   /**

@@ -1,4 +1,7 @@
-/** The shape of a schema. It is apart from `schema.ts`, which needs the code for rows and records to build one. */
+/**
+ * The shape of a schema. It is apart from `schema.ts`, which needs the code for rows and records to build
+ * one.
+ */
 
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import type { Field } from './field.js';
@@ -27,8 +30,8 @@ export type Refuse<Message extends string> = [Message] extends [never] ? unknown
 export type FieldValue = bigint | string | boolean | Instant | null;
 
 /**
- * The type argument of {@link Schema}: the types that the compiler knows about it. `defineSchema` infers narrower
- * ones. Those given here belong to a schema that was read at run time.
+ * The type argument of {@link Schema}: the types that the compiler knows about it. `defineSchema` infers
+ * narrower ones. Those given here belong to a schema that was read at run time.
  *
  * @category Parts of a schema
  * @stable
@@ -71,10 +74,12 @@ export interface BreakPolicy {
  * A validated, immutable description of a table: its fields, its key and the rules that resolve conflicts.
  *
  * `defineSchema` returns a schema whose type argument describes its rows, and `parseSchema` a plain `Schema`.
- * Every schema is assignable to the plain type. A schema is also a [Standard Schema](https://standardschema.dev)
- * that validates one row, so any library that accepts such validators accepts it.
+ * Every schema is assignable to the plain type. A schema is also a [Standard
+ * Schema](https://standardschema.dev) that validates one row, so any library that accepts such validators
+ * accepts it.
  *
- * `JSON.stringify(schema)` gives the text of a `schema.json` file, which defines a schema with the same digest.
+ * `JSON.stringify(schema)` gives the text of a `schema.json` file, which defines a schema with the same
+ * digest.
  *
  * @category Schemas and rows
  * @stable

@@ -7,7 +7,9 @@ import { isRowObject, type Row, readField, toRow, unknownPropertyReason } from '
 import type { Schema } from './schema-types.js';
 import type { Value } from './value.js';
 
-/** Accepts the same rows as `Dataset.fromObjects`, but reports every problem of a row instead of the first. */
+/**
+ * Accepts the same rows as `Dataset.fromObjects`, but reports every problem of a row instead of the first.
+ */
 export function validateRow(schema: Schema, row: unknown): StandardSchemaV1.Result<Row> {
   if (!isRowObject(row)) return { issues: [{ message: `a row is an object, not of type ${typeName(row)}` }] };
   const issues: StandardSchemaV1.Issue[] = [];

@@ -4,7 +4,10 @@ import { type Field, scaleOf } from './field.js';
 import type { SchemaBody } from './schema-types.js';
 import { formatDecimal } from './value.js';
 
-/** Returns the definition of a schema with its defaults filled in. `JSON.stringify` omits the undefined members. */
+/**
+ * Returns the definition of a schema with its defaults filled in. `JSON.stringify` omits the undefined
+ * members.
+ */
 export function schemaToJson({ name, version, absence, key, partition, breaks, fields }: SchemaBody): object {
   return {
     name,

@@ -55,7 +55,8 @@ export const quoteText = (text: string): string =>
   JSON.stringify(text.length > 40 ? `${text.slice(0, 40)}…` : text);
 
 /**
- * Checks that a value is valid for a field. It uses no Unicode table, so every runtime gives the same verdict.
+ * Checks that a value is valid for a field. It uses no Unicode table, so every runtime gives the same
+ * verdict.
  * @throws {@link ValueError} for a wrong type, a value out of bounds, an empty text, or a lone surrogate
  */
 export function checkValue(field: Field, value: Value): void {
@@ -144,8 +145,8 @@ export function formatDecimal(value: bigint, scale: number): string {
  * - Dates: `yyyy-MM-dd` or the field's formats. A text that two formats read as different dates is refused.
  * - Timestamps: ISO 8601 with a zone.
  *
- * @param requiresNfc whether a string must be in Unicode form C, as a bank's own input must. Pass false for a text on
- * which all banks must give one verdict, because their runtimes may have different Unicode tables.
+ * @param requiresNfc whether a string must be in Unicode form C, as a bank's own input must. Pass false for a
+ * text on which all banks must give one verdict, because their runtimes may have different Unicode tables.
  * @throws {@link ValueError}
  */
 export function parseValue(field: Field, text: string, requiresNfc = true): Value {

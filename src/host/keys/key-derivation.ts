@@ -9,7 +9,8 @@ const SCRYPT_BLOCK_BYTES = 1024;
  * Derives keystore keys in the thread pool of Node.js, so that timers and links keep running meanwhile. Pass
  * it to `createBankKeystoreWith` or `openBankKeystoreWith`.
  *
- * In FIPS mode OpenSSL has no scrypt. That of @noble/hashes then runs on this thread, and blocks it for seconds.
+ * In FIPS mode OpenSSL has no scrypt. That of @noble/hashes then runs on this thread, and blocks it for
+ * seconds.
  */
 export const nodeKeyDerivation: KeyDerivation = async (request) => {
   if (request.function === 'scrypt' && getFips()) return deriveKey(request);

@@ -1,6 +1,6 @@
 /**
- * A token keystore: the file that takes the place of an encrypted keystore for a bank whose keys are in a hardware
- * token. It names the token, and holds the keys that only that token can decrypt.
+ * A token keystore: the file that takes the place of an encrypted keystore for a bank whose keys are in a
+ * hardware token. It names the token, and holds the keys that only that token can decrypt.
  */
 
 import { isAbsolute } from 'node:path';
@@ -59,8 +59,8 @@ export async function openTokenKeystore(
 }
 
 /**
- * Puts a bank's keys under a token, and returns their token keystore once the token has shown that it can open it.
- * If any step fails, the keys that it has created in the token are removed.
+ * Puts a bank's keys under a token, and returns their token keystore once the token has shown that it can
+ * open it. If any step fails, the keys that it has created in the token are removed.
  * @param save stores the keystore, as the last step
  * @throws `TokenError`, or the error of `save`
  */

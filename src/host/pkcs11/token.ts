@@ -1,6 +1,7 @@
 /**
- * A session with a hardware token, through PKCS #11 3.0 and the optional package `pkcs11js`. The token signs with a
- * bank's identity key, and decrypts its other keys. `token-keystore.ts` has the file that leads to them.
+ * A session with a hardware token, through PKCS #11 3.0 and the optional package `pkcs11js`. The token signs
+ * with a bank's identity key, and decrypts its other keys. `token-keystore.ts` has the file that leads to
+ * them.
  */
 
 import { createHash, randomBytes } from 'node:crypto';
@@ -25,7 +26,10 @@ export type TokenError =
   | { readonly code: 'TOKEN_PIN_NOT_TRIED' }
   /** The token lacks these mechanisms of PKCS #11, such as `CKM_EDDSA`. */
   | { readonly code: 'TOKEN_UNSUPPORTED'; readonly mechanisms: readonly string[] }
-  /** An enrolment failed, and the keys that it had created are still in the token, with this `CKA_ID` in hexadecimal. */
+  /**
+   * An enrolment failed, and the keys that it had created are still in the token, with this `CKA_ID` in
+   * hexadecimal.
+   */
   | { readonly code: 'TOKEN_KEYS_LEFT'; readonly id: string }
   /** The token refused an operation. `reason` is its own error, such as `CKR_DEVICE_REMOVED`. */
   | { readonly code: 'TOKEN_FAILED'; readonly operation: string; readonly reason: string };
@@ -141,8 +145,8 @@ function tokenOperation<T>(operation: string, action: () => T): T {
 }
 
 /**
- * The initialised libraries by path. None is ever finalised, because that would end the sessions of other threads
- * and of the embedding program.
+ * The initialised libraries by path. None is ever finalised, because that would end the sessions of other
+ * threads and of the embedding program.
  */
 const libraries = new Map<string, Library>();
 
@@ -160,8 +164,9 @@ function loadLibrary(module: string, library: Library): Library {
 const refusedLogins = new Set<string>();
 
 /**
- * Logs in, unless the last PIN was wrong. A few wrong PINs lock a token, and a supervisor that restarts a node would
- * use them up in seconds. The token's own flag is the memory that all processes share. A correct PIN clears it.
+ * Logs in, unless the last PIN was wrong. A few wrong PINs lock a token, and a supervisor that restarts a
+ * node would use them up in seconds. The token's own flag is the memory that all processes share. A correct
+ * PIN clears it.
  */
 function logIn(library: Library, slot: Handle, session: Handle, options: TokenOptions): void {
   const { module, label, pin, force } = options;
@@ -197,7 +202,8 @@ function logIn(library: Library, slot: Handle, session: Handle, options: TokenOp
 }
 
 /**
- * A session with a PKCS#11 token that supports `CKM_EDDSA` and `CKM_AES_GCM`. Every method throws {@link TokenError}.
+ * A session with a PKCS#11 token that supports `CKM_EDDSA` and `CKM_AES_GCM`. Every method throws
+ * {@link TokenError}.
  *
  * The identity key signs inside the token. PKCS#11 supports neither BLS nor a VRF, so the other four keys are
  * only encrypted under a key in the token, and are in this process's memory while it runs. None of this
@@ -259,7 +265,8 @@ export class Token {
   /**
    * Imports the identity key into the token, and encrypts the other keys under an AES-256 key that the token
    * generates. Neither token key can be read back. Existing token keys of this bank are reused; the call
-   * fails if they are extractable or do not sign as the bank. After any failure, call {@link Token.undoEnrolment}.
+   * fails if they are extractable or do not sign as the bank. After any failure, call
+   * {@link Token.undoEnrolment}.
    * @returns 188 bytes for {@link Token.unwrap}: public identity key, nonce, ciphertext
    */
   enrol(secrets: BankSecrets): Uint8Array {
@@ -327,7 +334,8 @@ export class Token {
   }
 
   /**
-   * Decrypts the wrapped keys, and tests that the token signs as their bank. Erasing the secrets closes the session.
+   * Decrypts the wrapped keys, and tests that the token signs as their bank. Erasing the secrets closes the
+   * session.
    */
   unwrap(wrapped: Uint8Array): BankSecrets {
     const { library, session } = this;

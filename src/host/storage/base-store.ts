@@ -2,8 +2,8 @@
  * A bank's bases on disk, in one SQLite file. SQLite's write-ahead log makes each base one atomic, durable
  * transaction, and lets other processes read while the node writes. The file is not mapped into memory.
  *
- * The bases are a cache of what the other banks hold too. Any process that finds damage marks the store, and the next
- * one to open it for writing starts an empty one.
+ * The bases are a cache of what the other banks hold too. Any process that finds damage marks the store, and
+ * the next one to open it for writing starts an empty one.
  */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
@@ -33,11 +33,15 @@ export interface StoredBases extends BaseStore {
 
 const damageMarkOf = (path: string): string => `${path}-damaged`;
 
-/** Returns whether some process has found a file of bases to be damaged since it was last opened for writing. */
+/**
+ * Returns whether some process has found a file of bases to be damaged since it was last opened for writing.
+ */
 export const isMarkedDamaged = (path: string): boolean =>
   path !== TEMPORARY && existsSync(damageMarkOf(path));
 
-/** Marks a store as damaged, and throws. The error is no `ConcordatError`, which a bank would blame on a peer. */
+/**
+ * Marks a store as damaged, and throws. The error is no `ConcordatError`, which a bank would blame on a peer.
+ */
 function throwDamaged(path: string, cause?: unknown): never {
   try {
     if (path !== TEMPORARY) writeFileSync(damageMarkOf(path), '', { mode: 0o600 });
@@ -50,7 +54,10 @@ function throwDamaged(path: string, cause?: unknown): never {
 /** Returns the name under which a damaged store is kept. Each gets the lowest free number, from 1. */
 export const setAsidePath = (path: string, number: number): string => `${path}.damaged-${number}`;
 
-/** Renames a damaged store to `NAME.damaged-N`. The mark goes last, so that the next start finishes after a crash. */
+/**
+ * Renames a damaged store to `NAME.damaged-N`. The mark goes last, so that the next start finishes after a
+ * crash.
+ */
 function setAside(path: string): void {
   let number = 1;
   while (existsSync(setAsidePath(path, number))) number++;
@@ -98,16 +105,17 @@ export function removeBaseStore(path: string): void {
 }
 
 /**
- * Opens a file of bases, the sealed tables on which epochs build, for a program that hosts a `Bank` itself. The file is created unless `readOnly` is set.
+ * Opens a file of bases, the sealed tables on which epochs build, for a program that hosts a `Bank` itself.
+ * The file is created unless `readOnly` is set.
  *
  * Its folder must exist. One process may write, and
- * any number may read. SQLite keeps two more files beside it, whose names end in `-wal` and `-shm`. The caches take
- * about 40 MB at most.
+ * any number may read. SQLite keeps two more files beside it, whose names end in `-wal` and `-shm`. The
+ * caches take about 40 MB at most.
  *
- * Opening for writing checks the whole file, and every page is checked again when it is read. A read that finds damage
- * throws, and marks the file. Opening it for writing again then renames it to `NAME.damaged-N` and starts
- * an empty store, into which a new `Bank` fetches its base.
- * A file that is too damaged to be opened for writing is replaced in the same way.
+ * Opening for writing checks the whole file, and every page is checked again when it is read. A read that
+ * finds damage throws, and marks the file. Opening it for writing again then renames it to `NAME.damaged-N`
+ * and starts an empty store, into which a new `Bank` fetches its base. A file that is too damaged to be
+ * opened for writing is replaced in the same way.
  *
  * @throws `LOG_FOREIGN`, `LOG_FAILED` or `SQLITE_PACKAGE_MISSING`. Later failures of the disk are
  * plain errors, whose cause is SQLite's own.
@@ -138,7 +146,9 @@ export function openBaseStore(
   }
 }
 
-/** Opens a file of bases, and marks it if it turns out to be damaged. A writer first sets a marked file aside. */
+/**
+ * Opens a file of bases, and marks it if it turns out to be damaged. A writer first sets a marked file aside.
+ */
 function openFile(path: string, format: WireRecordFormat, readOnly: boolean): StoredBases {
   const what = 'not a store of tables of this version, with this schema and profile';
   const onForeign = () => throwLogError({ code: 'LOG_FOREIGN', path, what }, `the file is ${what}`);

@@ -20,8 +20,9 @@ const MAX_GUARDS = 16;
  * safe, because a process that was only paused would lose it and go on signing.
  *
  * The file is created atomically with its content, by a hard link. The lock of a dead process is removed
- * automatically. If `processesOf` cannot establish its death, as on a volume that machines share, the operator
- * has to remove the lock. The lock prevents mistakes; it is no substitute for running each bank in one place.
+ * automatically. If `processesOf` cannot establish its death, as on a volume that machines share, the
+ * operator has to remove the lock. The lock prevents mistakes; it is no substitute for running each bank in
+ * one place.
  */
 export class FileLock {
   private constructor(

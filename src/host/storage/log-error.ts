@@ -12,8 +12,8 @@ export type LogError =
   /** The file is not a log, or belongs to another format version, consortium or bank. */
   | { readonly code: 'LOG_FOREIGN'; readonly path: string; readonly what: string }
   /**
-   * The file is empty or truncated, or a durable record is damaged. Do not restore an older copy: continue with `log:
-   * 'lost'`.
+   * The file is empty or truncated, or a durable record is damaged. Do not restore an older copy: continue
+   * with `log: 'lost'`.
    */
   | {
       readonly code: 'LOG_CORRUPT';

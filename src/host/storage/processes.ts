@@ -63,8 +63,9 @@ const ROOT_PID_NAMESPACE = 'pid:[4026531836]';
  * from `proc_pid_fdinfo(5)`.
  *
  * That argument needs one kernel: on a network volume, two machines may both be granted the `flock`, and both
- * would sign. An owner from another boot or machine is therefore declared dead only if the volume is exclusive.
- * An owner without the `flock`, such as a node under systemd, is never declared dead in either way.
+ * would sign. An owner from another boot or machine is therefore declared dead only if the volume is
+ * exclusive. An owner without the `flock`, such as a node under systemd, is never declared dead in either
+ * way.
  */
 export function processesOf(system: OperatingSystem): Processes {
   const { platform, host, pid } = system;

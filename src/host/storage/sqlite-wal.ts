@@ -1,9 +1,11 @@
 /**
- * Finds a flipped bit in SQLite's write-ahead log (https://www.sqlite.org/fileformat.html#the_write_ahead_log).
+ * Finds a flipped bit in SQLite's write-ahead log
+ * (https://www.sqlite.org/fileformat.html#the_write_ahead_log).
  *
- * SQLite takes the first invalid frame for the end of the log, and silently drops every commit from there on. Valid
- * frames after that one prove nothing, because a power failure can lose unsynced frames in any order. So this module
- * asks instead whether one bit separates the frame from a valid one, which the linear checksum can tell.
+ * SQLite takes the first invalid frame for the end of the log, and silently drops every commit from there on.
+ * Valid frames after that one prove nothing, because a power failure can lose unsynced frames in any order.
+ * So this module asks instead whether one bit separates the frame from a valid one, which the linear checksum
+ * can tell.
  */
 
 import { closeSync, existsSync, openSync, readSync } from '../../system/files.js';
@@ -24,8 +26,9 @@ function sumsOver(view: DataView, start: number, end: number, sums: Sums, isLitt
 }
 
 /**
- * Returns whether one flipped bit, in the last `words` words or in the stored sums, explains the difference between
- * stored and computed sums. A word's error grows like Fibonacci numbers from (0, ±2^k), so this runs them backwards.
+ * Returns whether one flipped bit, in the last `words` words or in the stored sums, explains the difference
+ * between stored and computed sums. A word's error grows like Fibonacci numbers from (0, ±2^k), so this runs
+ * them backwards.
  */
 function isOneBit(first: number, second: number, words: number): boolean {
   let earlier = second;
@@ -40,9 +43,10 @@ function isOneBit(first: number, second: number, words: number): boolean {
 /**
  * Returns whether a log has an invalid header or a flipped bit. A missing log has neither.
  *
- * A last frame that begins a transaction is not judged: a kill can leave its header before an old page that differs in
- * one bit, as the file's first page often does. Dropping that frame loses at most one whole commit. Dropping a later
- * frame can leave half of one, if a checkpoint has copied it into the file and SQLite replays earlier commits over it.
+ * A last frame that begins a transaction is not judged: a kill can leave its header before an old page that
+ * differs in one bit, as the file's first page often does. Dropping that frame loses at most one whole
+ * commit. Dropping a later frame can leave half of one, if a checkpoint has copied it into the file and
+ * SQLite replays earlier commits over it.
  */
 export function isWalDamaged(path: string): boolean {
   if (!existsSync(path)) return false;
@@ -53,7 +57,8 @@ export function isWalDamaged(path: string): boolean {
     if (!readNext(header)) return false;
     const isLittleEndian = header.getUint32(0) % 2 === 0;
     let sums = sumsOver(header, 0, 24, [0, 0], isLittleEndian);
-    // The header lies within one sector, so it cannot be torn. If it was never written, it is zero, like its sums.
+    // The header lies within one sector, so it cannot be torn. If it was never written, it is zero, like its
+    // sums.
     if (sums[0] !== header.getInt32(24) || sums[1] !== header.getInt32(28)) return true;
     const frame = new DataView(new ArrayBuffer(FRAME_HEADER_BYTES + header.getUint16(10)));
     const isCurrent = (): boolean => frame.getBigUint64(8) === header.getBigUint64(16);

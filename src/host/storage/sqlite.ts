@@ -43,12 +43,15 @@ const SQLITE_FULL = 13;
 const SQLITE_NOTADB = 26;
 
 /**
- * Loads SQLite. Node.js has it from 22.13 on, and the optional package is a port of that module to Node.js 20.
+ * Loads SQLite. Node.js has it from 22.13 on, and the optional package is a port of that module to
+ * Node.js 20.
  * @throws `SQLITE_PACKAGE_MISSING`
  */
 export const loadSqlite = (): Sqlite => sqliteLoader()();
 
-/** The binding is chosen once, because two copies of SQLite in one process would release each other's locks. */
+/**
+ * The binding is chosen once, because two copies of SQLite in one process would release each other's locks.
+ */
 let binding: Sqlite | undefined;
 
 export const sqliteLoader = facility((): Sqlite => (binding ??= loadRealSqlite()));
@@ -91,7 +94,10 @@ export const isBusy = (error: unknown): boolean => resultCodeOf(error) === SQLIT
 export const isDamage = (error: unknown): boolean =>
   [SQLITE_CORRUPT, SQLITE_NOTADB].includes(resultCodeOf(error));
 
-/** Returns the name of SQLite's code if an error, or one of its causes, reports a full or failing disk, or else null. */
+/**
+ * Returns the name of SQLite's code if an error, or one of its causes, reports a full or failing disk, or
+ * else null.
+ */
 export function diskFailureOf(error: unknown): 'SQLITE_FULL' | 'SQLITE_IOERR' | null {
   if (!isError(error)) return null;
   if (resultCodeOf(error) === SQLITE_FULL) return 'SQLITE_FULL';

@@ -1,4 +1,6 @@
-/** The file for a node's state that is not signed. It maps names to values, and keeps a large value in pieces. */
+/**
+ * The file for a node's state that is not signed. It maps names to values, and keeps a large value in pieces.
+ */
 
 import { join } from 'node:path';
 import { type Codec, decode, encode } from '../../crypto/encoding/encoding.js';
@@ -9,8 +11,9 @@ import { SECRET_FILE } from '../../system/output.js';
 import { SqliteFile } from './sqlite-file.js';
 
 /**
- * The file `node.sqlite` in a folder. It is opened on first use, and created by the first write. One process may
- * write, and any number may read. Methods throw `INPUT_UNREADABLE`, `OUTPUT_FAILED` or `SQLITE_PACKAGE_MISSING`.
+ * The file `node.sqlite` in a folder. It is opened on first use, and created by the first write. One process
+ * may write, and any number may read. Methods throw `INPUT_UNREADABLE`, `OUTPUT_FAILED` or
+ * `SQLITE_PACKAGE_MISSING`.
  */
 export class StateFile {
   readonly path: string;
@@ -82,7 +85,9 @@ export class StateFile {
     this.#connection = null;
   }
 
-  /** The file, which this creates if need be. Even a reader may have to roll back the write of a killed node. */
+  /**
+   * The file, which this creates if need be. Even a reader may have to roll back the write of a killed node.
+   */
   get #file(): SqliteFile {
     const { path, mode, checksWhole } = this;
     const onDamage = (cause: unknown) => this.throwDamaged(cause);

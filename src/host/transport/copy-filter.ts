@@ -8,9 +8,9 @@ const MIN_BYTES = 512;
 const MAX_REMEMBERED = 4096;
 
 /**
- * Holds back the copy of a frame while the links still have the original, where it would only delay everything
- * behind it. Links are first in, first out, so they have exactly the last `queuedMessages` frames that they were given.
- * Links that report no status get every frame.
+ * Holds back the copy of a frame while the links still have the original, where it would only delay
+ * everything behind it. Links are first in, first out, so they have exactly the last `queuedMessages` frames
+ * that they were given. Links that report no status get every frame.
  */
 export class CopyFilter {
   /** For each peer, the number of frames that have passed, and the numbers of the repeatable ones by hash. */
@@ -20,8 +20,8 @@ export class CopyFilter {
 
   /**
    * Returns whether to send a frame. Every frame for these links must come through here.
-   * @param isRepeatable whether its sender repeats it for as long as it is needed. Only then may a copy be held
-   * back, because the receiver may have dropped the original without having acknowledged it yet.
+   * @param isRepeatable whether its sender repeats it for as long as it is needed. Only then may a copy be
+   * held back, because the receiver may have dropped the original without having acknowledged it yet.
    */
   passes(to: number, frame: Uint8Array, isRepeatable: boolean): boolean {
     this.#peers[to] ??= { passed: 0, numbers: new Map() };

@@ -79,8 +79,8 @@ export class Credentials {
 
   #endorse(key: Uint8Array): Uint8Array {
     const { manifest, identity: secrets } = this.membership;
-    // A link key that is read from this process must not outlast the thief's access to the token. Without a token the
-    // thief has the identity key too, so an expiry would only add a dependence on clocks.
+    // A link key that is read from this process must not outlast the thief's access to the token. Without a
+    // token the thief has the identity key too, so an expiry would only add a dependence on clocks.
     const expires = secrets.hasTokenKey ? Date.now() + this.endorsementMs : Number.MAX_SAFE_INTEGER;
     const body = { bank: this.self, transport: TRANSPORT, key, expires };
     return endorseLink(manifest, body, (digest) => secrets.sign(digest));

@@ -45,8 +45,8 @@ export function endorseLink(
 }
 
 /**
- * Returns an endorsement's content if a bank of this manifest signed it for this kind of link, and otherwise null.
- * Never throws. The caller checks the expiry.
+ * Returns an endorsement's content if a bank of this manifest signed it for this kind of link, and otherwise
+ * null. Never throws. The caller checks the expiry.
  *
  * This does not show that the presenter holds the secret of `key`: compare `key` with the key that the
  * handshake proved. Endorsements cannot be revoked.

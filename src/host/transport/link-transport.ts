@@ -1,9 +1,9 @@
 /**
  * The link layer: reliable, ordered and authenticated delivery among the banks of a manifest, over
  * connections that may break. A connection provider (TLS over TCP or over the program's streams) supplies
- * encrypted streams under an ephemeral key, and each end proves with an endorsement by its identity key that this key is its own.
- * Messages are numbered, and queued until they are acknowledged, so a new connection resumes where the last
- * one stopped. The framing is our own.
+ * encrypted streams under an ephemeral key, and each end proves with an endorsement by its identity key that
+ * this key is its own. Messages are numbered, and queued until they are acknowledged, so a new connection
+ * resumes where the last one stopped. The framing is our own.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';

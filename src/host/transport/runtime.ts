@@ -3,9 +3,9 @@ import { generateCertificate } from './certificate.js';
 import { linkError } from './link-error.js';
 
 /**
- * The first version of each runtime other than Node.js whose `node:tls` can carry the links. Before it, Bun fails every handshake
- * with an Ed25519 certificate, and Deno refuses the options of `TlsEndpoint`. Trying a handshake instead would need a timeout, because
- * under Bun 1.3 one over a stream never ends.
+ * The first version of each runtime other than Node.js whose `node:tls` can carry the links. Before it, Bun
+ * fails every handshake with an Ed25519 certificate, and Deno refuses the options of `TlsEndpoint`. Trying a
+ * handshake instead would need a timeout, because under Bun 1.3 one over a stream never ends.
  */
 const FIRST_VERSIONS = { Bun: '1.4.4', Deno: '2.8.0' };
 

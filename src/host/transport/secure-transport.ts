@@ -14,8 +14,8 @@ import { TlsEndpoint } from './tls-endpoint.js';
 import { OWN_TRANSPORT, type TransportFactory } from './types.js';
 
 /**
- * A Node.js `Duplex` of bytes, such as a socket. The type names only enough members to tell a `Duplex` from other
- * streams, so that Concordat's declarations do not need those of Node.js.
+ * A Node.js `Duplex` of bytes, such as a socket. The type names only enough members to tell a `Duplex` from
+ * other streams, so that Concordat's declarations do not need those of Node.js.
  * @category Transports
  * @stable
  */
@@ -35,20 +35,21 @@ export interface StreamTransport extends TransportFactory {
   /**
    * Takes over a stream that a caller has opened, and destroys it when the link ends. While no links are
    * running, the stream is destroyed at once, and the caller tries again.
-   * @param origin the caller's origin, for logs. If too many streams wait to authenticate, the origin that has
-   * the most loses its oldest, so do not let callers choose it.
+   * @param origin the caller's origin, for logs. If too many streams wait to authenticate, the origin that
+   * has the most loses its oldest, so do not let callers choose it.
    * @throws `LINK_OPTION` if `stream` is not a `Duplex` of bytes
    */
   readonly accept: (stream: ByteStream, origin?: string) => void;
 }
 
 /**
- * Creates an authenticated and encrypted transport over ordered byte streams that need not be trusted, such as
- * those of a tunnel, a relay or a message broker. Each pair of banks runs TLS 1.3 (RFC 8446) from end to end, under keys that the
- * manifest vouches for. One transport serves one bank.
+ * Creates an authenticated and encrypted transport over ordered byte streams that need not be trusted, such
+ * as those of a tunnel, a relay or a message broker. Each pair of banks runs TLS 1.3 (RFC 8446) from end to
+ * end, under keys that the manifest vouches for. One transport serves one bank.
  *
  * A stream may split and join chunks. If it loses, reorders or alters bytes, the link ends as `corrupted` or
- * times out, and a new stream resumes it. Whoever carries the streams sees sizes and timing, and can cut any link.
+ * times out, and a new stream resumes it. Whoever carries the streams sees sizes and timing, and can cut any
+ * link.
  * @throws `LINK_OPTION`, `LINK_RUNTIME`
  * @example
  * ```ts
@@ -65,8 +66,8 @@ export interface StreamTransport extends TransportFactory {
  */
 export function secureTransport(options: {
   /**
-   * Opens a new stream to the bank with this name, which passes the other end to its `accept`. It is called with
-   * backoff while the link is down, and a failure is reported as `unreachable`. The signal aborts if the
+   * Opens a new stream to the bank with this name, which passes the other end to its `accept`. It is called
+   * with backoff while the link is down, and a failure is reported as `unreachable`. The signal aborts if the
    * attempt is given up.
    */
   readonly connect: (bank: string, signal: AbortSignal) => ByteStream | Promise<ByteStream>;
@@ -124,8 +125,8 @@ function dial(
       stream.once('close', () => reject(new Error('the stream closed during the handshake')));
       return tls.connect({ socket: stream }, signal);
     };
-    // A stream that fails at once emits its error on the next tick. Opening it in a microtask attaches the listener
-    // before that tick, so the error cannot go unhandled.
+    // A stream that fails at once emits its error on the next tick. Opening it in a microtask attaches the
+    // listener before that tick, so the error cannot go unhandled.
     Promise.resolve().then(open).then(handshake).then(resolve, reject);
   });
 }

@@ -15,8 +15,9 @@ import type { InboundConnection, SecureStream } from './connection-provider.js';
 import type { Address } from './tcp.js';
 
 /**
- * The version of the link layer: frames, the hello and the endorsement. These are read before the peer's manifest is known.
- * All later messages have the protocol version of that manifest, because a link is refused under any other.
+ * The version of the link layer: frames, the hello and the endorsement. These are read before the peer's
+ * manifest is known. All later messages have the protocol version of that manifest, because a link is refused
+ * under any other.
  */
 export const LINK_VERSION = 1;
 const ALPN = `concordat/${LINK_VERSION}`;
@@ -26,7 +27,9 @@ const ALPN = `concordat/${LINK_VERSION}`;
  */
 const HANDSHAKE_OPTIONS = { rejectUnauthorized: false, ALPNProtocols: [ALPN] };
 
-/** One end of TLS 1.3 connections, with a new ephemeral key, mutual certificates and no session resumption. */
+/**
+ * One end of TLS 1.3 connections, with a new ephemeral key, mutual certificates and no session resumption.
+ */
 export class TlsEndpoint {
   readonly publicKey: Uint8Array;
   readonly #options: TlsOptions;

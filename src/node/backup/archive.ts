@@ -1,6 +1,7 @@
 /**
- * The format of a backup: a gzipped tar archive of regular files, whose last entry `backup.json` describes it. Files are
- * streamed, so none has to fit into memory. The checksum of gzip detects damage, but not tampering.
+ * The format of a backup: a gzipped tar archive of regular files, whose last entry `backup.json` describes
+ * it. Files are streamed, so none has to fit into memory. The checksum of gzip detects damage, but not
+ * tampering.
  */
 
 import { pipeline } from 'node:stream';
@@ -67,7 +68,8 @@ export function textEntry(name: string, content: string): ArchiveEntry {
 }
 
 /**
- * Creates and syncs a file that only its owner can read. It neither overwrites a file nor follows a link at `path`.
+ * Creates and syncs a file that only its owner can read. It neither overwrites a file nor follows a link at
+ * `path`.
  * @throws `OUTPUT_FAILED`, and the errors of `chunks`
  */
 export async function createSecretFile(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {

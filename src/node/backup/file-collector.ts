@@ -16,10 +16,16 @@ import { epochFolders } from '../storage/result-folders.js';
 import type { ArchiveEntry } from './archive.js';
 
 const CHUNK_BYTES = 1 << 20;
-/** The names that are left out wherever they are: OPRF secrets, stores with a write-ahead log, and unfinished files. */
+/**
+ * The names that are left out wherever they are: OPRF secrets, stores with a write-ahead log, and unfinished
+ * files.
+ */
 const EXCLUDED_NAME = /\.(share|one-time)\.json$|^from-\d+$|\.tmp-[\da-f]{12}$|^lost\+found$/;
 
-/** Returns the result of `read`, or null if nothing is at the path. A link to nowhere is an error: its disk may not be mounted. */
+/**
+ * Returns the result of `read`, or null if nothing is at the path. A link to nowhere is an error: its disk
+ * may not be mounted.
+ */
 function unlessRemoved<T>(path: string, read: () => T): T | null {
   return reading(path, () => {
     try {
@@ -42,15 +48,18 @@ function* chunksOf(path: string, descriptor: number, size: number): Generator<Ui
 }
 
 /**
- * Reads a running node's files as archive entries, following symbolic links. The node replaces a file only by a rename, or
- * appends to it, so an open descriptor yields a state that a crash could have left too.
+ * Reads a running node's files as archive entries, following symbolic links. The node replaces a file only by
+ * a rename, or appends to it, so an open descriptor yields a state that a crash could have left too.
  */
 export class FileCollector {
   /** The path of each file that has been collected, by its name in the archive. */
   readonly sources = new Map<string, string>();
   readonly #excluded: ReadonlySet<string>;
 
-  /** @param excluded the files and folders to leave out, even where a collected folder holds them or links to them */
+  /**
+   * @param excluded the files and folders to leave out, even where a collected folder holds them or links to
+   * them
+   */
   constructor(excluded: readonly string[]) {
     this.#excluded = new Set(excluded.filter((path) => existsSync(path)).map((path) => realpathSync(path)));
   }
@@ -60,7 +69,8 @@ export class FileCollector {
     const kind = this.#kindOf(path);
     if (kind === 'file') yield* this.#collectTogether([{ path, name }]);
     if (kind !== 'folder') return;
-    // Epochs come first: their observations are written before them, and their seals are copied before they are pruned.
+    // Epochs come first: their observations are written before them, and their seals are copied before they
+    // are pruned.
     for (const folder of epochFolders(path)) {
       yield* this.#collectEpoch(folder, posix.join(name, basename(folder)));
     }

@@ -6,20 +6,21 @@ import type { EpochResult, OpenBankOptions } from './types.js';
 
 /**
  * Opens a bank, runs one epoch with the other banks, closes the bank, and returns that epoch's result. It is
- * `concordat node --once` as a library call, for a program that runs every night. A service calls {@link openBank}.
+ * `concordat node --once` as a library call, for a program that runs every night. A service calls
+ * {@link openBank}.
  *
- * A bank that has missed epochs first catches up. If it finds an interrupted epoch with an earlier process's records, it
- * finishes that and runs another, unless it was restarted within the run's time limit. `epochs.gatherMs` defaults to at
- * least 15 minutes, so the banks may start that far apart. A bank that starts after the others have sealed requests
- * another epoch, which halts unless they join it.
+ * A bank that has missed epochs first catches up. If it finds an interrupted epoch with an earlier process's
+ * records, it finishes that and runs another, unless it was restarted within the run's time limit.
+ * `epochs.gatherMs` defaults to at least 15 minutes, so the banks may start that far apart. A bank that
+ * starts after the others have sealed requests another epoch, which halts unless they join it.
  *
- * The result may leave this bank out, so check `isClean` or `notCompared`. Its rows stay readable after the call. Its
- * `changes` may start from an epoch that the bank got while it caught up, so apply them only if `changesSince` is the
- * last epoch that you have processed.
+ * The result may leave this bank out, so check `isClean` or `notCompared`. Its rows stay readable after the
+ * call. Its `changes` may start from an epoch that the bank got while it caught up, so apply them only if
+ * `changesSince` is the last epoch that you have processed.
  *
- * @throws `EPOCH_HALTED` if the epoch stays halted for `stopMs`, as when too few banks run; `BANK_CLOSED` if the bank
- * is no longer a member; the reason of `signal`, after closing the bank as {@link BankHandle.close} does; the errors of
- * {@link openBank} and of {@link BankHandle.result}
+ * @throws `EPOCH_HALTED` if the epoch stays halted for `stopMs`, as when too few banks run; `BANK_CLOSED` if
+ * the bank is no longer a member; the reason of `signal`, after closing the bank as {@link BankHandle.close}
+ * does; the errors of {@link openBank} and of {@link BankHandle.result}
  * @example
  * ```ts
  * import { runOnce } from 'concordat/node';

@@ -40,8 +40,8 @@ export class ProofRunner {
   constructor(private readonly options: NodeOptions) {}
 
   /**
-   * Observes an output of the bank, and returns the work that it starts, if any. Work that fails or is abandoned
-   * resolves with null. It rejects only if the listener `options.onOutput` throws.
+   * Observes an output of the bank, and returns the work that it starts, if any. Work that fails or is
+   * abandoned resolves with null. It rejects only if the listener `options.onOutput` throws.
    */
   onOutput(output: Output): Promise<ProofAnswer | null> | null {
     if (output.type === 'view' || output.type === 'agreed') this.#generation++;

@@ -2,11 +2,13 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Break } from '../../protocol/model/outcome/outcome.js';
 
 /**
- * Tells whether a bank is party to a break that the previous epoch did not have. The winning side is a party too,
- * because feeds with the same fault outvote the bank that is right.
+ * Tells whether a bank is party to a break that the previous epoch did not have. The winning side is a party
+ * too, because feeds with the same fault outvote the bank that is right.
  */
 export class BreakTracker {
-  /** The number of breaks with each description. Those whose key the bank does not know can only be counted. */
+  /**
+   * The number of breaks with each description. Those whose key the bank does not know can only be counted.
+   */
   #counts = new Map<string, number>();
 
   constructor(private readonly bank: string) {}

@@ -1,4 +1,6 @@
-/** A bank's table as a feed keeps it up to date. `feed.ts` explains why a whole read and a feed fit together. */
+/**
+ * A bank's table as a feed keeps it up to date. `feed.ts` explains why a whole read and a feed fit together.
+ */
 
 import { EventEmitter, once } from 'node:events';
 import { scheduledTimeOf } from '../../consortium/signing/run.js';
@@ -31,12 +33,15 @@ const FIRST_RETRY_MS = 1000;
 const LAST_RETRY_MS = 60_000;
 /** The time after which a whole read is taken to hang. */
 const MAX_READ_MS = 3_600_000;
-/** The age at which a watermark is reported although no run waits for it, and the time between two looks at it. */
+/**
+ * The age at which a watermark is reported although no run waits for it, and the time between two looks at
+ * it.
+ */
 const MAX_WATERMARK_AGE_MS = 60_000;
 const WATCH_INTERVAL_MS = 10_000;
 /**
- * The pause before an early check, as a multiple of the last whole read's duration. A Byzantine bank can cause a new
- * break in every epoch, but can thus keep the source busy for only a tenth of the time.
+ * The pause before an early check, as a multiple of the last whole read's duration. A Byzantine bank can
+ * cause a new break in every epoch, but can thus keep the source busy for only a tenth of the time.
  */
 const PAUSE_PER_READ = 9;
 
@@ -47,7 +52,10 @@ interface TimedChange extends RecordChange {
 /** A whole read of the source that is in progress. */
 interface WholeRead {
   readonly controller: AbortController;
-  /** The changes that were waiting when it began, and all later ones. It may or may not have seen each of them. */
+  /**
+   * The changes that were waiting when it began, and all later ones. It may or may not have seen each of
+   * them.
+   */
   readonly changes: TimedChange[];
   /** The number of runs that wait for it. */
   waiting: number;
@@ -82,7 +90,10 @@ export class FedTable {
   /** The time up to which all changes have arrived, or null until the feed has begun. */
   #watermark: number | null = null;
   #wholeRead: WholeRead | null = null;
-  /** The error of the last whole read, or its finding of a drift. The feed votes again once a check has passed. */
+  /**
+   * The error of the last whole read, or its finding of a drift. The feed votes again once a check has
+   * passed.
+   */
   #doubt: { readonly error: unknown } | null = null;
   /** The watermark that a run has waited for too long. */
   #overdue: number | null = null;
@@ -132,8 +143,9 @@ export class FedTable {
   }
 
   /**
-   * Returns the table for a run, once the watermark allows it. A scheduled run gets the changes up to its time, so
-   * all banks make the same cut. A requested run has no such time, and gets all changes that have arrived.
+   * Returns the table for a run, once the watermark allows it. A scheduled run gets the changes up to its
+   * time, so all banks make the same cut. A requested run has no such time, and gets all changes that have
+   * arrived.
    * @throws the reason of the signal; the error of a whole read that it waited for; `FEED_DRIFTED`
    */
   async read(
@@ -170,8 +182,9 @@ export class FedTable {
   }
 
   /**
-   * Brings the next check forward, because the last vote is in question. The check reads the whole source: a bank may
-   * not know a key that it lacks, and a key that was normalised cannot be looked up. No run waits for it.
+   * Brings the next check forward, because the last vote is in question. The check reads the whole source: a
+   * bank may not know a key that it lacks, and a key that was normalised cannot be looked up. No run waits
+   * for it.
    */
   requestCheck(): void {
     if (!this.#claims || this.#isVoteFromSource) return;
@@ -295,7 +308,10 @@ export class FedTable {
     return this.#watermark !== null && this.#watermark >= time;
   }
 
-  /** Waits until the watermark has reached a time or the feed is bypassed, and reports the feed if that takes too long. */
+  /**
+   * Waits until the watermark has reached a time or the feed is bypassed, and reports the feed if that takes
+   * too long.
+   */
   async #awaitWatermark(time: number, signal: AbortSignal): Promise<void> {
     if (this.#hasReached(time)) return;
     const cancel = startTimer(this.options.lateAfterMs, () => {
@@ -377,7 +393,8 @@ export class FedTable {
     signal.throwIfAborted();
     const readAt = wallTime();
     let keys = 0;
-    // The source may be ahead of the feed, so a difference counts only once the feed has caught up with the read.
+    // The source may be ahead of the feed, so a difference counts only once the feed has caught up with the
+    // read.
     for (let hasAsked = false; this.#claims; hasAsked = true) {
       source = rebase(source, this.#claims.base);
       keys = 0;

@@ -1,6 +1,6 @@
 /**
- * Reads an epoch of all partitions of a bank as one result. Only one partition's store is open at a time, so memory does
- * not grow with the number of partitions.
+ * Reads an epoch of all partitions of a bank as one result. Only one partition's store is open at a time, so
+ * memory does not grow with the number of partitions.
  */
 
 import { join } from 'node:path';
@@ -111,18 +111,23 @@ export async function readPartitions(
 }
 
 /**
- * The verdict on an epoch of a whole partitioned table, as one bank sees it. `isClean`, `keys`, `differences` and
- * `notCompared` mean what they do in `concordat reconcile --for BANK --json`.
+ * The verdict on an epoch of a whole partitioned table, as one bank sees it. `isClean`, `keys`, `differences`
+ * and `notCompared` mean what they do in `concordat reconcile --for BANK --json`.
  *
  * @category Temporal
  * @experimental
  */
 export interface TableSummary {
-  /** Whether the table has no break, everything was compared, and this bank has the result of every partition. */
+  /**
+   * Whether the table has no break, everything was compared, and this bank has the result of every partition.
+   */
   readonly isClean: boolean;
   /** The number of keys in each class, as the seals state them. */
   readonly keys: KeyCounts;
-  /** The totals of the rows and the breaks, without the partitions in `incomplete`. They quote no key and no value. */
+  /**
+   * The totals of the rows and the breaks, without the partitions in `incomplete`. They quote no key and no
+   * value.
+   */
   readonly differences: {
     /** The number of rows in the table. */
     readonly rows: number;
@@ -136,26 +141,39 @@ export interface TableSummary {
     readonly unvouched: number;
     /** The number of keys on which some bank differs from a decision. */
     readonly divergent: number;
-    /** For each field, the numbers of keys with an undecided and a decided break. A `field` of null means whole records. */
+    /**
+     * For each field, the numbers of keys with an undecided and a decided break. A `field` of null means
+     * whole records.
+     */
     readonly byField: readonly {
       readonly field: string | null;
       readonly open: number;
       readonly decided: number;
     }[];
-    /** For each bank that differs from a decision, the number of such keys in all and in each field, most keys first. */
+    /**
+     * For each bank that differs from a decision, the number of such keys in all and in each field, most keys
+     * first.
+     */
     readonly byBank: readonly {
       readonly bank: string;
       readonly keys: number;
       readonly fields: readonly { readonly name: string; readonly keys: number }[];
     }[];
   };
-  /** The records that were not compared. An entry with a `partition` covers only that, even if it says `all`. */
+  /**
+   * The records that were not compared. An entry with a `partition` covers only that, even if it says `all`.
+   */
   readonly notCompared: readonly (NotCompared & { readonly partition?: number })[];
-  /** The partitions of which this bank has the seal but not the sealed result, usually because it was late. */
+  /**
+   * The partitions of which this bank has the seal but not the sealed result, usually because it was late.
+   */
   readonly incomplete: readonly number[];
   /** The partitions that were sealed without this bank's records, so that those were not compared. */
   readonly leftOut: readonly number[];
-  /** The partitions whose export dates from before the previous cut, although that of another partition is newer. */
+  /**
+   * The partitions whose export dates from before the previous cut, although that of another partition is
+   * newer.
+   */
   readonly notRewritten: readonly number[];
 }
 
@@ -202,7 +220,9 @@ export function tableSummary(report: TableReport): TableSummary {
 export const incompletePartitions = ({ parts }: StoredTable): number[] =>
   indexesOf(parts, (part) => detailsOf(part).state !== 'complete');
 
-/** Returns the partitions whose export was there at the previous cut, if that of another partition was not. */
+/**
+ * Returns the partitions whose export was there at the previous cut, if that of another partition was not.
+ */
 function staleExports({ parts, document }: StoredTable): number[] {
   const previousCut = Math.max(...parts.map((part) => cutBefore(part, document.cut)));
   // A node that read no export, or was restarted during the epoch, has noted no time.
@@ -211,8 +231,8 @@ function staleExports({ parts, document }: StoredTable): number[] {
 }
 
 /**
- * Returns a partition's latest cut before the given one, or 0 if it has kept none. That need not be the cut of the previous
- * epoch, because a partition that is behind runs the epochs that it lacks with the same cut.
+ * Returns a partition's latest cut before the given one, or 0 if it has kept none. That need not be the cut
+ * of the previous epoch, because a partition that is behind runs the epochs that it lacks with the same cut.
  */
 function cutBefore({ config, consortium, seal }: StoredEpoch, cut: number): number {
   for (let epoch = seal.header.epoch - 1; epoch >= 0; epoch--) {

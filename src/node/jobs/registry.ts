@@ -1,6 +1,6 @@
 /**
- * The registration of the jobs. A manifest's schema decides the kind of a consortium, and the kind decides which jobs
- * its nodes run. Commands that run no node need only the rules, so the jobs are imported on use.
+ * The registration of the jobs. A manifest's schema decides the kind of a consortium, and the kind decides
+ * which jobs its nodes run. Commands that run no node need only the rules, so the jobs are imported on use.
  */
 
 import { genesisChain } from '../../consortium/manifest/chain.js';
@@ -44,7 +44,8 @@ export const TABLE: ConsortiumKind = {
 
 const KINDS: readonly ConsortiumKind[] = [
   TABLE,
-  // A consortium that only runs the log and decisions has the jobs of a table, because a successor may add one.
+  // A consortium that only runs the log and decisions has the jobs of a table, because a successor may add
+  // one.
   { ...TABLE, ...LOG_RULES },
 ];
 

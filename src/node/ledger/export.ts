@@ -35,7 +35,8 @@ export const sideTexts = ({ sides }: BreakRow): string[] =>
 
 /**
  * Encodes breaks as a file. No cell can run as a spreadsheet formula.
- * @param partition the partition whose ledger this is. The file then names it, so that it cannot pass for the whole table's.
+ * @param partition the partition whose ledger this is. The file then names it, so that it cannot pass for the
+ * whole table's.
  * @throws `USAGE_INVALID` if there are more breaks than an XLSX sheet has rows
  */
 export async function exportBreaks(

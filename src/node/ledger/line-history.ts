@@ -1,8 +1,8 @@
 /**
- * Stores the versions of a list of lines as deltas, so that a list that stays the same takes no further space. A version
- * is named by the epoch in which the list changed. In SQLite it is a header, which names the version before it and the
- * removed lines, and then the added lines. As in Mercurial's revlog, a version is written whole once its chain of
- * deltas has become too expensive to read.
+ * Stores the versions of a list of lines as deltas, so that a list that stays the same takes no further
+ * space. A version is named by the epoch in which the list changed. In SQLite it is a header, which names the
+ * version before it and the removed lines, and then the added lines. As in Mercurial's revlog, a version is
+ * written whole once its chain of deltas has become too expensive to read.
  */
 
 import { countOccurrences, takeOccurrence } from '../../data/maps.js';
@@ -49,10 +49,15 @@ function* piecesOf(header: Header, lines: readonly string[]): Generator<Uint8Arr
 }
 
 class VersionsFile extends StateFile {
-  /** Damage to one version must not cost the others. A hidden row shows as a missing version or a wrong count. */
+  /**
+   * Damage to one version must not cost the others. A hidden row shows as a missing version or a wrong count.
+   */
   protected override checksWhole = false;
 
-  /** The callers recover, or add the remedy. Removing the file, as a state file advises, would lose intact versions. */
+  /**
+   * The callers recover, or add the remedy. Removing the file, as a state file advises, would lose intact
+   * versions.
+   */
   override throwDamaged(cause?: unknown): never {
     return throwInputError(this.path, 'it is truncated or damaged', {}, { cause });
   }
@@ -127,8 +132,9 @@ export class LineHistory {
   }
 
   /**
-   * Durably stores the lines of an epoch, unless they are those of the version `since` in any order. If that version is
-   * lost or damaged, the new one is written whole. The call may be repeated until something refers to its result.
+   * Durably stores the lines of an epoch, unless they are those of the version `since` in any order. If that
+   * version is lost or damaged, the new one is written whole. The call may be repeated until something refers
+   * to its result.
    * @throws `OUTPUT_FAILED`
    */
   write(epoch: number, since: number | null, lines: readonly string[]): LineVersion {
@@ -147,8 +153,8 @@ export class LineHistory {
   }
 
   /**
-   * Deletes the deltas that neither this version nor a later one needs. SQLite cannot delete one whose pages are
-   * damaged. That one stays, because setting the file aside would lose the intact versions too.
+   * Deletes the deltas that neither this version nor a later one needs. SQLite cannot delete one whose pages
+   * are damaged. That one stays, because setting the file aside would lose the intact versions too.
    * @throws `OUTPUT_FAILED`
    */
   pruneBefore(changedIn: number): void {
@@ -166,7 +172,9 @@ export class LineHistory {
     this.#file.close();
   }
 
-  /** Stores one version. A file that SQLite finds damaged is set aside, so that later results can be written. */
+  /**
+   * Stores one version. A file that SQLite finds damaged is set aside, so that later results can be written.
+   */
   #store(epoch: number, header: Header, lines: readonly string[]): void {
     asOutput(this.folder, () => makeDirectory(this.folder, 0o750));
     this.#withFile((file) => {

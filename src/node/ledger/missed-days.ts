@@ -1,6 +1,6 @@
 /**
- * The files in `results/missed-days`, each with the scheduled days that one epoch's seal passed over. They lie outside the
- * epochs' folders, so that no release deletes them when it prunes results.
+ * The files in `results/missed-days`, each with the scheduled days that one epoch's seal passed over. They
+ * lie outside the epochs' folders, so that no release deletes them when it prunes results.
  */
 
 import { join } from 'node:path';
@@ -33,7 +33,8 @@ const fileOf = (results: string, epoch: number): string =>
   `${epochFolder(missedDaysFolder(results), epoch)}.json`;
 
 /**
- * Writes an epoch's file. Call it before the epoch's folder appears, because the ledger reads each epoch once.
+ * Writes an epoch's file. Call it before the epoch's folder appears, because the ledger reads each epoch
+ * once.
  * @throws `OUTPUT_FAILED`
  */
 export function writeMissedDays(results: string, epoch: number, days: MissedDays): void {

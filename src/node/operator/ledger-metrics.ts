@@ -5,11 +5,16 @@ import type { LedgerOptions } from '../ledger/contract.js';
 import { isOutstanding, Ledger } from '../ledger/ledger.js';
 import type { Scrape } from './panel.js';
 
-/** The longest time that a scrape waits for the ledger. Prometheus gives up after ten seconds, and then takes the node for down. */
+/**
+ * The longest time that a scrape waits for the ledger. Prometheus gives up after ten seconds, and then takes
+ * the node for down.
+ */
 const MAX_WAIT_MS = 2000;
 const ROWS_PER_TURN = 1000;
 
-/** The outstanding breaks by status, and the age of the oldest. `stamp` changes with each epoch and statement. */
+/**
+ * The outstanding breaks by status, and the age of the oldest. `stamp` changes with each epoch and statement.
+ */
 interface Counts {
   readonly stamp: string;
   readonly byStatus: Readonly<Record<string, number>>;
@@ -36,10 +41,15 @@ function* count(ledger: Ledger, before: Counts | null): Generator<void, Counts> 
   return { stamp, byStatus, oldest };
 }
 
-/** Returns the function that adds the ledger's metrics to a scrape. While it reads a large ledger, it reports the previous counts. */
+/**
+ * Returns the function that adds the ledger's metrics to a scrape. While it reads a large ledger, it reports
+ * the previous counts.
+ */
 export function ledgerMeter(options: LedgerOptions): (scrape: Scrape) => Promise<void> {
   const ledger = new Ledger(options, { isForCounting: true });
-  /** Null until the ledger has been read, and while it cannot be read, because the counts would be too low. */
+  /**
+   * Null until the ledger has been read, and while it cannot be read, because the counts would be too low.
+   */
   let counts: Counts | null = null;
   let updating: Promise<void> | null = null;
   const update = async (): Promise<void> => {

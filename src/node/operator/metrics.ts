@@ -12,8 +12,9 @@ import type { ResultReader } from './result-reader.js';
 const DURATION_BUCKETS = [0.25, 1, 2.5, 5, 10, 30, 60, 300, 900, 3600];
 
 /**
- * Returns the function that renders a node's metrics in the Prometheus text format, in base units. Each scrape has its
- * own registry, so a removed peer disappears from it, and the global registry of the embedding program is not touched.
+ * Returns the function that renders a node's metrics in the Prometheus text format, in base units. Each
+ * scrape has its own registry, so a removed peer disappears from it, and the global registry of the embedding
+ * program is not touched.
  */
 export function metricsRenderer(
   monitor: Monitor,

@@ -23,8 +23,8 @@ export const json = (status: number, value: unknown, headers = {}): HttpResponse
 });
 
 /**
- * The callers that a route serves: anybody, those on loopback, those on loopback with the token, or those on loopback
- * with either the token or a ticket for the path.
+ * The callers that a route serves: anybody, those on loopback, those on loopback with the token, or those on
+ * loopback with either the token or a ticket for the path.
  */
 export type AccessRule = 'anybody' | 'loopback' | 'token' | 'ticket';
 
@@ -69,7 +69,10 @@ export type MetricValue = number | boolean;
 export interface Scrape {
   /** Adds a metric with one sample, or with none if the value is undefined. */
   single(name: string, help: string, value: MetricValue | undefined, labels?: Record<string, number>): void;
-  /** Adds a metric with one sample for each value of a label, or for each combination of the values of several. */
+  /**
+   * Adds a metric with one sample for each value of a label, or for each combination of the values of
+   * several.
+   */
   labelled(
     name: string,
     help: string,

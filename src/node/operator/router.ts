@@ -1,8 +1,9 @@
 /**
- * Routes the operator's HTTP requests with Hono, and enforces each route's access rule before its handler runs.
+ * Routes the operator's HTTP requests with Hono, and enforces each route's access rule before its handler
+ * runs.
  *
- * Responses are written straight to the socket. Hono's adapter would end a stream that fails early as if it were
- * complete, and would print the error to the console of the embedding program.
+ * Responses are written straight to the socket. Hono's adapter would end a stream that fails early as if it
+ * were complete, and would print the error to the console of the embedding program.
  */
 
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';

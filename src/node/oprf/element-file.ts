@@ -36,8 +36,8 @@ const MAX_BEGUN = 8;
  */
 const SLACK = 1024;
 /**
- * The number of elements that the cache keeps beyond those of the claims, in an epoch with a base. A row that other
- * banks change becomes a claim to its old version, whose element a recent epoch may have obtained.
+ * The number of elements that the cache keeps beyond those of the claims, in an epoch with a base. A row that
+ * other banks change becomes a claim to its old version, whose element a recent epoch may have obtained.
  */
 const SPARE = 1 << 14;
 /** The average number of bytes per element above which the file is compacted. */
@@ -49,7 +49,10 @@ function fingerprintsOf(digests: Uint8Array): Float64Array {
   return new Float64Array(digests.length / DIGEST).map((_, i) => buffer.readUIntBE(DIGEST * i, 6));
 }
 
-/** Returns the fingerprints of stored elements. The digests are the first of three columns after the public key. */
+/**
+ * Returns the fingerprints of stored elements. The digests are the first of three columns after the public
+ * key.
+ */
 function fingerprintsOfRows(rows: Uint8Array): Float64Array {
   const columns = rows.subarray(DIGEST);
   return fingerprintsOf(columns.subarray(0, columns.length / 3));
@@ -96,9 +99,9 @@ export async function countMissingElements(
  * The file of OPRF elements that a bank has obtained under one key, appended batch by batch. Its name on disk
  * is `witnesses`.
  *
- * An epoch needs only the elements of the bank's claims, so the others leave the memory, and the file that has them
- * becomes the archive `witnesses-N`. Without archives, a new manifest under the same key would cost the budget of a
- * whole table, and a lagging bank would pay again for each row that the others have changed.
+ * An epoch needs only the elements of the bank's claims, so the others leave the memory, and the file that
+ * has them becomes the archive `witnesses-N`. Without archives, a new manifest under the same key would cost
+ * the budget of a whole table, and a lagging bank would pay again for each row that the others have changed.
  */
 export class OprfElementFile {
   readonly cache: OprfElementCache;
@@ -107,7 +110,10 @@ export class OprfElementFile {
   /** The inputs of the latest batches that may have been charged. */
   begun: Uint8Array[] = [];
   #archives = 0;
-  /** The sorted fingerprints of each archive that has been read, 8 bytes an element, so that new rows cause no further read. */
+  /**
+   * The sorted fingerprints of each archive that has been read, 8 bytes an element, so that new rows cause no
+   * further read.
+   */
   readonly #fingerprints = new Map<number, Float64Array>();
   readonly #path: string;
   readonly #identity: LogIdentity;
@@ -137,7 +143,9 @@ export class OprfElementFile {
     }
   }
 
-  /** Adds the elements of these claims that need no evaluation: those of the base's keys, and archived ones. */
+  /**
+   * Adds the elements of these claims that need no evaluation: those of the base's keys, and archived ones.
+   */
   recall(claims: Claims): Promise<void> {
     return this.#queue.run(async () => {
       const { cache } = this;
@@ -175,7 +183,10 @@ export class OprfElementFile {
     await this.#prune(records, SPARE);
   }
 
-  /** Evaluations are expensive, so one day's truncated or wrong export must not evict the elements of the real table. */
+  /**
+   * Evaluations are expensive, so one day's truncated or wrong export must not evict the elements of the real
+   * table.
+   */
   async #pruneTable(records: Dataset): Promise<void> {
     const isUsual = records.size >= 0.9 * this.largest;
     if (this.cache.size > (isUsual ? 3 : 6) * this.largest + SLACK) {

@@ -1,6 +1,6 @@
 /**
- * The files and threads with which a node takes part in the threshold OPRF of the `private` profile. The client and the
- * server are in `protocol/bank/oprf`, and are parts of the node's `EpochMachine`.
+ * The files and threads with which a node takes part in the threshold OPRF of the `private` profile. The
+ * client and the server are in `protocol/bank/oprf`, and are parts of the node's `EpochMachine`.
  */
 
 import { availableParallelism } from 'node:os';
@@ -27,8 +27,8 @@ interface FolderOptions extends StoreOptions {
 }
 
 /**
- * Returns the path and the identity of the file whose only record is the server's counts. It belongs to a key rather than
- * to a manifest, so the consortium id is zero.
+ * Returns the path and the identity of the file whose only record is the server's counts. It belongs to a key
+ * rather than to a manifest, so the consortium id is zero.
  */
 const countsFileOf = ({ directory, name }: OprfLocation): [string, LogIdentity] => [
   join(directory, 'counts'),
@@ -36,8 +36,8 @@ const countsFileOf = ({ directory, name }: OprfLocation): [string, LogIdentity] 
 ];
 
 /**
- * Returns the tokens that a bank has at its own server. Every server charges every batch, so this estimates the bank's
- * buckets at the others. It changes no file.
+ * Returns the tokens that a bank has at its own server. Every server charges every batch, so this estimates
+ * the bank's buckets at the others. It changes no file.
  */
 export async function readOwnTokens(location: OprfLocation, now: number): Promise<number> {
   const { fs, name, manifest } = location;
@@ -67,8 +67,8 @@ export class OprfFolder {
   }
 
   /**
-   * Locks the folder and reads its files. Call `close` even if this throws. The lock keeps the nodes of two manifests from
-   * each granting a full budget.
+   * Locks the folder and reads its files. Call `close` even if this throws. The lock keeps the nodes of two
+   * manifests from each granting a full budget.
    */
   async open(): Promise<void> {
     const { fs, directory } = this.#location;
@@ -99,8 +99,8 @@ export class OprfFolder {
   }
 
   /**
-   * Makes steps durable. No request is evaluated before its charge is on the disk. The counts are written once for all
-   * steps, or a peer could put a write for each token in front of the bank's votes.
+   * Makes steps durable. No request is evaluated before its charge is on the disk. The counts are written
+   * once for all steps, or a peer could put a write for each token in front of the bank's votes.
    */
   async write(steps: readonly Extract<MachineStep, { channel: 'oprf' }>[]): Promise<void> {
     const persist = steps.flatMap((step) => step.persist);

@@ -123,8 +123,8 @@ export function eraseSecret(path: string): void {
 }
 
 /**
- * Returns whether a secret's file is gone, or a crash has interrupted {@link eraseSecret} and left zeros in it. A
- * single zero is damage, because one flipped bit turns a space into it.
+ * Returns whether a secret's file is gone, or a crash has interrupted {@link eraseSecret} and left zeros in
+ * it. A single zero is damage, because one flipped bit turns a space into it.
  */
 export const isErased = (path: string): boolean =>
   !existsSync(path) || Buffer.from(readInput(path)).includes('\0\0');

@@ -1,7 +1,7 @@
 /**
- * Top-ups: an operator's orders to add OPRF tokens for one bank at this bank's server. Each order is a file in the
- * state folder, which the running node renames when it takes the order. The files are never deleted, so the folder is
- * the audit log of all top-ups.
+ * Top-ups: an operator's orders to add OPRF tokens for one bank at this bank's server. Each order is a file
+ * in the state folder, which the running node renames when it takes the order. The files are never deleted,
+ * so the folder is the audit log of all top-ups.
  */
 
 import { join } from 'node:path';
@@ -26,7 +26,9 @@ const topUpShape = v.object({
   time: v.string(),
 });
 
-/** An order to add `tokens` for `bank`, with the operator's reason and user name, and the time in ISO 8601. */
+/**
+ * An order to add `tokens` for `bank`, with the operator's reason and user name, and the time in ISO 8601.
+ */
 type TopUp = v.InferOutput<typeof topUpShape>;
 
 const PENDING = '.pending.json';
@@ -46,8 +48,8 @@ export function orderTopUp(stateFolder: string, order: Omit<TopUp, 'time'>): str
 }
 
 /**
- * Takes the oldest pending order, or returns null. The file is renamed first, so that a crash can lose a top-up but
- * a restart does not repeat it, and an invalid file is reported once.
+ * Takes the oldest pending order, or returns null. The file is renamed first, so that a crash can lose a
+ * top-up but a restart does not repeat it, and an invalid file is reported once.
  * @throws `INPUT_UNREADABLE`, or the error of the file system
  */
 export function takeTopUp(stateFolder: string, manifest: Manifest): TopUp | null {

@@ -54,7 +54,8 @@ export interface OprfHostError {
   /**
    * The kind of failure.
    * - `OPRF_MISCONFIGURED`: the options or records do not fit the manifest.
-   * - `OPRF_UNAVAILABLE`: the budget is used up, no quorum has answered in time, or other requests are running.
+   * - `OPRF_UNAVAILABLE`: the budget is used up, no quorum has answered in time, or other requests are
+   *   running.
    * - `OPRF_THREAD_FAILED`: a worker thread died, which stops the node.
    */
   readonly code: 'OPRF_MISCONFIGURED' | 'OPRF_UNAVAILABLE' | 'OPRF_THREAD_FAILED';

@@ -1,6 +1,7 @@
 /**
- * Reads `epochs.cron` as a calendar. The ledger counts epochs, but a daily table can lose a day without losing an epoch: a
- * halt outlasts the next export, a recovery skips it, or a nightly job fails. Days are `yyyy-mm-dd` in `epochs.timezone`.
+ * Reads `epochs.cron` as a calendar. The ledger counts epochs, but a daily table can lose a day without
+ * losing an epoch: a halt outlasts the next export, a recovery skips it, or a nightly job fails. Days are
+ * `yyyy-mm-dd` in `epochs.timezone`.
  */
 
 import { Cron } from 'croner';
@@ -13,7 +14,10 @@ import { dayAt } from '../service/data-source.js';
 import { type DataSettings, declaredDialect } from '../service/node-dialect.js';
 
 const HOUR_MS = 3_600_000;
-/** A run stands for the scheduled times less than an hour after it, so that a job may be early, or a busy schedule skip one. */
+/**
+ * A run stands for the scheduled times less than an hour after it, so that a job may be early, or a busy
+ * schedule skip one.
+ */
 const EARLY_MS = HOUR_MS - 1;
 /** The offset of every time zone is a multiple of this step. */
 const ZONE_STEP_MS = HOUR_MS / 4;
@@ -33,7 +37,10 @@ const later = (day: string, other: string): string => (other > day ? other : day
 /** The facts that tell which day a seal has compared. Times are in Unix milliseconds. */
 interface SealedRun {
   readonly run: number;
-  /** The time at which the sealed export was written, or null if that time says nothing about the compared day. */
+  /**
+   * The time at which the sealed export was written, or null if that time says nothing about the compared
+   * day.
+   */
   readonly exportedAt: number | null;
   /** Whether `data.asOf` counts back from the run's day. */
   readonly selectsByRun: boolean;
@@ -66,8 +73,8 @@ export class Calendar {
   /**
    * Counts the days after a seal.
    *
-   * Suppose that Tuesday's run halts until Wednesday's export arrives. Its seal has Tuesday's time, but the export is nearer
-   * to Wednesday's. Tuesday therefore stays owed, and Wednesday's seal passes over it.
+   * Suppose that Tuesday's run halts until Wednesday's export arrives. Its seal has Tuesday's time, but the
+   * export is nearer to Wednesday's. Tuesday therefore stays owed, and Wednesday's seal passes over it.
    * @param owedDay the first day that was owed before the seal, if that is known
    */
   afterSeal(
@@ -86,24 +93,29 @@ export class Calendar {
     const isOfLaterDay =
       exportedAt !== null &&
       (owedDay ? this.#isNearestTo(exportedAt, next) : exportedAt - run > next - exportedAt);
-    // A run just before midnight has not selected the next day's rows. A Byzantine bank can provoke such a run.
+    // A run just before midnight has not selected the next day's rows. A Byzantine bank can provoke such a
+    // run.
     const unselected = selectsByRun ? this.#firstDayFrom(addDays(day, 1)) : null;
     const reached = isOfLaterDay ? day : earlier(this.dayOf(next), unselected);
-    // A followed bank can name a run in the past. Only a wrong clock or an edited schedule takes the count back.
+    // A followed bank can name a run in the past. Only a wrong clock or an edited schedule takes the count
+    // back.
     const kept = earlier(owedDay ?? day, this.#firstDayFrom(addDays(this.dayOf(now), 1)));
     return { missed, owedDay: later(reached, kept) };
   }
 
   /**
-   * Returns whether an export is nearer to the scheduled time `next` than to any earlier one. The run's own time would not
-   * do, because an epoch can be requested, or a job repeated, just after the next export has arrived.
+   * Returns whether an export is nearer to the scheduled time `next` than to any earlier one. The run's own
+   * time would not do, because an epoch can be requested, or a job repeated, just after the next export has
+   * arrived.
    */
   #isNearestTo(exportedAt: number, next: number): boolean {
     const equallyFarBefore = exportedAt - (next - exportedAt);
     return (this.#timeAfter(equallyFarBefore - 1) ?? next) >= next;
   }
 
-  /** Returns the first and the last scheduled day from `from` to just before `end`, or null if there is none. */
+  /**
+   * Returns the first and the last scheduled day from `from` to just before `end`, or null if there is none.
+   */
   #scheduledBetween(from: string, end: string): DayRange | null {
     const first = from < end ? this.#firstDayFrom(from) : null;
     if (first === null || first >= end) return null;
@@ -119,7 +131,10 @@ export class Calendar {
     return next === null ? null : this.dayOf(next);
   }
 
-  /** Finds a day's first instant by bisection. Where clocks change at midnight, a local time may come twice or never. */
+  /**
+   * Finds a day's first instant by bisection. Where clocks change at midnight, a local time may come twice or
+   * never.
+   */
   #startOf(day: string): number {
     const timeAt = (step: number): number => Date.parse(day) + step * ZONE_STEP_MS;
     let before = -MAX_ZONE_STEPS;
@@ -143,7 +158,10 @@ export const selectedDays = ({ first, last }: DayRange, asOf: number): DayRange 
   last: addDays(last, -asOf),
 });
 
-/** Returns whether a condition keeps only the rows of the day `{asOf}`. Later rows are always left out, so `>=` does that too. */
+/**
+ * Returns whether a condition keeps only the rows of the day `{asOf}`. Later rows are always left out, so
+ * `>=` does that too.
+ */
 function selectsOneDay(data: DataSettings): boolean {
   const ofDialect = unlessRefused(() => declaredDialect(data).json?.where);
   return [data.where, ofDialect]
@@ -152,7 +170,10 @@ function selectsOneDay(data: DataSettings): boolean {
     .some((each) => each !== null && ['=', '>='].includes(each.operator) && each.values.includes('{asOf}'));
 }
 
-/** Returns a warning if a daily schedule selects an earlier day in each epoch, and never one of Monday to Friday. */
+/**
+ * Returns a warning if a daily schedule selects an earlier day in each epoch, and never one of Monday to
+ * Friday.
+ */
 export function unselectedDaysWarning(
   epochs: ScheduleSettings | undefined,
   data: DataSettings | undefined,

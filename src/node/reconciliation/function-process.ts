@@ -1,4 +1,6 @@
-/** The child process in which a node loads the module of its reconcile function, and calls that function once. */
+/**
+ * The child process in which a node loads the module of its reconcile function, and calls that function once.
+ */
 
 import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';

@@ -15,7 +15,10 @@ const POLL_MS = 1000;
 /** The shortest interval at which an export is reread for prefetching. */
 const REREAD_MS = 5000;
 
-/** Says what helps a bank that is short of `tokens`. All servers charge alike, although only some may have refused yet. */
+/**
+ * Says what helps a bank that is short of `tokens`. All servers charge alike, although only some may have
+ * refused yet.
+ */
 export const topUpAdvice = (bank: string, tokens: number): string =>
   [
     'Check that the export is right.',
@@ -30,14 +33,19 @@ export function describeWait({ lacking, shortfall, isOver }: OprfWait, bank: str
   return `${missing}, and has too few tokens. ${topUpAdvice(bank, shortfall)}`;
 }
 
-/** Prefetches the OPRF outputs for a node's records, and reports progress, budgets and faulty servers under one manifest. */
+/**
+ * Prefetches the OPRF outputs for a node's records, and reports progress, budgets and faulty servers under
+ * one manifest.
+ */
 export class OprfStatusTracker {
   /** The servers that have failed to reply since the last seal. */
   readonly silent = new Set<string>();
   #prefetched: { readonly epoch: number; isCurrent(): boolean } | null = null;
   #pollAt = 0;
   #readAt = 0;
-  /** Whether the program has been told of the present shortage, which lasts until the outputs are complete. */
+  /**
+   * Whether the program has been told of the present shortage, which lasts until the outputs are complete.
+   */
   #isWaitReported = false;
 
   constructor(

@@ -1,6 +1,6 @@
 /**
- * Compares each read of an export with the previous one, and reports a collapse or a new notice. Agreement cannot find a
- * collapse, if the exports of most banks fail in the same way.
+ * Compares each read of an export with the previous one, and reports a collapse or a new notice. Agreement
+ * cannot find a collapse, if the exports of most banks fail in the same way.
  */
 
 import { join } from 'node:path';
@@ -17,10 +17,14 @@ import { errorFields, type NodeLog } from '../service/logger.js';
 import { epochFolders } from '../storage/result-folders.js';
 import type { EpochInfo } from './result-writer.js';
 
-/** The notices that only repeat what the operator has configured. One that quotes a day is new in every epoch. */
+/**
+ * The notices that only repeat what the operator has configured. One that quotes a day is new in every epoch.
+ */
 const SELECTIONS: readonly Notice['kind'][] = ['excluded-rows', 'other-partition'];
 
-/** A read that had lost more than half of the rows of the previous one, with its time in Unix milliseconds. */
+/**
+ * A read that had lost more than half of the rows of the previous one, with its time in Unix milliseconds.
+ */
 export interface Collapse {
   readonly rows: number;
   readonly previous: number;
@@ -46,7 +50,10 @@ export function expectMinRows(rows: number, minRows = 0): void {
   );
 }
 
-/** Returns the details of the last export that the results mention. Unlike the state folder, they are part of a backup. */
+/**
+ * Returns the details of the last export that the results mention. Unlike the state folder, they are part of
+ * a backup.
+ */
 function lastOffered(results: string): { rows: number; hasLineEnd: boolean } {
   const folders = unlessRefused(() => epochFolders(results)) ?? [];
   for (const folder of folders.reverse()) {
@@ -61,7 +68,10 @@ function lastOffered(results: string): { rows: number; hasLineEnd: boolean } {
 export const lastExportHadLineEnd = (state: StateFile, results: string): boolean =>
   state.get('export-line-end', bool) ?? lastOffered(results).hasLineEnd;
 
-/** Remembers the number of rows, the ending and the notices of the last export. They survive a restart, which `--once` makes daily. */
+/**
+ * Remembers the number of rows, the ending and the notices of the last export. They survive a restart, which
+ * `--once` makes daily.
+ */
 export class RowWatch {
   /** The latest collapse, or null if there was none. */
   collapse: Collapse | null;
@@ -115,7 +125,10 @@ export class RowWatch {
     }
   }
 
-  /** Logs the selections of a whole read, and warns of the notices that the previous one did not have. It quotes no cell. */
+  /**
+   * Logs the selections of a whole read, and warns of the notices that the previous one did not have. It
+   * quotes no cell.
+   */
   logNewNotices(epoch: number, notices: readonly Notice[]): void {
     const previous = this.#topics;
     const topics = new Set<string>();

@@ -1,14 +1,15 @@
 /**
- * Runs one bank's decisions in a process: it signs with the bank's identity key, makes each vote durable before
- * it is sent, and keeps the certificates.
+ * Runs one bank's decisions in a process: it signs with the bank's identity key, makes each vote durable
+ * before it is sent, and keeps the certificates.
  *
  * The voting protocol is in src/replication/decisions. The host adds two things, because people vote hours
  * apart. Every message carries its question, so a bank learns of a question from the first vote on it. And
  * the host keeps resending votes and certificates in rotation, so a bank that was restarted meanwhile gets
  * them again.
  *
- * One log serves all manifests. A change of manifest is therefore only a restart, and no crash can interrupt it halfway.
- * The host then carries the messages of the handover. Only these request anything, and their answers are rate-limited.
+ * One log serves all manifests. A change of manifest is therefore only a restart, and no crash can interrupt
+ * it halfway. The host then carries the messages of the handover. Only these request anything, and their
+ * answers are rate-limited.
  */
 
 import { join } from 'node:path';
@@ -118,13 +119,16 @@ export interface VoteOptions {
  * @experimental
  */
 export interface HostedDecision extends DecisionResult {
-  /** The latest attempt that f + 1 banks are known to have reached, or 1. If it is above `attempt`, vote in it. */
+  /**
+   * The latest attempt that f + 1 banks are known to have reached, or 1. If it is above `attempt`, vote in
+   * it.
+   */
   readonly invited: number;
   /** The bank that first sent the question, as long as nothing binds this bank to it; else null. */
   readonly heardFrom: number | null;
   /**
-   * The banks that have yet to hand this question over after a change of members. Until enough of them have, votes are
-   * collected, but this bank helps to certify no outcome. The list is empty from then on.
+   * The banks that have yet to hand this question over after a change of members. Until enough of them have,
+   * votes are collected, but this bank helps to certify no outcome. The list is empty from then on.
    */
   readonly awaitsHandoverFrom: readonly number[];
 }
@@ -135,7 +139,9 @@ export type DecisionHostError =
   | { readonly code: 'DECISION_ID_USED'; readonly id: string }
   /** The bank has already voted in this attempt or a later one, namely `attempt`. */
   | { readonly code: 'DECISION_ALREADY_VOTED'; readonly id: string; readonly attempt: number }
-  /** The bank has lost its log, so it may have voted on this id before. See {@link VoteOptions.neverVoted}. */
+  /**
+   * The bank has lost its log, so it may have voted on this id before. See {@link VoteOptions.neverVoted}.
+   */
   | { readonly code: 'DECISION_VOTES_LOST'; readonly id: string }
   /** The host was closed. */
   | { readonly code: 'DECISIONS_CLOSED' };
@@ -351,7 +357,8 @@ export class DecisionHost {
 
   /**
    * Returns the state of a decision, or null for an unknown id. Banks may propose several subjects under one
-   * id. It then prefers the certified one, next the one that this bank has voted on, and next one with a lock.
+   * id. It then prefers the certified one, next the one that this bank has voted on, and next one with a
+   * lock.
    */
   get(id: string): Promise<HostedDecision | null> {
     return this.#request(() => this.#preferred(id));
@@ -411,8 +418,8 @@ export class DecisionHost {
   }
 
   /**
-   * Runs a caller's request in its turn, and returns its result once everything that it reflects is durable. An error
-   * of the request concerns only the caller.
+   * Runs a caller's request in its turn, and returns its result once everything that it reflects is durable.
+   * An error of the request concerns only the caller.
    * @param run adds the steps that it takes to its argument
    */
   #request<T>(run: (steps: Step[]) => T): Promise<T> {
@@ -475,7 +482,10 @@ export class DecisionHost {
     this.#questions.set(question.key, question);
   }
 
-  /** Resends the votes on the newest undecided questions. It leaves their timers alone, so that they still time out. */
+  /**
+   * Resends the votes on the newest undecided questions. It leaves their timers alone, so that they still
+   * time out.
+   */
   #resendNewest(): Step[] {
     this.#isResendDue = false;
     return [...this.#questions.values()]

@@ -40,7 +40,8 @@ async function inspectReplication({
 }: Inspection): Promise<(context: JobContext) => Job> {
   const { replication } = checked.valid;
   const file = replication?.machine;
-  // Without a table, the manifest changes through the log, so a consortium that only takes decisions runs one too.
+  // Without a table, the manifest changes through the log, so a consortium that only takes decisions runs one
+  // too.
   const first =
     replication && consortium && configurationAt(consortium, logFirstEpoch(consortium, { replication }));
   const needsLog = first && !isTable(first.manifest.schema);

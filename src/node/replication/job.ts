@@ -63,9 +63,10 @@ export class ReplicationJob implements Job {
   }
 
   /**
-   * Returns the previous configuration if the node stopped between the signed reconfiguration and its own switch.
-   * Its log may then not be closed yet, and may need this bank. A bank that has lost or erased its keys for that
-   * configuration cannot help, and gets the final checkpoint from its peers under the latest one.
+   * Returns the previous configuration if the node stopped between the signed reconfiguration and its own
+   * switch. Its log may then not be closed yet, and may need this bank. A bank that has lost or erased its
+   * keys for that configuration cannot help, and gets the final checkpoint from its peers under the latest
+   * one.
    */
   unfinishedConfiguration(): ConsortiumConfiguration | null {
     const { config, consortium } = this.context.setup;
@@ -73,7 +74,8 @@ export class ReplicationJob implements Job {
     if (!this.machine || !previous || previous.chain.epoch < logFirstEpoch(consortium, config)) return null;
     if (!isBeforeSwitch(config.directory, previous.chain.epoch, chain.epoch)) return null;
     if (!existsSync(replicaFiles(config.directory, consortium).store)) return null;
-    // This check comes last, because it throws for an unreadable keystore, which matters only if the log needs it.
+    // This check comes last, because it throws for an unreadable keystore, which matters only if the log
+    // needs it.
     return isErased(keystoreFile(config, previous)) ? null : previous;
   }
 

@@ -1,8 +1,9 @@
 /**
  * Takes a node's replicated log to the next manifest. The node submits its consent once it holds the signed
- * reconfiguration, and stays under the old manifest until it has the log's final checkpoint. It gets that from
- * its own engine, or from banks that have moved on, over links under the successor. A consortium without a
- * table has no epochs to sign for, so there the log closes first, and its final checkpoint is the reconfiguration.
+ * reconfiguration, and stays under the old manifest until it has the log's final checkpoint. It gets that
+ * from its own engine, or from banks that have moved on, over links under the successor. A consortium without
+ * a table has no epochs to sign for, so there the log closes first, and its final checkpoint is the
+ * reconfiguration.
  */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
@@ -122,8 +123,8 @@ export class LogReconfiguration {
   ) {}
 
   /**
-   * In a consortium without a table, implements `Job.propose`, and writes the reconfiguration file once the log is
-   * closed. A consent that is in the log can be replaced, but not withdrawn.
+   * In a consortium without a table, implements `Job.propose`, and writes the reconfiguration file once the
+   * log is closed. A consent that is in the log can be replaced, but not withdrawn.
    * @throws the errors of `ReplicaHost.reconfigure`, or `OUTPUT_FAILED`
    */
   propose(successor: Manifest | null): string | null {
@@ -169,7 +170,8 @@ export class LogReconfiguration {
     }
     if (doneAt === null) return false;
     const { manifest: old } = this.node.consortium;
-    // The session's end disconnects the callers, so their submissions get a moment to finish under the successor.
+    // The session's end disconnects the callers, so their submissions get a moment to finish under the
+    // successor.
     if (stays) {
       return this.replica.status.pending.batches === 0 || monotonicTime() >= doneAt + old.parameters.delta;
     }

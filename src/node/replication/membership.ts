@@ -25,8 +25,8 @@ export interface MemberOptions {
   /** This bank's secret keys. */
   readonly secrets: BankSecrets;
   /**
-   * The way to reach the other banks, such as `tlsTransport(…)`. A bank's replica and its decisions may be given
-   * the same transport, and then share their connections. Do not also give it to `openBank`.
+   * The way to reach the other banks, such as `tlsTransport(…)`. A bank's replica and its decisions may be
+   * given the same transport, and then share their connections. Do not also give it to `openBank`.
    */
   readonly transport: TransportFactory | MessageTransportFactory;
 }

@@ -1,6 +1,6 @@
 /**
- * The replicated log and the decisions of `concordat node`. They run beside the epochs for as long as a session
- * lasts, each on its own channel of the node's links.
+ * The replicated log and the decisions of `concordat node`. They run beside the epochs for as long as a
+ * session lasts, each on its own channel of the node's links.
  *
  * The replica keeps `replica.sqlite` in the state folder, and the decisions keep the folder `decisions`.
  */
@@ -45,8 +45,9 @@ export interface ReplicaFiles {
 }
 
 /**
- * Returns the files of the present log in a state folder. A recovery leaves the old log's store as it is, and marks the new
- * one in the bank's new store, because the marker of `node init` would also call the decisions' log new.
+ * Returns the files of the present log in a state folder. A recovery leaves the old log's store as it is, and
+ * marks the new one in the bank's new store, because the marker of `node init` would also call the decisions'
+ * log new.
  */
 export function replicaFiles(directory: string, consortium: ConsortiumConfiguration): ReplicaFiles {
   const first = recoveredAt(consortium);
@@ -65,8 +66,8 @@ export function markReplicaNew(directory: string): void {
 }
 
 /**
- * Returns whether the state folder has a replica's store, or the record that none has run yet. A file that was
- * truncated to nothing is no store, although SQLite would open it as a new database.
+ * Returns whether the state folder has a replica's store, or the record that none has run yet. A file that
+ * was truncated to nothing is no store, although SQLite would open it as a new database.
  */
 export function hasReplica({ store, markers }: ReplicaFiles): boolean {
   const size = statSync(store, { throwIfNoEntry: false })?.size ?? 0;
@@ -175,7 +176,8 @@ export class NodeReplication {
     const { directory } = dependencies.config;
     const folder = join(directory, 'decisions');
     const isFirstStart = isStatedNew || existsSync(newReplicaMarker(directory));
-    // A log that is missing without an explanation counts as lost. That only makes voting ask for `neverVoted`.
+    // A log that is missing without an explanation counts as lost. That only makes voting ask for
+    // `neverVoted`.
     const isLost =
       readLostLogs(directory).includes('decisions') || !(isFirstStart || existsSync(join(folder, 'log')));
     this.decisions = await DecisionHost.open({
@@ -195,15 +197,20 @@ export class NodeReplication {
     clearLostLogs(directory, ['decisions']);
   }
 
-  /** Decides in which state the replica's store is opened. Without one, a replica with an empty store asks its peers. */
+  /**
+   * Decides in which state the replica's store is opened. Without one, a replica with an empty store asks its
+   * peers.
+   */
   #replicaLogState(): 'new' | 'lost' | undefined {
     const { setup, consortium, isStatedNew } = this.options;
     const { directory } = setup.config;
     const isNew = !existsSync(this.#files.store) && (isStatedNew || hasReplica(this.#files));
-    // The state holds the batches that a readmitted bank signed before its removal, and its new store lacks them.
+    // The state holds the batches that a readmitted bank signed before its removal, and its new store lacks
+    // them.
     if (isNew && wasReadmitted(consortium, setup.config)) return 'lost';
     if (!readLostLogs(directory).includes('replica')) return isNew ? 'new' : undefined;
-    // The loss may be older than the log, which could never begin if more than f banks took their stores for lost.
+    // The loss may be older than the log, which could never begin if more than f banks took their stores for
+    // lost.
     return isNew && isStatedNew ? undefined : 'lost';
   }
 
@@ -243,7 +250,9 @@ export class NodeReplication {
     }
   }
 
-  /** Says what a Δ that was chosen for reconciliation costs the log, before a leader fails for the first time. */
+  /**
+   * Says what a Δ that was chosen for reconciliation costs the log, before a leader fails for the first time.
+   */
   #noteSlowFailover(): void {
     const { manifest } = this.options.consortium;
     const { delta } = manifest.parameters;
@@ -310,7 +319,10 @@ export class NodeReplication {
   }
 }
 
-/** Converts SQLite's error for a full or failing disk into one that the node waits out. Returns null for any other. */
+/**
+ * Converts SQLite's error for a full or failing disk into one that the node waits out. Returns null for any
+ * other.
+ */
 function diskError(error: unknown, path: string): ConcordatError<LogError> | null {
   const cause = diskFailureOf(error);
   if (!cause) return null;

@@ -50,8 +50,8 @@ export interface DecisionsHandle {
   /** Returns the states of all known decisions. `attempt` is 0 in those that this bank has not voted in. */
   list(): Promise<HostedDecision[]>;
   /**
-   * Waits until a decision is approved or rejected, and returns its signed document for `verifyDecision`. If the
-   * banks disagree, that may never happen.
+   * Waits until a decision is approved or rejected, and returns its signed document for `verifyDecision`. If
+   * the banks disagree, that may never happen.
    * @throws `DECISIONS_CLOSED`, or the error that stopped the decisions
    */
   decided(id: string): Promise<DecisionDocument>;
@@ -60,11 +60,11 @@ export interface DecisionsHandle {
 }
 
 /**
- * Starts one bank's part in signed votes among the banks. A decision needs no leader, epoch or replicated log.
- * Each vote is written to disk before it is sent.
+ * Starts one bank's part in signed votes among the banks. A decision needs no leader, epoch or replicated
+ * log. Each vote is written to disk before it is sent.
  *
- * @throws `OPTION_INVALID`, `NODE_BANK_UNKNOWN`, `NODE_KEYS_MISMATCH`, `LOG_MISSING`, `LOG_LOCKED`, or an error of
- * the transport
+ * @throws `OPTION_INVALID`, `NODE_BANK_UNKNOWN`, `NODE_KEYS_MISMATCH`, `LOG_MISSING`, `LOG_LOCKED`, or an
+ * error of the transport
  * @example
  * ```ts
  * import { mkdtemp } from 'node:fs/promises';

@@ -21,7 +21,8 @@ import { linksOf, MEMBER_OPTIONS, type MemberOptions, memberIndex } from './memb
 import { ReplicaHost } from './replica-host.js';
 
 /**
- * An event at a replica. It is reported once its effects are durable, and may be reported again after a restart.
+ * An event at a replica. It is reported once its effects are durable, and may be reported again after a
+ * restart.
  * @category Replication
  * @experimental
  */
@@ -47,7 +48,9 @@ export interface OpenReplicaOptions extends MemberOptions {
   readonly machine: StateMachine;
   /** The store for the state and the write-ahead log, such as a `SqliteStore`. The caller closes it. */
   readonly store: ReplicaStore;
-  /** The consensus protocol, the same at all banks; `linear` by default, which is what `concordat node` runs. */
+  /**
+   * The consensus protocol, the same at all banks; `linear` by default, which is what `concordat node` runs.
+   */
   readonly engine?: EngineName;
   /** The manifests under which the log ran before this one, oldest first; none by default. */
   readonly predecessors?: readonly Manifest[];
@@ -56,18 +59,18 @@ export interface OpenReplicaOptions extends MemberOptions {
    *
    * - `new`: it is empty, because this replica has never run.
    * - `existing`: it holds everything that this replica has written.
-   * - `lost`: it was restored from a backup, or replaced by an empty one. The replica catches up, and does not
-   *   vote until it has rejoined. Pass this for one start only.
+   * - `lost`: it was restored from a backup, or replaced by an empty one. The replica catches up, and does
+   *   not vote until it has rejoined. Pass this for one start only.
    *
-   * By default a store with a log counts as `existing`. With an empty one, the replica asks its peers whether it
-   * has run before. A backup cannot be recognised, so always declare one as `lost`.
+   * By default a store with a log counts as `existing`. With an empty one, the replica asks its peers whether
+   * it has run before. A backup cannot be recognised, so always declare one as `lost`.
    */
   readonly log?: 'new' | 'existing' | 'lost';
   /** The most operations between two checkpoints, the same at all banks; 10,000 by default. */
   readonly checkpointInterval?: number;
   /**
-   * An idempotency key is kept until its bank has had this many more operations executed under keys. It must be
-   * the same at all banks; 1,000,000 by default.
+   * An idempotency key is kept until its bank has had this many more operations executed under keys. It must
+   * be the same at all banks; 1,000,000 by default.
    */
   readonly keyRetention?: number;
   /** Receives the replica's events. An exception from it stops the replica. */
@@ -118,8 +121,8 @@ export interface ReplicaHandle {
   exportAudit(from?: number): AuditDocument;
   /**
    * Consents to a new manifest. Once a quorum has consented, the log continues under it with the same state,
-   * and submissions that are in flight get their answers. A bank that is not in the new manifest should keep its
-   * replica open until the others have moved on.
+   * and submissions that are in flight get their answers. A bank that is not in the new manifest should keep
+   * its replica open until the others have moved on.
    * @param options `secrets` are the bank's keys under the new manifest, if they have changed
    * @returns a promise that resolves when this replica runs under the new manifest or, at a bank that leaves,
    * when the log is closed
@@ -135,7 +138,8 @@ export interface ReplicaHandle {
  * engine's timeouts scale with the manifest's `delta`. Run at most one log for each engine under a manifest,
  * because the signatures of two such logs would be valid in both.
  *
- * @throws `OPTION_INVALID`, `NODE_BANK_UNKNOWN`, `NODE_KEYS_MISMATCH`, a `STORE_…` code, or an error of the transport
+ * @throws `OPTION_INVALID`, `NODE_BANK_UNKNOWN`, `NODE_KEYS_MISMATCH`, a `STORE_…` code, or an error of the
+ * transport
  * @example
  * ```ts
  * import { localTransport, openReplica } from 'concordat/node';

@@ -44,7 +44,9 @@ export interface ReplicaHostOptions extends Omit<HostedReplicaOptions, 'random'>
 
 /** A bank's setup and links under a successor manifest. */
 export interface SuccessorOptions extends ReplicaSetup, Pick<ReplicaHostOptions, 'transport'> {
-  /** Called when the successor has come into force, between the outputs under the old manifest and the new. */
+  /**
+   * Called when the successor has come into force, between the outputs under the old manifest and the new.
+   */
   readonly onSwitch?: () => void;
 }
 
@@ -53,8 +55,8 @@ type ManifestOptions = ReplicaHostOptions | SuccessorOptions;
 type Outcomes = readonly OperationOutcome[];
 
 /**
- * The most messages of one peer in a batch. The engines have many entries in flight, whose votes should share a
- * sync, so it is higher than for other machines.
+ * The most messages of one peer in a batch. The engines have many entries in flight, whose votes should share
+ * a sync, so it is higher than for other machines.
  */
 const BATCH_MESSAGES_PER_PEER = 64;
 
@@ -188,9 +190,9 @@ export class ReplicaHost {
    * Consents to a successor manifest. Once a quorum has consented, the log closes and continues under the
    * successor with the same state. Submissions that are in flight are executed once, and get their answers.
    * After a restart, call it again, or open the store under the successor if the change has happened.
-   * @param next `replicaSetup` for the successor, with the log's manifests so far as `predecessors`, and links
-   * under it that are not started yet. The host stops the links that it no longer needs. A bank that leaves
-   * omits it, and should keep the host open until the others have moved on.
+   * @param next `replicaSetup` for the successor, with the log's manifests so far as `predecessors`, and
+   * links under it that are not started yet. The host stops the links that it no longer needs. A bank that
+   * leaves omits it, and should keep the host open until the others have moved on.
    * @returns a promise that resolves when this replica runs under the successor or, without `next`, when the
    * final checkpoint is stable
    * @throws `LogReconfigurationError`, `REPLICA_STOPPED`, or whatever the transport throws
@@ -277,8 +279,8 @@ export class ReplicaHost {
   }
 
   /**
-   * Steps the replica, which syncs its own store, and handles the outputs that cannot wait for the sends: callers
-   * get their answers even if the replica has stopped, and the messages may belong on new links.
+   * Steps the replica, which syncs its own store, and handles the outputs that cannot wait for the sends:
+   * callers get their answers even if the replica has stopped, and the messages may belong on new links.
    */
   #step(inputs: readonly HostInput[]): HostEffects {
     const effects = this.#hosted.step(inputs);

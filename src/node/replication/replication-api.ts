@@ -69,7 +69,8 @@ function refuse(code: string, message: string): never {
 
 /**
  * Returns the routes of the log and the decisions.
- * @param current returns those that run now: `unavailable` between two sessions, and null if they are turned off
+ * @param current returns those that run now: `unavailable` between two sessions, and null if they are turned
+ * off
  */
 export function replicationRoutes(current: () => ReplicationAccess | 'unavailable' | null): HttpRoute[] {
   const serve =
@@ -110,7 +111,9 @@ function errorResponse(error: unknown): HttpResponse {
 
 const ok = (body: unknown): HttpResponse => json(200, body);
 
-/** Refuses a malformed escape, which the router would leave in the name, so that it would name another key. */
+/**
+ * Refuses a malformed escape, which the router would leave in the name, so that it would name another key.
+ */
 function expectWellEncoded(path: string): void {
   try {
     decodeURIComponent(path);
@@ -260,7 +263,10 @@ function within<T>(waitMs: number, result: Promise<T>, message: string): Promise
   });
 }
 
-/** Rethrows the error of a submission, with advice for a caller over HTTP where that differs from the library's. */
+/**
+ * Rethrows the error of a submission, with advice for a caller over HTTP where that differs from the
+ * library's.
+ */
 function rethrowSubmissionError(error: unknown): never {
   if (isConcordatError(error, 'SUBMISSION_UNKNOWN')) {
     refuse(error.code, `the replica has stopped; ${MAY_STILL_RUN}`);
@@ -289,7 +295,9 @@ function getValue({ access, query, name: key }: Call): HttpResponse {
   return ok({ key, ...valueJson(value, query), applied: status.applied });
 }
 
-/** Returns one page of the keys with a prefix. `next` is the `after` of the next page, or null on the last. */
+/**
+ * Returns one page of the keys with a prefix. `next` is the `after` of the next page, or null on the last.
+ */
 function scanState({ access, query }: Call): HttpResponse {
   const { state, status } = runningReplica(access);
   const limit = Math.max(1, integerParameter(query, 'limit', SCAN_LIMIT, MAX_SCAN_LIMIT));

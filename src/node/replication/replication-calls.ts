@@ -1,6 +1,6 @@
 /**
- * A program's calls to the replicated log and the decisions. Both are replaced with each manifest, so every call
- * looks them up.
+ * A program's calls to the replicated log and the decisions. Both are replaced with each manifest, so every
+ * call looks them up.
  */
 
 import { isConcordatError } from '../../errors/error.js';

@@ -17,8 +17,8 @@ import { asInput, throwInputError, throwUsageError } from '../../system/errors.j
 import type { ConsortiumRules } from '../service/consortium-rules.js';
 
 /**
- * The rules of a consortium without a table, which only runs the log and decisions. Its manifest changes when a quorum
- * closes the log. It has no epochs, so a first epoch only numbers its manifests.
+ * The rules of a consortium without a table, which only runs the log and decisions. Its manifest changes when
+ * a quorum closes the log. It has no epochs, so a first epoch only numbers its manifests.
  */
 export const LOG_RULES: ConsortiumRules = {
   isFor: (schema) => !isTable(schema),
@@ -45,7 +45,10 @@ export const LOG_RULES: ConsortiumRules = {
   },
 };
 
-/** Returns the members of a reconfiguration file: the successor, and the checkpoint that closed the log for it. */
+/**
+ * Returns the members of a reconfiguration file: the successor, and the checkpoint that closed the log for
+ * it.
+ */
 export const logReconfiguration = (successor: Manifest, final: AuditAnchor): object => ({
   manifest: toHex(successor.encode()),
   checkpoint: toHex(encode(anchorCodec, final)),

@@ -13,7 +13,8 @@ import type { Succession } from './reconfiguration.js';
 export interface Settings extends Omit<ConsortiumTerms, 'profile'> {
   readonly profile?: Profile | undefined;
   /**
-   * The protocol version. A minor release may have a newer default, so name it if the banks have different releases.
+   * The protocol version. A minor release may have a newer default, so name it if the banks have different
+   * releases.
    * @defaultValue the newest
    */
   readonly protocol?: number | undefined;
@@ -48,7 +49,10 @@ export type SettingName = keyof Settings;
 export type SetupOptionName =
   'schema' | 'dialect' | 'address' | 'bank' | 'listen' | 'rows' | 'role' | 'lostShare' | 'lostKeys';
 
-/** Formats a setting or an option, with a value if one is given, as the user has to write it. Error messages use it. */
+/**
+ * Formats a setting or an option, with a value if one is given, as the user has to write it. Error messages
+ * use it.
+ */
 export type Spelling = (name: SettingName | SetupOptionName, value?: string) => string;
 
 /** The consortium that is being created. */

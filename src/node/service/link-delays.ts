@@ -1,10 +1,18 @@
-/** Detects links that deliver, but too slowly for Δ. The finding serves only diagnoses, because a peer can fake it. */
+/**
+ * Detects links that deliver, but too slowly for Δ. The finding serves only diagnoses, because a peer can
+ * fake it.
+ */
 
 import type { PeerStatus } from '../../host/transport/types.js';
 
-/** The time beyond a round trip that is allowed for delayed acknowledgements and short pauses of either node. */
+/**
+ * The time beyond a round trip that is allowed for delayed acknowledgements and short pauses of either node.
+ */
 const MARGIN_MS = 5000;
-/** The most time that counts between two observations, so that a pause of this process is not blamed on its links. */
+/**
+ * The most time that counts between two observations, so that a pause of this process is not blamed on its
+ * links.
+ */
 const MAX_STEP_MS = 1000;
 /** The time for which a link still counts as slow after the last sign of it. */
 const MEMORY_MS = 60_000;
@@ -24,7 +32,9 @@ interface PeerCounts {
   slowUntil: number;
 }
 
-/** Times one message on each link until it is acknowledged, as TCP does to sample its round trip (RFC 6298). */
+/**
+ * Times one message on each link until it is acknowledged, as TCP does to sample its round trip (RFC 6298).
+ */
 export class LinkDelays {
   readonly #peers: readonly PeerCounts[];
   #observedAt = 0;
@@ -48,8 +58,9 @@ export class LinkDelays {
   }
 
   /**
-   * Returns the links that have just delivered something, although an earlier message has waited for longer than a
-   * round trip may take. A link that delivers nothing is silent, not slow. Call this several times a second.
+   * Returns the links that have just delivered something, although an earlier message has waited for longer
+   * than a round trip may take. A link that delivers nothing is silent, not slow. Call this several times a
+   * second.
    */
   observe(peers: readonly PeerStatus[], now: number): { peer: string; waitedMs: number }[] {
     const stepMs = Math.min(now - this.#observedAt, MAX_STEP_MS);

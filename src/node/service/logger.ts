@@ -18,8 +18,8 @@ export type LogFields = Readonly<
 >;
 
 /**
- * A logger with a method for each level, such as pino or `console`. Each call passes the fields of one line, and a
- * short name of the event.
+ * A logger with a method for each level, such as pino or `console`. Each call passes the fields of one line,
+ * and a short name of the event.
  *
  * @category Running a bank
  * @stable

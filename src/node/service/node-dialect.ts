@@ -1,9 +1,11 @@
 /**
- * The dialect in which a node reads its export. It is kept in `node.json` as `data.dialect`, so that it does not depend on the
- * export's name and is part of every backup. Without that setting, a dialect file beside the export applies.
+ * The dialect in which a node reads its export. It is kept in `node.json` as `data.dialect`, so that it does
+ * not depend on the export's name and is part of every backup. Without that setting, a dialect file beside
+ * the export applies.
  *
- * One setting cannot serve two schemas, so a change of schema stores the next dialect under the successor's id. That stored
- * dialect applies exactly while the successor or a later manifest is in force, and nothing is rewritten at the switch.
+ * One setting cannot serve two schemas, so a change of schema stores the next dialect under the successor's
+ * id. That stored dialect applies exactly while the successor or a later manifest is in force, and nothing is
+ * rewritten at the switch.
  */
 
 import { basename, dirname, join, resolve } from 'node:path';
@@ -39,7 +41,9 @@ export const successorDialect = (folder: string, consortiumId: Uint8Array): stri
 export const replacedDialectsFile = (stored: string): string =>
   stored.replace(/dialect\.json$/, 'replaced.json');
 
-/** Returns a node's `data` under a configuration, with the latest dialect that came with a successor manifest. */
+/**
+ * Returns a node's `data` under a configuration, with the latest dialect that came with a successor manifest.
+ */
 export function dataInForce(
   config: Pick<NodeConfig, 'bank' | 'data' | 'successors'>,
   { manifest, previous }: ConsortiumConfiguration,
@@ -82,7 +86,10 @@ export function latestDialectFile(source: string, epoch = Number.MAX_SAFE_INTEGE
   return declaredIn(filesBeside(source, found ?? epoch)[0]);
 }
 
-/** Reads the file of a stored dialect. The previous dialect never stands in for it, because it could read cents as whole units. */
+/**
+ * Reads the file of a stored dialect. The previous dialect never stands in for it, because it could read
+ * cents as whole units.
+ */
 function storedIn(file: string): DeclaredDialect {
   if (existsSync(file)) return declaredIn(file);
   return throwInputError(
@@ -104,8 +111,8 @@ export function declaredDialect(
 }
 
 /**
- * Reads a stored dialect. The declarations that it has replaced may stay, but one that was edited since is refused,
- * because its author expects it to apply.
+ * Reads a stored dialect. The declarations that it has replaced may stay, but one that was edited since is
+ * refused, because its author expects it to apply.
  */
 function readStoredDialect(stored: string, others: readonly DeclaredDialect[], schema: Schema): Dialect {
   const { json } = storedIn(stored);
@@ -123,8 +130,10 @@ function readStoredDialect(stored: string, others: readonly DeclaredDialect[], s
 }
 
 /**
- * Returns the dialect of an epoch's export. Call it for every read, because a dialect file can arrive with any export.
- * @throws `INPUT_UNREADABLE` if the dialect is missing or does not fit the schema, or if the declarations leave it in doubt
+ * Returns the dialect of an epoch's export. Call it for every read, because a dialect file can arrive with
+ * any export.
+ * @throws `INPUT_UNREADABLE` if the dialect is missing or does not fit the schema, or if the declarations
+ * leave it in doubt
  */
 export function dialectInForce(data: DataSettings, schema: Schema, epoch: number) {
   const { source, dialect: setting, storedDialect, earlierDialect } = data;
@@ -157,7 +166,9 @@ export function dialectInForce(data: DataSettings, schema: Schema, epoch: number
   return { dialect, declaredIn: file };
 }
 
-/** Returns the entry of a schema file's `dialects` for a bank. Inference names the entries after the files. */
+/**
+ * Returns the entry of a schema file's `dialects` for a bank. Inference names the entries after the files.
+ */
 export function entryOfBank({ dialects }: SchemaFile, bank: string, source: string) {
   const names = [bank, basename(stemOf(source.replaceAll('{epoch}', '0'))).normalize('NFC'), '*'];
   const name = names.find((each) => Object.hasOwn(dialects, each));
@@ -165,7 +176,8 @@ export function entryOfBank({ dialects }: SchemaFile, bank: string, source: stri
 }
 
 /**
- * Chooses the dialect of a new node: that of `--dialect`, or else the one with which `concordat reconcile` reads `--data`.
+ * Chooses the dialect of a new node: that of `--dialect`, or else the one with which `concordat reconcile`
+ * reads `--data`.
  * @throws `USAGE_INVALID` if the choice is in doubt; `INPUT_UNREADABLE`
  */
 export function chooseDialect(

@@ -8,7 +8,8 @@ export const REPLACE_ADVICE =
   'If a member is gone for good, replace it with `concordat node add-bank NAME --replaces OLD`';
 
 /**
- * Says which banks consent to which successor, which banks it waits for, and what holds the change up. Returns null if there is neither.
+ * Says which banks consent to which successor, which banks it waits for, and what holds the change up.
+ * Returns null if there is neither.
  * @param consents the id of the successor to which each bank consents, by bank
  * @param obstacle the reason why this bank cannot go on with the change, as a clause
  */

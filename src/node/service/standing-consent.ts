@@ -1,7 +1,8 @@
 /**
- * An operator's consent to a successor manifest, which is a file in the node's folder of successors. Deleting the file
- * withdraws it. Partitions must switch together, so the consent of each further partition has a condition: it counts only
- * while partition 0 consents to the same change. One file therefore gives or withdraws the consent for all.
+ * An operator's consent to a successor manifest, which is a file in the node's folder of successors. Deleting
+ * the file withdraws it. Partitions must switch together, so the consent of each further partition has a
+ * condition: it counts only while partition 0 consents to the same change. One file therefore gives or
+ * withdraws the consent for all.
  */
 
 import { resolve } from 'node:path';
@@ -37,7 +38,8 @@ export function hasConsent(
   if (!existsSync(own)) return false;
   if (!existsSync(conditionFile(own))) return true;
   const { consortiumId, epoch } = readJsonAs(conditionShape, conditionFile(own));
-  // The manifest is `partitions/N/manifest.json` in the bank's folder, whereas the keystore may be kept elsewhere.
+  // The manifest is `partitions/N/manifest.json` in the bank's folder, whereas the keystore may be kept
+  // elsewhere.
   const first = readConfig(partitionConfig(resolve(manifest, '../../..'), 0)).orThrow();
   const leading = consentFile(first.successors, { chain: { epoch } });
   if (existsSync(leading)) return readJsonAs(successorShape, leading).consortiumId === consortiumId;

@@ -1,11 +1,13 @@
 /**
- * The record of a program's attempts at a change of manifest, which keeps a repeated call from changing anything twice. It
- * consists of two files for each attempt in `successors/attempts`, which backups include. Neither is ever rewritten.
+ * The record of a program's attempts at a change of manifest, which keeps a repeated call from changing
+ * anything twice. It consists of two files for each attempt in `successors/attempts`, which backups include.
+ * Neither is ever rewritten.
  *
- * - `NAME.json` names the manifest under which the attempt began. It holds no options, because the next manifest shows
- *   whether a call's change was made.
- * - `NAME.consent.json` says that the attempt has used up its one consent. From then on, the attempt counts as withdrawn
- *   whenever that consent is absent, whoever has deleted it. A withdrawal that comes earlier writes this file itself.
+ * - `NAME.json` names the manifest under which the attempt began. It holds no options, because the next
+ *   manifest shows whether a call's change was made.
+ * - `NAME.consent.json` says that the attempt has used up its one consent. From then on, the attempt counts
+ *   as withdrawn whenever that consent is absent, whoever has deleted it. A withdrawal that comes earlier
+ *   writes this file itself.
  */
 
 import { dirname, join } from 'node:path';
@@ -47,7 +49,9 @@ const recordShape = v.object({
 
 type AttemptRecord = v.InferOutput<typeof recordShape>;
 
-/** The part of a consent, or of the record of one, that names the manifest. An early withdrawal names none. */
+/**
+ * The part of a consent, or of the record of one, that names the manifest. An early withdrawal names none.
+ */
 const consentShape = v.object({ consortiumId: v.optional(hexOf(32)) });
 
 const attemptsFolder = ({ config }: MemberNode): string => join(config.successors, 'attempts');
@@ -75,7 +79,8 @@ export class ChangeAttempt {
   }
 
   /**
-   * Begins an attempt under the manifest in force. If another process has just begun it, that process's record counts.
+   * Begins an attempt under the manifest in force. If another process has just begun it, that process's
+   * record counts.
    * @throws `CHANGE_PENDING`, which leaves the name usable
    */
   static begin(node: MemberNode, name: string, record: Omit<AttemptRecord, 'epoch'>): ChangeAttempt {
@@ -102,7 +107,8 @@ export class ChangeAttempt {
   }
 
   /**
-   * Gives the attempt's consent with `write`. The record of that comes second, so that a crash cannot look like a withdrawal.
+   * Gives the attempt's consent with `write`. The record of that comes second, so that a crash cannot look
+   * like a withdrawal.
    * @throws as {@link expectPending}
    */
   consent(consortiumId: Uint8Array, write: () => void): void {
@@ -123,7 +129,8 @@ export class ChangeAttempt {
 }
 
 /**
- * Checks that a bank may begin an attempt. A standing consent would undo the attempt's result, or keep it from giving its own.
+ * Checks that a bank may begin an attempt. A standing consent would undo the attempt's result, or keep it
+ * from giving its own.
  * @throws `CHANGE_PENDING`
  */
 export function expectNoConsent(node: MemberNode): void {
@@ -131,7 +138,10 @@ export function expectNoConsent(node: MemberNode): void {
   if (existsSync(consent)) throw pendingError(consent, FOR_PROGRAMS);
 }
 
-/** Withdraws a bank's consent, and ends the attempts that have yet to give one. Returns whether there was either. */
+/**
+ * Withdraws a bank's consent, and ends the attempts that have yet to give one. Returns whether there was
+ * either.
+ */
 export function withdrawFromChanges(node: MemberNode): boolean {
   let hasEndedAttempt = false;
   for (const file of pathsIn(attemptsFolder(node), /^[^.]+\.json$/)) {
@@ -141,7 +151,8 @@ export function withdrawFromChanges(node: MemberNode): boolean {
     hasEndedAttempt ||= isCreated;
   }
 
-  // The consent goes last. A call that consents meanwhile then either loses its consent here, or deletes it itself.
+  // The consent goes last. A call that consents meanwhile then either loses its consent here, or deletes it
+  // itself.
   const hadConsent = removeDurably(standingConsentFile(node));
   return hadConsent || hasEndedAttempt;
 }

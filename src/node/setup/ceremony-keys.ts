@@ -45,7 +45,8 @@ export async function ceremonyKeys(
 }
 
 /**
- * Checks a proposal's proof keys and contributors against the ceremony itself, since the proposer could have made them up.
+ * Checks a proposal's proof keys and contributors against the ceremony itself, since the proposer could have
+ * made them up.
  * @throws `USAGE_INVALID`
  */
 export async function expectCeremony(

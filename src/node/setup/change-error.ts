@@ -9,7 +9,10 @@ export type ChangeError =
   | { readonly code: 'CHANGE_PENDING' }
   /** The bank has withdrawn from the change, before or after it consented. */
   | { readonly code: 'CHANGE_WITHDRAWN' }
-  /** The attempt can no longer make this change, because another manifest or other next keys have taken its place. */
+  /**
+   * The attempt can no longer make this change, because another manifest or other next keys have taken its
+   * place.
+   */
   | { readonly code: 'CHANGE_SUPERSEDED' };
 
 /** Returns a {@link ChangeError} whose message consists of these sentences. */

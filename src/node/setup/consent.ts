@@ -19,8 +19,9 @@ export interface ConsentingNodes {
 }
 
 /**
- * Gives a bank's nodes their operator's consent to replace the manifest in force. Returns the file whose removal withdraws it
- * for all. That file is written last, so an interrupted command has consented for no partition.
+ * Gives a bank's nodes their operator's consent to replace the manifest in force. Returns the file whose
+ * removal withdraws it for all. That file is written last, so an interrupted command has consented for no
+ * partition.
  * @param manifests the successor of each partition, or the only one
  * @throws `OUTPUT_FAILED` if the bank consents to another manifest
  */

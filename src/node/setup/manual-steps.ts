@@ -28,7 +28,9 @@ import { expectCeremony } from './ceremony-keys.js';
 import type { SetupReporter } from './exchange.js';
 import { ShareFolder } from './share-folder.js';
 
-/** A bank's keystore, next to which its setup files are. It is opened only after the files have been checked. */
+/**
+ * A bank's keystore, next to which its setup files are. It is opened only after the files have been checked.
+ */
 interface LockedKeystore {
   readonly keystore: string;
   readonly unlock: (bls: Bls) => Promise<BankSecrets>;
@@ -41,7 +43,8 @@ const REVEALED_OTHER = [
 
 /**
  * Checks a proposal, and writes the bank's share of the genesis seed for it.
- * @throws `OUTPUT_FAILED` if the share was revealed for another proposal; `USAGE_INVALID`, `INPUT_UNREADABLE`, or an error of the setup
+ * @throws `OUTPUT_FAILED` if the share was revealed for another proposal; `USAGE_INVALID`,
+ * `INPUT_UNREADABLE`, or an error of the setup
  */
 export async function revealForProposal(proposalFile: string, { keystore, unlock }: LockedKeystore) {
   const files = bankFiles(keystore);

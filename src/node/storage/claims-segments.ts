@@ -1,7 +1,7 @@
 /**
  * Encodes a bank's claims as a sequence of segments, for its state file. The first segment names the
- * base and the removed rows, and each further one has about a megabyte of records. The claims of a first epoch are
- * the whole table, so they are never encoded as a whole.
+ * base and the removed rows, and each further one has about a megabyte of records. The claims of a first
+ * epoch are the whole table, so they are never encoded as a whole.
  */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
@@ -52,8 +52,8 @@ function* recordsIn(segment: Uint8Array): Iterable<Uint8Array> {
 }
 
 /**
- * Rebuilds claims from untrusted segments. Returns null if records are missing, the store lacks the base, or the claims
- * do not fit it.
+ * Rebuilds claims from untrusted segments. Returns null if records are missing, the store lacks the base, or
+ * the claims do not fit it.
  * @param oprfKey the OPRF public key, if the records come with their elements
  * @throws `EncodingError`, `ValueError` or `DATASET_DUPLICATE_KEY`
  */

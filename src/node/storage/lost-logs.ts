@@ -1,13 +1,14 @@
 /**
- * The one record of a lost log, `lost.json` in the state folder. An operator states a loss once, for the whole folder, but
- * the bank has several logs, and a job that is turned off may open its own much later. There are three steps, each durable
- * before the next:
+ * The one record of a lost log, `lost.json` in the state folder. An operator states a loss once, for the
+ * whole folder, but the bank has several logs, and a job that is turned off may open its own much later.
+ * There are three steps, each durable before the next:
  *
  * 1. Before any log is opened, one write lists them all as lost.
  * 2. A listed log is opened as lost, and its own protocol then keeps the bank from contradicting itself.
  * 3. That log is taken off the list.
  *
- * A crash before step 3 only repeats step 2, so a restart never trusts some of the restored logs and not others.
+ * A crash before step 3 only repeats step 2, so a restart never trusts some of the restored logs and not
+ * others.
  */
 
 import { join } from 'node:path';
@@ -24,7 +25,10 @@ const LOST_FILE = 'lost.json';
 const JOB_LOGS = ['decisions', 'replica'] as const;
 const recordShape = v.object({ logs: v.array(v.union([integerIn(0), v.picklist(JOB_LOGS)])) });
 
-/** The name of a log. A number is the first epoch of a manifest, and names the bank's write-ahead log under it. */
+/**
+ * The name of a log. A number is the first epoch of a manifest, and names the bank's write-ahead log under
+ * it.
+ */
 type LogName = number | (typeof JOB_LOGS)[number];
 
 /**
@@ -37,26 +41,30 @@ export function readLostLogs(directory: string): LogName[] {
 }
 
 /**
- * Returns the listed write-ahead logs of the manifest with this first epoch and of its predecessors. If there are any,
- * the bank may have signed under this manifest, so its log is lost.
+ * Returns the listed write-ahead logs of the manifest with this first epoch and of its predecessors. If there
+ * are any, the bank may have signed under this manifest, so its log is lost.
  */
 export const lostLogsUpTo = (directory: string, firstEpoch: number): LogName[] =>
   readLostLogs(directory).filter((log) => typeof log === 'number' && log <= firstEpoch);
 
 const EMPTY_STORE_PREFIX = 'recovery-';
 
-/** Returns the folder of a new store until its recovery is complete. An abandoned attempt thus takes no epoch's name. */
+/**
+ * Returns the folder of a new store until its recovery is complete. An abandoned attempt thus takes no
+ * epoch's name.
+ */
 export const emptyStoreFolder = (directory: string, epoch: number, successor?: Uint8Array): string =>
   join(directory, `${EMPTY_STORE_PREFIX}${epoch}-${successor ? toHex(successor) : 'reserved'}`);
 
 /**
- * Lists all logs as lost, from the manifest with this first epoch on. A restored folder may have the store of a later
- * manifest than the node knows of yet.
+ * Lists all logs as lost, from the manifest with this first epoch on. A restored folder may have the store of
+ * a later manifest than the node knows of yet.
  * @throws `LOG_LOCKED` if a node runs on the folder, whose logs are then left alone; `OUTPUT_FAILED`
  */
 export function recordLoss(directory: string, firstEpoch: number): Promise<void> {
   return withStoresLocked(directory, () => {
-    // The bank may have run under the successor since an empty store was backed up. The next write makes this durable.
+    // The bank may have run under the successor since an empty store was backed up. The next write makes this
+    // durable.
     for (const store of pathsIn(directory, RegExp(`^${EMPTY_STORE_PREFIX}`))) {
       rmSync(store, { recursive: true });
     }

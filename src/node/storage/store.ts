@@ -49,7 +49,9 @@ export type LogState = 'existing' | 'new' | 'init' | 'lost';
 export interface StoreOptions {
   /** The directory, used for this bank and manifest only. It is created if missing. */
   readonly directory: string;
-  /** The directory of the store of bases, if an earlier manifest began the table. It is created if missing. */
+  /**
+   * The directory of the store of bases, if an earlier manifest began the table. It is created if missing.
+   */
   readonly basesDirectory?: string;
   /** The manifest of the bank's consortium. */
   readonly manifest: Manifest;
@@ -77,7 +79,8 @@ export interface StoreOptions {
 /**
  * A bank's durable state, in its own directory: `log` holds the entries of the current epoch, `history` the
  * sealed epochs, and `lock` the owning process. The log and the
- * history are each a {@link LogFile}. The log is replaced whenever an epoch begins; the history grows until it is pruned (`keepEpochs`).
+ * history are each a {@link LogFile}. The log is replaced whenever an epoch begins; the history grows until
+ * it is pruned (`keepEpochs`).
  *
  * After a write has failed, every later write to that file fails too.
  */
@@ -243,7 +246,8 @@ interface OpenLog {
 export const basesPath = (directory: string): string => join(directory, 'bases');
 
 /**
- * Opens the store of bases in a bank's directory. A consortium without a table has only the empty base, and no file.
+ * Opens the store of bases in a bank's directory. A consortium without a table has only the empty base, and
+ * no file.
  * @throws `LogError`, `SQLITE_PACKAGE_MISSING`
  */
 export async function openBankBases({
@@ -358,8 +362,8 @@ export async function openLog(fs: FileSystem, directory: string, options: StoreO
 }
 
 /**
- * Like {@link openHistory}, but refuses a history that ends before the log's epoch. A seal is durable before the
- * log moves on, so such a file has lost records, and no later seal would fit at its end.
+ * Like {@link openHistory}, but refuses a history that ends before the log's epoch. A seal is durable before
+ * the log moves on, so such a file has lost records, and no later seal would fit at its end.
  */
 async function openWholeHistory(
   fs: FileSystem,

@@ -1,6 +1,6 @@
 /**
- * The process that runs one partition's node until an epoch is sealed. A node computes on its own thread, which in
- * the worker's process would delay the heartbeats and the other partitions.
+ * The process that runs one partition's node until an epoch is sealed. A node computes on its own thread,
+ * which in the worker's process would delay the heartbeats and the other partitions.
  */
 
 import { ignoreUserSignals, STOP_SIGNALS } from '../../system/signals.js';
@@ -26,8 +26,8 @@ const logger = {
 
 ignoreUserSignals();
 
-// The node closes if the worker dies or gives the attempt up. That releases the lock, which a worker on another
-// machine could not remove.
+// The node closes if the worker dies or gives the attempt up. That releases the lock, which a worker on
+// another machine could not remove.
 const stopped = new Promise((resolve) => {
   process.on('disconnect', resolve);
   for (const [signal] of STOP_SIGNALS) process.on(signal, resolve);

@@ -1,6 +1,7 @@
 /**
- * The state of each partition of a running epoch. A worker derives it from its node's log, and sends it in Temporal's
- * heartbeats. It therefore has only fixed words and codes, and never a record, a key or the name of a file.
+ * The state of each partition of a running epoch. A worker derives it from its node's log, and sends it in
+ * Temporal's heartbeats. It therefore has only fixed words and codes, and never a record, a key or the name
+ * of a file.
  */
 
 import type { LogLine } from './job-process.js';
@@ -13,11 +14,13 @@ import type { LogLine } from './job-process.js';
  */
 export interface PartitionProgress {
   /**
-   * A `queued` partition awaits its turn or a worker, and a `waiting` one awaits the other banks. A `failing` one is tried
-   * again until its time limit.
+   * A `queued` partition awaits its turn or a worker, and a `waiting` one awaits the other banks. A `failing`
+   * one is tried again until its time limit.
    */
   readonly state: 'queued' | 'starting' | 'reading' | 'waiting' | 'running' | 'sealed' | 'failing';
-  /** The reason why the partition is `failing`, in fixed words and a code. The worker's log has the details. */
+  /**
+   * The reason why the partition is `failing`, in fixed words and a code. The worker's log has the details.
+   */
   readonly reason?: string;
 }
 
@@ -60,7 +63,9 @@ export interface PendingActivity {
   readonly heartbeatDetails?: { readonly payloads?: readonly { data?: Uint8Array | null }[] | null } | null;
 }
 
-/** Temporal's `PENDING_ACTIVITY_STATE_SCHEDULED`: the activity waits for a worker, or for its next attempt. */
+/**
+ * Temporal's `PENDING_ACTIVITY_STATE_SCHEDULED`: the activity waits for a worker, or for its next attempt.
+ */
 const SCHEDULED = 1;
 
 /**

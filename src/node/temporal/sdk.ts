@@ -13,7 +13,10 @@ const PACKAGES = [
 
 /** The failures of {@link runWorker} and {@link runEpoch}. Each is the `detail` of a `ConcordatError`. */
 export type TemporalError =
-  /** An optional package is missing, has an unsupported version, or fails to load. `install` is the command to run. */
+  /**
+   * An optional package is missing, has an unsupported version, or fails to load. `install` is the command to
+   * run.
+   */
   | { readonly code: 'TEMPORAL_PACKAGE_MISSING'; readonly install: string }
   /** The Temporal service cannot be reached, or refuses a call. */
   | { readonly code: 'TEMPORAL_UNAVAILABLE'; readonly address: string }
@@ -66,8 +69,8 @@ export function withPackages<T>(load: () => Promise<T>): Promise<T> {
 }
 
 /**
- * Sends the log of Temporal's native core to stderr, for the whole process. By default its warnings go to stdout as
- * plain text, among the worker's JSON lines.
+ * Sends the log of Temporal's native core to stderr, for the whole process. By default its warnings go to
+ * stdout as plain text, among the worker's JSON lines.
  * @throws `TEMPORAL_PACKAGE_MISSING`
  */
 export async function forwardNativeLog(): Promise<void> {

@@ -68,24 +68,25 @@ export interface BankCoreOptions {
   /** The cryptographic backends, from `loadSuite`. */
   readonly suite: Suite;
   /**
-   * The write-ahead log from before a restart: every entry of `persist`, oldest first. The bank signs nothing that
-   * contradicts it. Leave it out only at the very first start. If it is lost, pass `recoveryLog`.
+   * The write-ahead log from before a restart: every entry of `persist`, oldest first. The bank signs nothing
+   * that contradicts it. Leave it out only at the very first start. If it is lost, pass `recoveryLog`.
    */
   readonly log?: readonly Uint8Array[];
   /** The value of {@link Bank.chain} that the host stored last. The default is the state of epoch 0. */
   readonly chain?: ChainState;
   /**
-   * The store of the sealed tables on which epochs build. It must be as durable as `chain`, because a bank signs a
-   * result only once it has stored its table; `openBaseStore` of `concordat/node` opens one on disk. Under a
-   * successor manifest whose first `chain` has a `base`, pass the predecessor's store.
+   * The store of the sealed tables on which epochs build. It must be as durable as `chain`, because a bank
+   * signs a result only once it has stored its table; `openBaseStore` of `concordat/node` opens one on disk.
+   * Under a successor manifest whose first `chain` has a `base`, pass the predecessor's store.
    *
    * The default is a store in memory, which the bank prunes itself. With
-   * that, a restarted bank fetches the table from the others, and the consortium cannot go on if all have lost it.
+   * that, a restarted bank fetches the table from the others, and the consortium cannot go on if all have
+   * lost it.
    */
   readonly bases?: BaseStore;
   /**
-   * A nonce of 16 bytes from a cryptographic source, new at every start. With it the bank tells fresh answers of
-   * other banks from replayed ones. Without it, the bank cannot recover from a lost or outdated log.
+   * A nonce of 16 bytes from a cryptographic source, new at every start. With it the bank tells fresh answers
+   * of other banks from replayed ones. Without it, the bank cannot recover from a lost or outdated log.
    */
   readonly incarnation?: Uint8Array;
   /**
@@ -95,15 +96,18 @@ export interface BankCoreOptions {
    */
   readonly initialSymbols?: number | undefined;
   /**
-   * @internal Whether statuses go through a relay. By default they do whenever votes go through the leader. Campaigns set
-   * it, so that small consortia reach the linear start.
+   * @internal Whether statuses go through a relay. By default they do whenever votes go through the leader.
+   * Campaigns set it, so that small consortia reach the linear start.
    */
   readonly hasLinearStart?: boolean | undefined;
 }
 
 /** The timer that fires when banks that are behind have had time to fetch the data of a large epoch. */
 const RELEASE_TIMER = 'release-epoch';
-/** An epoch with this many claims is dropped from memory on {@link RELEASE_TIMER}, and not only after the next one. */
+/**
+ * An epoch with this many claims is dropped from memory on {@link RELEASE_TIMER}, and not only after the next
+ * one.
+ */
 const MANY_CLAIMS = 100_000;
 
 /** Timers that outlive an epoch. The ids of all others are prefixed with the epoch number. */
@@ -121,7 +125,9 @@ const isLargeAndFinished = (epoch: Epoch | null): boolean =>
 
 type StartInput = Extract<Input, { type: 'start' }>;
 
-/** Refuses what is easily passed in place of a required option: a JSON document, a bank's name, or a promise. */
+/**
+ * Refuses what is easily passed in place of a required option: a JSON document, a bank's name, or a promise.
+ */
 function expectBankOptions(options: BankCoreOptions): void {
   if (!Number.isInteger(options?.manifest?.size)) {
     throwOptionError('manifest', 'is not a loaded manifest; await loadManifest of concordat/protocol');
@@ -137,15 +143,17 @@ function expectBankOptions(options: BankCoreOptions): void {
 }
 
 /**
- * One bank's side of the protocol, as a deterministic state machine without clock, network, disk or randomness.
+ * One bank's side of the protocol, as a deterministic state machine without clock, network, disk or
+ * randomness.
  *
- * The program that drives it is its host. The host passes each event to {@link Bank.step}, and carries out the
- * returned effects in order: first `persist`, durably; then `send`; then `timers`. The same inputs in the same order
- * give the same effects, byte for byte. The links between banks must be authenticated and confidential, because the
- * bank trusts `from` and does not encrypt the records that it sends.
+ * The program that drives it is its host. The host passes each event to {@link Bank.step}, and carries out
+ * the returned effects in order: first `persist`, durably; then `send`; then `timers`. The same inputs in the
+ * same order give the same effects, byte for byte. The links between banks must be authenticated and
+ * confidential, because the bank trusts `from` and does not encrypt the records that it sends.
  *
- * A host of your own supports the `shared` profile without proofs and without a reconcile function. It takes no part in the start barrier, so it
- * cannot run with banks that use `concordat node`. For those cases, use `openBank` of `concordat/node`.
+ * A host of your own supports the `shared` profile without proofs and without a reconcile function. It takes
+ * no part in the start barrier, so it cannot run with banks that use `concordat node`. For those cases, use
+ * `openBank` of `concordat/node`.
  *
  * @example
  * ```ts
@@ -208,14 +216,18 @@ export class Bank {
   #epoch: Epoch | null = null;
   /** The previous epoch, kept to serve banks that are still in it. */
   #previous: Epoch | null = null;
-  /** The draft of the previous epoch. It outlasts the release of that epoch, because it predicts the size of the next sketches. */
+  /**
+   * The draft of the previous epoch. It outlasts the release of that epoch, because it predicts the size of
+   * the next sketches.
+   */
   #lastAgreed: EpochContext['lastAgreed'];
   /** The root of the base that the last epoch which this bank left has sealed. */
   #previousBase: Uint8Array | null = null;
 
   /**
    * Creates a bank, or restores one from its log and chain state. It does nothing until its first input.
-   * @throws `OPTION_INVALID`; an `ENCODING_…` code if `log` is damaged; `BANK_WITHOUT_INCARNATION` if it is a `recoveryLog` and `incarnation` is missing
+   * @throws `OPTION_INVALID`; an `ENCODING_…` code if `log` is damaged; `BANK_WITHOUT_INCARNATION` if it is a
+   * `recoveryLog` and `incarnation` is missing
    */
   constructor(private readonly options: BankCoreOptions) {
     expectBankOptions(options);
@@ -275,8 +287,8 @@ export class Bank {
   }
 
   /**
-   * The chain state of the current epoch, or of the next one to start. Store it with `encodeChain` whenever its
-   * `epoch` changes, before you send the messages of that step.
+   * The chain state of the current epoch, or of the next one to start. Store it with `encodeChain` whenever
+   * its `epoch` changes, before you send the messages of that step.
    */
   get chain(): ChainState {
     return this.#chain;
@@ -287,21 +299,26 @@ export class Bank {
     return this.#epoch?.runs.active.run ?? 0;
   }
 
-  /** @internal The runs of the first unsealed epoch for which this bank has signed a commitment: about one for each view. */
+  /**
+   * @internal The runs of the first unsealed epoch for which this bank has signed a commitment: about one for
+   * each view.
+   */
   get committedRuns(): readonly number[] {
     return this.#wal.committedRuns(this.next.epoch);
   }
 
   /**
-   * The runs of the first unsealed epoch whose records the host must keep, because a `records-request` output may
-   * ask for them. A host that never names a `run` can ignore it.
+   * The runs of the first unsealed epoch whose records the host must keep, because a `records-request` output
+   * may ask for them. A host that never names a `run` can ignore it.
    */
   get neededRuns(): readonly number[] {
     const loaded = this.#epoch && !this.#epoch.finished ? this.#epoch.runs.loaded : [];
     return [...new Set([...this.committedRuns, ...loaded])];
   }
 
-  /** @internal Returns the complete draft with this digest, if the bank has stored it in the current epoch. */
+  /**
+   * @internal Returns the complete draft with this digest, if the bank has stored it in the current epoch.
+   */
   draft(digest: Uint8Array): DraftProposal | undefined {
     return this.#epoch?.draft(digest);
   }
@@ -312,8 +329,8 @@ export class Bank {
   }
 
   /**
-   * The base of the first unsealed epoch, against which a `start` states its claims. It is null while the bank is
-   * fetching it from the others; a `base-fetched` output follows.
+   * The base of the first unsealed epoch, against which a `start` states its claims. It is null while the
+   * bank is fetching it from the others; a `base-fetched` output follows.
    * @internal
    */
   get base(): Base | null {
@@ -321,7 +338,10 @@ export class Bank {
     return base ? this.#bases.get(base.root) : this.#bases.empty;
   }
 
-  /** @internal The base of the epoch that the bank last started, which it keeps after the seal, or else {@link base}. */
+  /**
+   * @internal The base of the epoch that the bank last started, which it keeps after the seal, or else
+   * {@link base}.
+   */
   get startedBase(): Base | null {
     return this.#epoch?.runs.active.base ?? this.base;
   }
@@ -337,17 +357,17 @@ export class Bank {
   }
 
   /**
-   * @internal Returns how many bytes from `bank` are buffered and not yet verified: at most 2^25, not counting a
-   * leader's proposals.
+   * @internal Returns how many bytes from `bank` are buffered and not yet verified: at most 2^25, not
+   * counting a leader's proposals.
    */
   unverifiedBytes(bank: number): number {
     return this.#early.bytesOf(bank) + (this.#epoch?.unverifiedBytes(bank) ?? 0);
   }
 
   /**
-   * Handles one input and returns its effects. Nothing that a peer or the network does makes it throw. A signature
-   * appears in `send` only if its statement is in `persist` of this or an earlier step. Statements of which a bank may
-   * sign any number, such as requests, are not logged.
+   * Handles one input and returns its effects. Nothing that a peer or the network does makes it throw. A
+   * signature appears in `send` only if its statement is in `persist` of this or an earlier step. Statements
+   * of which a bank may sign any number, such as requests, are not logged.
    * @throws `WAL_CONFLICT` if a `start` or a `reconfigure` contradicts the log. After a restart in the middle
    * of an epoch, start that epoch again with the same run and records, or with a later run.
    * @throws `WAL_TOO_FAR_AHEAD` if a `reconfigure` names an epoch more than one after the first unsealed one.
@@ -434,7 +454,9 @@ export class Bank {
     return this.#wal.hasAmnesia;
   }
 
-  /** Whether this bank follows the current epoch, or the next one to start, without signing anything in it. */
+  /**
+   * Whether this bank follows the current epoch, or the next one to start, without signing anything in it.
+   */
   get abstains(): boolean {
     return this.#wal.abstains(this.#chain.epoch);
   }
@@ -449,7 +471,9 @@ export class Bank {
     return this.#epoch?.finalizer.resultVotes ?? null;
   }
 
-  /** @internal The relay of the first unsealed epoch, or null if the banks always broadcast their statuses. */
+  /**
+   * @internal The relay of the first unsealed epoch, or null if the banks always broadcast their statuses.
+   */
   get relay(): Relay | null {
     const { manifest, suite, secrets, hasLinearStart = manifest.votes === 'leader' } = this.options;
     if (!hasLinearStart) return null;
@@ -581,7 +605,10 @@ export class Bank {
     this.#resetEpochState();
   }
 
-  /** Frees the records of a large finished epoch. A bank that is still behind fetches its seal and its base instead. */
+  /**
+   * Frees the records of a large finished epoch. A bank that is still behind fetches its seal and its base
+   * instead.
+   */
   #releaseLargeEpoch(): void {
     if (isLargeAndFinished(this.#epoch)) this.#leaveEpoch(this.next);
     if (isLargeAndFinished(this.#previous)) this.#previous = null;
@@ -591,7 +618,10 @@ export class Bank {
     if (this.#baseServer.permitsPruning() && !this.#baseFetcher.isFetching) this.#bases.pruneBefore(before);
   }
 
-  /** Refuses claims against another base. Every key without a claim would be a vote that the bank did not cast. */
+  /**
+   * Refuses claims against another base. Every key without a claim would be a vote that the bank did not
+   * cast.
+   */
   #expectBase(claims: Claims): void {
     const { base } = this;
     if (base && equalBytes(base.summary.root, claims.base.summary.root)) return;
@@ -609,8 +639,8 @@ export class Bank {
     const { run = 0 } = input;
     const { manifest } = this.options;
     const own = this.#ownData(input.claims ?? changesAgainstBase(this.base!, input.dataset), run);
-    // The leader computes its statistics before it sends its new-view message. Every other bank computes them before
-    // it starts the 3Δ timer for that message, so that the timer does not include this work.
+    // The leader computes its statistics before it sends its new-view message. Every other bank computes them
+    // before it starts the 3Δ timer for that message, so that the timer does not include this work.
     own.statistics(manifest.statistics);
     return own;
   }
@@ -706,7 +736,9 @@ export class Bank {
     this.#deliver(from, this.#sender.decode(encoded), encoded);
   }
 
-  /** Handles, buffers or drops a message, as the routing table says. A message to oneself has no `encoded`. */
+  /**
+   * Handles, buffers or drops a message, as the routing table says. A message to oneself has no `encoded`.
+   */
   #deliver(from: number, message: Message, encoded?: Uint8Array): void {
     const address = addressOf(message);
     const current = this.#chain.epoch;

@@ -116,7 +116,10 @@ export class EvidencePool {
     this.context.sender.send(to, { type: 'evidence', evidence });
   }
 
-  /** Sends each proof, once, to a bank that is catching up, because it may have been down when the proof spread. */
+  /**
+   * Sends each proof, once, to a bank that is catching up, because it may have been down when the proof
+   * spread.
+   */
   sendProofs(to: number): void {
     for (const { accused } of this.#evidence) this.sendProof(accused, to);
   }

@@ -28,8 +28,8 @@ export type Input =
    * them. A host that names runs must store the records of `Bank.neededRuns` durably, before it carries out
    * the effects of this input.
    *
-   * While the bank is fetching the previous epoch's table, it keeps the latest dataset and starts when that table
-   * has arrived.
+   * While the bank is fetching the previous epoch's table, it keeps the latest dataset and starts when that
+   * table has arrived.
    */
   | {
       readonly type: 'start';
@@ -57,13 +57,14 @@ export type Input =
     }
   /**
    * Deletes the bases that were stored before the one with the root `before`. Send it once after each epoch.
-   * Nothing is deleted while this bank is fetching a base, nor, for up to 256 epochs, while it is serving one.
+   * Nothing is deleted while this bank is fetching a base, nor, for up to 256 epochs, while it is serving
+   * one.
    */
   | { readonly type: 'prune-bases'; readonly before: Uint8Array }
   /**
-   * Withdraws the records of this run and of earlier ones, because they have grown too old. A view that has used
-   * them goes on. In later views the bank takes no part in fresh drafts until a `start` names a later run, but
-   * it still votes for a reproposal. A restart undoes the withdrawal.
+   * Withdraws the records of this run and of earlier ones, because they have grown too old. A view that has
+   * used them goes on. In later views the bank takes no part in fresh drafts until a `start` names a later
+   * run, but it still votes for a reproposal. A restart undoes the withdrawal.
    */
   | { readonly type: 'withdraw'; readonly epoch: number; readonly run: number }
   /** Bytes that arrived on the authenticated link from bank `from`. They may be arbitrary. */
@@ -78,21 +79,25 @@ export type Input =
    */
   | { readonly type: 'catch-up' }
   /**
-   * Reports that this epoch is due, but that too few banks are ready to begin it. One of them may lack the base, so
-   * the bank goes on serving it beyond the limit for one epoch. A host that never delays `start` need not send it.
+   * Reports that this epoch is due, but that too few banks are ready to begin it. One of them may lack the
+   * base, so the bank goes on serving it beyond the limit for one epoch. A host that never delays `start`
+   * need not send it.
    */
   | { readonly type: 'stalled'; readonly epoch: number }
   /**
-   * Asks the bank to sign that `successor` replaces the current manifest from `epoch` on. The host must first make
-   * sure that the banks agree on it, because a bank that signs no longer takes part in that epoch under the old manifest.
+   * Asks the bank to sign that `successor` replaces the current manifest from `epoch` on. The host must first
+   * make sure that the banks agree on it, because a bank that signs no longer takes part in that epoch under
+   * the old manifest.
    *
-   * The bank refuses only once it has signed the epoch's result. If the epoch has begun, its disputed records may thus
-   * have been opened already, and are opened again under the successor. So do not send this after the output `agreed`.
+   * The bank refuses only once it has signed the epoch's result. If the epoch has begun, its disputed records
+   * may thus have been opened already, and are opened again under the successor. So do not send this after
+   * the output `agreed`.
    */
   | { readonly type: 'reconfigure'; readonly epoch: number; readonly successor: Manifest }
   /**
-   * The answer to a `history-request` output: the stored epochs from `request.epoch` on, in order. The bank reads
-   * only as many as fit into one message. An empty list tells the other bank that none of them is sealed yet.
+   * The answer to a `history-request` output: the stored epochs from `request.epoch` on, in order. The bank
+   * reads only as many as fit into one message. An empty list tells the other bank that none of them is
+   * sealed yet.
    */
   | {
       readonly type: 'history-response';
@@ -105,8 +110,8 @@ export type Input =
 /** The inputs that only `concordat/node` sends. All are internal, so the published interface is empty. */
 interface NodeInputs {
   /**
-   * A `start` with the bank's differences from `Bank.base` in place of a dataset. `step` throws `CLAIMS_OTHER_BASE` if
-   * they are against another base.
+   * A `start` with the bank's differences from `Bank.base` in place of a dataset. `step` throws
+   * `CLAIMS_OTHER_BASE` if they are against another base.
    * @internal
    */
   readonly startWithClaims: {
@@ -144,8 +149,8 @@ interface NodeOutputs {
   /** @internal A request to make or verify proofs. */
   readonly proof: ProofRequest;
   /**
-   * Asks the host to call the reconcile function with the rows of this base, and to answer with `function-answer`. The host
-   * ends the call at `function-failed` or `sealed`.
+   * Asks the host to call the reconcile function with the rows of this base, and to answer with
+   * `function-answer`. The host ends the call at `function-failed` or `sealed`.
    * @internal
    */
   readonly call: {
@@ -218,8 +223,9 @@ export type Output =
    */
   | { readonly type: 'reconcile'; readonly epoch: number; readonly request: ReconcileRequest }
   /**
-   * The epoch is over. `outcome` is null if the bank has the seal but not the data, and `inputs` are the indices of
-   * the banks whose records were reconciled. Store the event with `encodeSealedEpoch`, for banks that catch up later.
+   * The epoch is over. `outcome` is null if the bank has the seal but not the data, and `inputs` are the
+   * indices of the banks whose records were reconciled. Store the event with `encodeSealedEpoch`, for banks
+   * that catch up later.
    */
   | {
       readonly type: 'sealed';
@@ -233,7 +239,10 @@ export type Output =
       readonly outcome: Outcome | null;
       /** The status of each input's proof, if the manifest requires proofs and this bank has the result. */
       readonly proofs?: readonly ProofStatus[];
-      /** @internal The executors' answers, if the epoch called for the reconcile function and this bank took part. */
+      /**
+       * @internal The executors' answers, if the epoch called for the reconcile function and this bank took
+       * part.
+       */
       readonly executorReports?: readonly ExecutorReport[];
       /** @internal */
       readonly table: ConflictTable | null;
@@ -270,8 +279,9 @@ export type Output =
   /** A base that this bank lacked has arrived from other banks and is stored. */
   | { readonly type: 'base-fetched'; readonly base: BaseSummary }
   /**
-   * Every other bank has been asked for this base at least twice, in vain. The banks in `lacking` said that they lack
-   * it, and the rest gave no valid answer. The bank keeps asking, and repeats this output after each round.
+   * Every other bank has been asked for this base at least twice, in vain. The banks in `lacking` said that
+   * they lack it, and the rest gave no valid answer. The bank keeps asking, and repeats this output after
+   * each round.
    */
   | { readonly type: 'base-unavailable'; readonly base: BaseSummary; readonly lacking: readonly number[] }
   /** Leaves of the base with this root, which hold rows of a result, were sent to a bank that lacks them. */
@@ -289,7 +299,9 @@ export type Output =
       /** The digest of the record's key as the dataset has it: an OPRF output under the `private` profile. */
       readonly keyDigest: Uint8Array;
     }
-  /** This bank rebuilt a payload from its slices, because no valid reveal arrived in time. That blames nobody. */
+  /**
+   * This bank rebuilt a payload from its slices, because no valid reveal arrived in time. That blames nobody.
+   */
   | { readonly type: 'rebuilt'; readonly epoch: number; readonly dealer: number }
   /** A bank did something that no honest bank does, but that cannot be proven to others. */
   | {
@@ -312,7 +324,10 @@ export type Output =
       readonly keys: number;
       readonly limit: number;
     }
-  /** This bank leads, and its conflict table of `rows` keys is too large. It leaves out banks for as long as a quorum remains. */
+  /**
+   * This bank leads, and its conflict table of `rows` keys is too large. It leaves out banks for as long as a
+   * quorum remains.
+   */
   | { readonly type: 'table-full'; readonly epoch: number; readonly view: number; readonly rows: number }
   /** A message was refused. This does not imply a fault: a link may corrupt bytes, and a peer may be slow. */
   | { readonly type: 'refused'; readonly from: number; readonly code: string };

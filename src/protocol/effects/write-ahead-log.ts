@@ -128,9 +128,10 @@ export function logEntryCodec(banks: number) {
 }
 
 /**
- * Returns the first entries of a new log for a bank that has lost its old one. With them, the bank signs nothing
- * until enough other banks have reported which epoch they are in, so it cannot contradict what it has forgotten.
- * Write them when you create the log, give the bank an `incarnation`, and send it a `catch-up` input.
+ * Returns the first entries of a new log for a bank that has lost its old one. With them, the bank signs
+ * nothing until enough other banks have reported which epoch they are in, so it cannot contradict what it has
+ * forgotten. Write them when you create the log, give the bank an `incarnation`, and send it a `catch-up`
+ * input.
  *
  * @param banks the number of banks in the manifest
  * @category Hosting a bank
@@ -140,7 +141,10 @@ export function recoveryLog(banks: number): Uint8Array[] {
   return [encode(logEntryCodec(banks), { type: 'amnesia' })];
 }
 
-/** Returns the last epoch for which a log may lack signed statements: −1 if it was never lost, and Infinity if that is not known yet. */
+/**
+ * Returns the last epoch for which a log may lack signed statements: −1 if it was never lost, and Infinity if
+ * that is not known yet.
+ */
 export function lastLostEpoch(entries: readonly LogEntry[]): number {
   const loss = entries.findLast(({ type }) => type === 'amnesia' || type === 'abstained');
   if (!loss) return -1;
@@ -177,7 +181,10 @@ export class WriteAheadLog {
   #hasAmnesia = false;
   /** The last epoch that is known to be sealed. */
   #lastSealed = -1;
-  /** The epoch from which a signed reconfiguration takes effect. Nothing more is signed for it or for later epochs. */
+  /**
+   * The epoch from which a signed reconfiguration takes effect. Nothing more is signed for it or for later
+   * epochs.
+   */
   #reconfigurationEpoch: number | null = null;
   /** A lost log may have had statements for the epochs up to this one. */
   #abstainsThrough = -1;
@@ -247,8 +254,9 @@ export class WriteAheadLog {
   }
 
   /**
-   * Whether a reconfiguration may be signed: the epoch is unsealed, no other is pending, and neither its result
-   * nor anything later is signed (stop rule 7). Votes in the epoch do not matter, because a seal takes q results.
+   * Whether a reconfiguration may be signed: the epoch is unsealed, no other is pending, and neither its
+   * result nor anything later is signed (stop rule 7). Votes in the epoch do not matter, because a seal takes
+   * q results.
    */
   #mayReconfigureAt(epoch: number): boolean {
     if (
@@ -267,12 +275,18 @@ export class WriteAheadLog {
     return this.#hasAmnesia;
   }
 
-  /** Whether the bank may sign only `REPEATABLE` statements in an epoch, because its log of that epoch was lost. */
+  /**
+   * Whether the bank may sign only `REPEATABLE` statements in an epoch, because its log of that epoch was
+   * lost.
+   */
   abstains(epoch: number): boolean {
     return this.abstentionFrom(epoch) > 0;
   }
 
-  /** Returns the number of epochs, from this one on, in which the bank {@link abstains}. Amnesia has no known end. */
+  /**
+   * Returns the number of epochs, from this one on, in which the bank {@link abstains}. Amnesia has no known
+   * end.
+   */
   abstentionFrom(epoch: number): number {
     return this.#hasAmnesia ? Number.MAX_SAFE_INTEGER : Math.max(0, this.#abstainsThrough + 1 - epoch);
   }

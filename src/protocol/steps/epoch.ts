@@ -1,9 +1,10 @@
 /**
- * An epoch has four steps, and each has a folder: `compare/`, `escrow/`, `agree/` and `resolve/`, in this order. A
- * step imports only earlier ones, and `shared/`. docs/explanation/one-epoch.md follows an epoch through them.
+ * An epoch has four steps, and each has a folder: `compare/`, `escrow/`, `agree/` and `resolve/`, in this
+ * order. A step imports only earlier ones, and `shared/`. docs/explanation/one-epoch.md follows an epoch
+ * through them.
  *
- * This file passes each message to its step. The current `View` runs Compare and Escrow, and the voting rounds of
- * Agree together with `Consensus`. The `Finalizer` runs Resolve.
+ * This file passes each message to its step. The current `View` runs Compare and Escrow, and the voting
+ * rounds of Agree together with `Consensus`. The `Finalizer` runs Resolve.
  */
 
 import {
@@ -87,8 +88,8 @@ export class Epoch implements ConsensusApplication {
   #commitment: SignedCommitment | null = null;
   #state: EpochState = { stage: 'rejoining' };
   /**
-   * The first view that may be paused. View 0 may not, because a bank learns of a decision that it has missed by
-   * resending its last timeout, so it needs one.
+   * The first view that may be paused. View 0 may not, because a bank learns of a decision that it has missed
+   * by resending its last timeout, so it needs one.
    */
   #firstPausableView = 1;
   /** Whether this bank has wanted to stop at any time since it opened the epoch. */
@@ -226,7 +227,8 @@ export class Epoch implements ConsensusApplication {
    */
   moveTo(records: OwnData): void {
     if (this.#isPaused) {
-      // A view is resumed only once. Otherwise runs that are shorter than its timeouts would keep it from ending.
+      // A view is resumed only once. Otherwise runs that are shorter than its timeouts would keep it from
+      // ending.
       this.#firstPausableView = this.view + 1;
       this.#consensus.startViewTimers();
     }
@@ -325,8 +327,8 @@ export class Epoch implements ConsensusApplication {
 
   /** Proposes or votes to stop, now that a quorum consents. */
   onStopWanted(): void {
-    // Stop rule 2: after a long halt a view lasts for hours, so the timeouts start again. That happens only once,
-    // because a Byzantine bank can make the quorum of consents come and go.
+    // Stop rule 2: after a long halt a view lasts for hours, so the timeouts start again. That happens only
+    // once, because a Byzantine bank can make the quorum of consents come and go.
     if (this.#current && !this.#hasWantedStop) this.#consensus.resetBackoff();
     this.#hasWantedStop = true;
     this.#current?.onStopWanted();
@@ -509,10 +511,10 @@ export class Epoch implements ConsensusApplication {
   }
 
   /**
-   * Whether the current view waits for a later run, because this bank has neither records for it nor a prepared
-   * value to finish. Such a view would fail however fast the network is, so it must not raise the timeouts. The
-   * bank still leaves it together with f + 1 others. A stop needs no records, so a bank that wants one does not pause
-   * (stop rule 2).
+   * Whether the current view waits for a later run, because this bank has neither records for it nor a
+   * prepared value to finish. Such a view would fail however fast the network is, so it must not raise the
+   * timeouts. The bank still leaves it together with f + 1 others. A stop needs no records, so a bank that
+   * wants one does not pause (stop rule 2).
    */
   get #isPaused(): boolean {
     const lacksRecords = this.#current?.usesRecords === false && this.context.isWithdrawn();
@@ -545,8 +547,8 @@ export class Epoch implements ConsensusApplication {
     if (!contents || this.finalizer.decoded) return;
     const run = runOf(contents.draft.header);
     const isCommitted = this.context.wal.committedRuns(this.chain.epoch).includes(run);
-    // Stop rule 3: without claims of its own, a bank can fetch only so many of the common ones. With more, it waits
-    // for a run, as if it had not joined.
+    // Stop rule 3: without claims of its own, a bank can fetch only so many of the common ones. With more, it
+    // waits for a run, as if it had not joined.
     if (this.onlyVotes) this.runs.advance();
     const isTooMany = contents.draft.header.commonRecords > this.context.manifest.parameters.maxDifferences;
     if (this.onlyVotes && !isCommitted && isTooMany) return;

@@ -11,7 +11,8 @@
  * certificate, the leader must repropose that value; otherwise it proposes a fresh (new) draft.
  * A leader that wants to stop for a successor manifest proposes the value STOP in place of a fresh draft.
  *
- * A bank takes part in fresh drafts of its own run only (`protocol/steps/shared/runs.ts`). It votes for a reproposal of any run.
+ * A bank takes part in fresh drafts of its own run only (`protocol/steps/shared/runs.ts`). It votes for a
+ * reproposal of any run.
  */
 
 import type { QuorumCertificate, TimeoutCertificate } from '../../consortium/consensus/certificate.js';
@@ -109,7 +110,10 @@ interface ActiveState {
   unjustified: MessageOf<'reproposal'> | null;
 }
 
-/** The phase of a view, with the state that exists in it. A view can end in the middle of a handler, if a certificate decides it. */
+/**
+ * The phase of a view, with the state that exists in it. A view can end in the middle of a handler, if a
+ * certificate decides it.
+ */
 type ViewState =
   { readonly phase: 'awaiting-new-view'; role: Role } | ActiveState | { readonly phase: 'ended' };
 
@@ -180,7 +184,10 @@ export class View {
     this.#state = { phase: 'awaiting-new-view', role: { kind: 'leader', proposer } };
   }
 
-  /** Proposes or votes to stop, if the view still allows it. The consents may arrive after the leader's proposal. */
+  /**
+   * Proposes or votes to stop, if the view still allows it. The consents may arrive after the leader's
+   * proposal.
+   */
   onStopWanted(): void {
     if (this.leads) this.#proposeStopIfDue();
     if (this.#isStopProposed) this.#voteToStop();
@@ -193,7 +200,10 @@ export class View {
     this.#voteToStop();
   }
 
-  /** Leader only: sends `stop` in place of the new-view message, if a lock or else the consents call for it (stop rule 4). */
+  /**
+   * Leader only: sends `stop` in place of the new-view message, if a lock or else the consents call for it
+   * (stop rule 4).
+   */
   #proposeStopIfDue(): void {
     const { context, number: view, justification } = this;
     const locked = justification?.certificate;
@@ -205,8 +215,9 @@ export class View {
   }
 
   /**
-   * Casts a prepare vote for STOP (stop rule 5). Unless the justification requires that value, consensus signs it only
-   * if this bank vouches for it. A Byzantine leader could otherwise stop the chain without any consent.
+   * Casts a prepare vote for STOP (stop rule 5). Unless the justification requires that value, consensus
+   * signs it only if this bank vouches for it. A Byzantine leader could otherwise stop the chain without any
+   * consent.
    */
   #voteToStop(): void {
     const { context, parts, number: view } = this;
@@ -216,8 +227,8 @@ export class View {
   }
 
   /**
-   * Whether this bank may have led the view with other records before a restart. Its estimates and drafts would
-   * then describe two datasets under one sketch key, and show a follower what has changed.
+   * Whether this bank may have led the view with other records before a restart. Its estimates and drafts
+   * would then describe two datasets under one sketch key, and show a follower what has changed.
    */
   get #mayHaveLedOtherRun(): boolean {
     const { wal, chain, own } = this.context;
@@ -225,7 +236,9 @@ export class View {
     return Boolean(wal.signed(newView)) && wal.committedRuns(chain.epoch).some((run) => run !== own.run);
   }
 
-  /** Joins the view with the records of a later run, if it had to stay out because its records were withdrawn. */
+  /**
+   * Joins the view with the records of a later run, if it had to stay out because its records were withdrawn.
+   */
   onRecords(): void {
     const state = this.#state;
     if (state.phase === 'active') this.#onJustified(state);
@@ -382,8 +395,9 @@ export class View {
   }
 
   /**
-   * Answers the notice that a draft omits this bank. Returns false if the sender must forward the draft first:
-   * either this bank lacks it, or it has evidence against the leader, which it sends in answer to a forward.
+   * Answers the notice that a draft omits this bank. Returns false if the sender must forward the draft
+   * first: either this bank lacks it, or it has evidence against the leader, which it sends in answer to a
+   * forward.
    */
   answerOmission(from: number, digest: Uint8Array): boolean {
     const decoded = this.#attester.acceptedWith(digest);
@@ -583,8 +597,9 @@ export class View {
   }
 
   /**
-   * Whether a commitment or a fresh draft is of the run that this bank takes part with. Others are refused before their commitments
-   * reach the equivocation detector, which would remember one for every run that a Byzantine bank names.
+   * Whether a commitment or a fresh draft is of the run that this bank takes part with. Others are refused
+   * before their commitments reach the equivocation detector, which would remember one for every run that a
+   * Byzantine bank names.
    */
   #isOwnRun(subject: SignedCommitment | DraftHeader): boolean {
     return this.#usesRecords && runOf(subject) === this.context.own.run;

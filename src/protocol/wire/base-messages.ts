@@ -1,4 +1,7 @@
-/** The two messages with which a bank fetches a base, and their bounds. `bank/sync/base-fetcher.ts` has the algorithm. */
+/**
+ * The two messages with which a bank fetches a base, and their bounds. `bank/sync/base-fetcher.ts` has the
+ * algorithm.
+ */
 
 import {
   bytes,
@@ -20,10 +23,15 @@ export const MAX_SUBTREES = 1024;
 /** A part may omit the rest of the requested subtrees once its children have this many bytes. */
 export const PART_BYTES: number = 1 << 20;
 
-/** Requests the children of subtrees of a base. It is unsigned, because all banks are entitled to the same bases. */
+/**
+ * Requests the children of subtrees of a base. It is unsigned, because all banks are entitled to the same
+ * bases.
+ */
 export type BaseRequestMessage = Decoded<typeof baseRequestCodec>;
 
-/** Answers a {@link BaseRequestMessage}. It is unsigned, because the receiver verifies it against the root. */
+/**
+ * Answers a {@link BaseRequestMessage}. It is unsigned, because the receiver verifies it against the root.
+ */
 export type BasePartMessage = Decoded<typeof basePartCodec>;
 
 /** The strict codec of a request for subtrees. */
@@ -47,8 +55,8 @@ export const basePartCodec = struct({
   /** The first subtree of the request. */
   first: varint,
   /**
-   * The children of the leading subtrees of the request: encoded leaves at the height {@link STEP_HEIGHT}, and hashes
-   * above it. The list is empty if the sender lacks the base.
+   * The children of the leading subtrees of the request: encoded leaves at the height {@link STEP_HEIGHT},
+   * and hashes above it. The list is empty if the sender lacks the base.
    */
   children: list(childrenCodec, MAX_SUBTREES, 'subtrees'),
 });

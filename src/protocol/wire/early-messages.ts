@@ -73,7 +73,10 @@ export class EarlyMessages {
     return MAX_EARLY_BYTES - this.bytesOf(sender) - this.keptElsewhere(sender);
   }
 
-  /** Returns the bytes from a sender that this buffer holds: either its proposals as a leader, or all the rest. */
+  /**
+   * Returns the bytes from a sender that this buffer holds: either its proposals as a leader, or all the
+   * rest.
+   */
   bytesOf(sender: number, proposals = false): number {
     let total = 0;
     for (const { from, isProposal, encoded } of this.#buffered.values()) {

@@ -71,8 +71,8 @@ export interface ProofStatus {
    * - `unproven`: no quorum held its slices with a valid proof in time, so it is not summed.
    * - `false-rows`: a row commitment turned out to be false when the records were opened.
    * - `unopened-rows`: a version that it claims was not opened, so its row commitments cannot be checked.
-   * - `not-asked`: some input has more than `maxRows` rows, or a sealed record that cannot be proven, so no bank
-   * proves.
+   * - `not-asked`: some input has more than `maxRows` rows, or a sealed record that cannot be proven, so no
+   *   bank proves.
    */
   readonly state: 'proven' | 'unproven' | 'false-rows' | 'unopened-rows' | 'not-asked';
   /** The number of rows of the conflict table in which the input holds a record. */

@@ -1,4 +1,7 @@
-/** The messages with which banks certify the output of the reconcile function. `steps/resolve/function-certifier.ts` explains their use. */
+/**
+ * The messages with which banks certify the output of the reconcile function.
+ * `steps/resolve/function-certifier.ts` explains their use.
+ */
 
 import {
   bytes,
@@ -12,7 +15,10 @@ import {
 import { FUNCTION_FAILURES, MAX_ANSWER_BYTES } from '../model/outcome/function-call.js';
 import { resolutionClaimCodec } from '../model/seal/resolution.js';
 
-/** An executor's vote for a resolution, or its reason for having no output, or both if it signs the output of others. */
+/**
+ * An executor's vote for a resolution, or its reason for having no output, or both if it signs the output of
+ * others.
+ */
 export type ResolutionVoteMessage = Decoded<typeof resolutionVoteCodec>;
 
 /** A request for the output with this digest or, without one, for the receiver's vote or certificate. */

@@ -12,15 +12,19 @@ export interface PeerDemand {
 }
 
 /**
- * Counts what each peer draws from this bank by asking, so that an operator can find a member that keeps asking. No
- * decision of the protocol depends on it, and it proves nothing: a crash loop looks like an attack.
+ * Counts what each peer draws from this bank by asking, so that an operator can find a member that keeps
+ * asking. No decision of the protocol depends on it, and it proves nothing: a crash loop looks like an
+ * attack.
  */
 export class ResponseMeter {
   readonly #bytes = new Map<number, number>();
   /** The latest epochs in which each peer exceeded an allowance, in ascending order. */
   readonly #exceeded = new Map<number, number[]>();
 
-  /** @param currentEpoch returns the first unsealed epoch, so requests after a seal count towards the next epoch */
+  /**
+   * @param currentEpoch returns the first unsealed epoch, so requests after a seal count towards the next
+   * epoch
+   */
   constructor(private readonly currentEpoch: () => number) {}
 
   /** Counts a message that answers a peer's request. */

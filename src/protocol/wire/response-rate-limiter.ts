@@ -45,10 +45,10 @@ interface Bucket {
  * Limits large responses to each peer within an epoch, against amplification attacks. It is a token bucket
  * with exponential backoff, driven by a timer of 4Δ because the core has no clock.
  *
- * While no epoch is due, a Byzantine bank that requests the same thing for a whole day gets it about thirty times,
- * where a constant rate would allow thousands. An honest bank empties its buckets too, through lost responses or
- * restarts, and the next seal may depend on it. The pauses are therefore short while an epoch is due, a state that
- * f Byzantine banks cannot maintain.
+ * While no epoch is due, a Byzantine bank that requests the same thing for a whole day gets it about thirty
+ * times, where a constant rate would allow thousands. An honest bank empties its buckets too, through lost
+ * responses or restarts, and the next seal may depend on it. The pauses are therefore short while an epoch is
+ * due, a state that f Byzantine banks cannot maintain.
  */
 export class ResponseRateLimiter {
   readonly #buckets = new Map<string, Bucket>();

@@ -8,11 +8,13 @@ export interface BatchPart {
   readonly to: number;
   /** The idempotency key, if any. */
   readonly key: string | undefined;
-  /** The calls that wait for the outcomes. There are several if a key is submitted again while it is pending. */
+  /**
+   * The calls that wait for the outcomes. There are several if a key is submitted again while it is pending.
+   */
   readonly tickets: number[];
   /**
-   * The name under which `outcomeOf` finds the part. It is set when the part is first signed, and from then on
-   * the operations may be executed.
+   * The name under which `outcomeOf` finds the part. It is set when the part is first signed, and from then
+   * on the operations may be executed.
    */
   reference?: string;
 }

@@ -50,7 +50,9 @@ type Entry = Decoded<typeof entryCodec>;
 export interface ClientOptions {
   /** The index of the bank. It runs one client, because two would use the same batch numbers. */
   readonly bank: number;
-  /** A random integer below 2⁵³, drawn anew at every start. It makes each batch differ from all earlier ones. */
+  /**
+   * A random integer below 2⁵³, drawn anew at every start. It makes each batch differ from all earlier ones.
+   */
   readonly incarnation: number;
   readonly authenticator: Pick<Authenticator, 'sign'>;
   /** The state of the bank's own replica. */
@@ -97,8 +99,8 @@ export const RETRY_TIMER = 'client/retry/';
 const RETRY_TICKS = 4;
 const MAX_DOUBLINGS = 5;
 /**
- * A batch that has room left is sent only while fewer batches than this are open. An idle client thus sends at
- * once, and a busy one fills its batches, without any timer.
+ * A batch that has room left is sent only while fewer batches than this are open. An idle client thus sends
+ * at once, and a busy one fills its batches, without any timer.
  */
 const MAX_OPEN_FOR_PARTIAL = 4;
 
@@ -192,7 +194,9 @@ export class Client {
     this.options = { ...this.options, ...options };
   }
 
-  /** Sends the open batches again. They are signed anew, because the bank's key and index may have changed. */
+  /**
+   * Sends the open batches again. They are signed anew, because the bank's key and index may have changed.
+   */
   start(): void {
     const { bank, authenticator } = this.options;
     for (const batch of this.#open.values()) {
@@ -272,7 +276,8 @@ export class Client {
 
   /**
    * Signs and sends the queued batches, as far as the window allows.
-   * @param needsNonces whether to keep an empty batch open when there is no other. Its incarnation makes it a nonce.
+   * @param needsNonces whether to keep an empty batch open when there is no other. Its incarnation makes it a
+   * nonce.
    */
   flush(needsNonces = false): void {
     // During the recovery the state may be far behind. If it is, a number's result may have expired unseen,
@@ -318,7 +323,10 @@ export class Client {
     this.#send(batch);
   }
 
-  /** Withdraws every open batch that has operations, so that no later run sends it. Returns whether there was any. */
+  /**
+   * Withdraws every open batch that has operations, so that no later run sends it. Returns whether there was
+   * any.
+   */
   withdrawAll(reason: string): boolean {
     const batches = [...this.#open.values()].filter(({ signed }) => signed.batch.operations.length > 0);
     for (const batch of batches) this.#withdraw(batch, reason);
@@ -404,8 +412,8 @@ export class Client {
   }
 
   /**
-   * Answers the calls that wait for one submission. Under a key the first execution counts, which may have been
-   * in another batch.
+   * Answers the calls that wait for one submission. Under a key the first execution counts, which may have
+   * been in another batch.
    * @param own the outcomes in this batch, or null if it was not executed or its result has expired
    */
   #finish(part: BatchPart, own: readonly OperationOutcome[] | null, refusal?: string): void {
@@ -422,8 +430,8 @@ export class Client {
   }
 
   /**
-   * Returns the waiting calls whose operations have been signed, and so may be executed even if the client stops
-   * now. Each ticket maps to the name under which `outcomeOf` finds them.
+   * Returns the waiting calls whose operations have been signed, and so may be executed even if the client
+   * stops now. Each ticket maps to the name under which `outcomeOf` finds them.
    */
   signedTickets(): Map<number, string> {
     const signed = new Map<number, string>();

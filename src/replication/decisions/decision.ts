@@ -241,7 +241,9 @@ export class Decision {
     this.#inherit(record, quorum, null);
   }
 
-  /** Adopts a lock or certificate of an earlier manifest. A certificate stays final under its own manifest. */
+  /**
+   * Adopts a lock or certificate of an earlier manifest. A certificate stays final under its own manifest.
+   */
   #inherit(record: EarlierRecord, quorum: readonly DecisionVote[], from: number | null): void {
     if (!record.adopt(quorum, from)) return;
     this.#outbox.persist(record.context.encode({ quorum }));
@@ -394,8 +396,8 @@ export class Decision {
   }
 
   /**
-   * Votes for an earlier certificate's choice in the attempt that f + 1 banks have reached. They may be unable to believe
-   * that certificate, and then need this bank for a new one.
+   * Votes for an earlier certificate's choice in the attempt that f + 1 banks have reached. They may be
+   * unable to believe that certificate, and then need this bank for a new one.
    */
   #joinAsHolder(): void {
     if (!this.#certifiedEarlier) return;
@@ -406,7 +408,9 @@ export class Decision {
     }
   }
 
-  /** Returns whether the bank may sign round 2, because no earlier manifest can have certified another choice. */
+  /**
+   * Returns whether the bank may sign round 2, because no earlier manifest can have certified another choice.
+   */
   #mayConfirm(): boolean {
     const { lock, choice } = this.#state;
     // The lock's honest signers have made this check.

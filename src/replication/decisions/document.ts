@@ -34,7 +34,8 @@ export interface DecisionSummary extends DecisionTerms {
 }
 
 /**
- * The signed outcome of a decision as JSON. `canonical` is authoritative, and the other members must match it.
+ * The signed outcome of a decision as JSON. `canonical` is authoritative, and the other members must match
+ * it.
  * @category Decisions
  * @experimental
  */
@@ -77,7 +78,10 @@ function summaryOf(manifest: Manifest, { terms, certificate, proofs }: DecisionR
   };
 }
 
-/** @internal Returns the JSON document of a decision, without verifying it. It may hold proofs and no certificate. */
+/**
+ * @internal Returns the JSON document of a decision, without verifying it. It may hold proofs and no
+ * certificate.
+ */
 export function decisionDocument(manifest: Manifest, record: DecisionRecord): DecisionDocument {
   const canonical = toHex(encode(recordCodec, { ...record, consortiumId: manifest.consortiumId }));
   return { format: 'concordat-decision', version: 1, ...summaryOf(manifest, record), canonical };
@@ -90,7 +94,8 @@ export function decisionDocument(manifest: Manifest, record: DecisionRecord): De
  * @param document untrusted parsed JSON
  * @param options `allowWeakRule` accepts a certificate whose threshold does not tolerate the manifest's f
  * Byzantine banks
- * @throws a `DECISION_…` code, an error of the document's format, or `VERSION_UNSUPPORTED` if this release cannot check it
+ * @throws a `DECISION_…` code, an error of the document's format, or `VERSION_UNSUPPORTED` if this release
+ * cannot check it
  * @category Decisions
  * @experimental
  */

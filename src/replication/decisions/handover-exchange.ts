@@ -66,7 +66,10 @@ export class HandoverExchange {
     this.#allowances.renew();
   }
 
-  /** Keeps a peer's inventory if it is needed, and returns whether it was. The decisions may then be able to advance. */
+  /**
+   * Keeps a peer's inventory if it is needed, and returns whether it was. The decisions may then be able to
+   * advance.
+   */
   receive(from: number, inventory: Inventory): boolean {
     const isNeeded = this.handover.needsInventory(from);
     if (isNeeded) this.handover.receive(from, inventory);

@@ -1,10 +1,12 @@
 /**
- * The handover of decisions to a new manifest. Banks exchange inventories of their locks and certificates, and fetch
- * what they lack. A bank signs round 2 only when it can no longer contradict a certificate of an earlier manifest.
+ * The handover of decisions to a new manifest. Banks exchange inventories of their locks and certificates,
+ * and fetch what they lack. A bank signs round 2 only when it can no longer contradict a certificate of an
+ * earlier manifest.
  *
- * If the quorums of two manifests overlap, nothing needs to wait, as in Raft's single-server change (Ongaro, 2014,
- * section 4.1). Otherwise the earlier manifest is read once, as in Vertical Paxos (Lamport, Malkhi and Zhou, 2009),
- * but by every bank for itself. docs/explanation/security-of-features.md has the argument and its limits.
+ * If the quorums of two manifests overlap, nothing needs to wait, as in Raft's single-server change (Ongaro,
+ * 2014, section 4.1). Otherwise the earlier manifest is read once, as in Vertical Paxos (Lamport, Malkhi and
+ * Zhou, 2009), but by every bank for itself. docs/explanation/security-of-features.md has the argument and
+ * its limits.
  */
 
 import { quorum } from '../../consortium/manifest/quorum.js';
@@ -20,7 +22,10 @@ export type Inventory = Decoded<typeof inventoryCodec>;
 
 /** The most ids in an inventory, which bounds the memory for each peer. */
 export const MAX_INVENTORY = 1 << 16;
-/** The most ids that are fetched at once. A host must remember that many questions until f + 1 banks have answered. */
+/**
+ * The most ids that are fetched at once. A host must remember that many questions until f + 1 banks have
+ * answered.
+ */
 export const MAX_FETCHED = 32;
 
 export const inventoryCodec = struct({
@@ -51,8 +56,8 @@ interface PeerInventory {
 /** One bank's handover of all decisions. It assumes that every manifest used the Byzantine quorum. */
 export class Handover {
   /**
-   * The positions of the earlier manifests whose handover is complete: this bank is bound to every choice that was
-   * certified under them. The host keeps them in its log, because their members may leave.
+   * The positions of the earlier manifests whose handover is complete: this bank is bound to every choice
+   * that was certified under them. The host keeps them in its log, because their members may leave.
    */
   readonly completed = new Set<number>();
   readonly #inventories = new Map<number, PeerInventory>();
@@ -86,7 +91,10 @@ export class Handover {
     return this.completed.size < this.#earlier.length || !this.#inventories.has(peer);
   }
 
-  /** Returns the next ids to fetch from all peers. The inventories take turns, so a false one starves no other. */
+  /**
+   * Returns the next ids to fetch from all peers. The inventories take turns, so a false one starves no
+   * other.
+   */
   nextMissing(own: QuorumRanks): string[] {
     const isMissing = ([id, rank]: [string, QuorumRank]): boolean =>
       rank.isCertificate ? !own.get(id)?.isCertificate : !isAtLeast(own.get(id), rank);
@@ -100,7 +108,9 @@ export class Handover {
     return missing.slice(0, MAX_FETCHED).map((_, i) => missing[(start + i) % missing.length]![0]);
   }
 
-  /** Completes the handover of each manifest about which this bank knows enough, and returns their positions. */
+  /**
+   * Completes the handover of each manifest about which this bank knows enough, and returns their positions.
+   */
   complete(own: QuorumRanks): number[] {
     const open = [...this.#earlier.keys()].filter((position) => !this.completed.has(position));
     if (open.length === 0) return [];
@@ -113,8 +123,8 @@ export class Handover {
   }
 
   /**
-   * Returns the peers with which this bank has yet to catch up on an id, or none if it may sign round 2. A quorum that
-   * a peer cannot prove thus delays no other id.
+   * Returns the peers with which this bank has yet to catch up on an id, or none if it may sign round 2. A
+   * quorum that a peer cannot prove thus delays no other id.
    */
   awaited(id: string, own: QuorumRank | undefined): number[] {
     const sources = this.#peersWhere((ranks) => isAtLeast(own, ranks.get(id)));
@@ -140,7 +150,8 @@ export class Handover {
     }
     const informed = sources.filter((peer) => this.#inventories.get(peer)!.completed.has(position));
     if (informed.length > this.voter.faults) return true;
-    // Too many members may have left for either count. Once all banks have answered, waiting can reveal nothing more.
+    // Too many members may have left for either count. Once all banks have answered, waiting can reveal
+    // nothing more.
     return sources.length === this.#peers.length;
   }
 
@@ -151,7 +162,10 @@ export class Handover {
     return quorum(size, faults) - newcomers > this.#maxUnaware(committee);
   }
 
-  /** Returns the most remaining members of an earlier manifest that can have missed its certificate, or deny it. */
+  /**
+   * Returns the most remaining members of an earlier manifest that can have missed its certificate, or deny
+   * it.
+   */
   #maxUnaware({ size, faults }: DecisionCommittee): number {
     return size - quorum(size, faults) + Math.min(faults, this.voter.faults);
   }

@@ -1,9 +1,11 @@
 /**
- * The part of a decision that outlasts a change of manifest: the locks and certificates of earlier manifests, and the
- * bank's last vote. Nothing is signed under an earlier manifest any more, but its quorums still bind and still spread.
+ * The part of a decision that outlasts a change of manifest: the locks and certificates of earlier manifests,
+ * and the bank's last vote. Nothing is signed under an earlier manifest any more, but its quorums still bind
+ * and still spread.
  *
- * Retired keys may be stolen, so valid signatures alone prove no such quorum. This file decides which ones to believe,
- * and handover.ts whether a bank has heard of enough. docs/explanation/security-of-features.md has the argument.
+ * Retired keys may be stolen, so valid signatures alone prove no such quorum. This file decides which ones to
+ * believe, and handover.ts whether a bank has heard of enough. docs/explanation/security-of-features.md has
+ * the argument.
  */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
@@ -13,7 +15,10 @@ import type { ChangedVote, DecisionContext, DecisionVote } from './votes.js';
 interface HeldQuorum {
   /** The votes, or none if the bank believes no such quorum. */
   votes: readonly DecisionVote[];
-  /** The last valid quorum that each current bank has sent: a certificate's choice, or a lock's attempt and choice. */
+  /**
+   * The last valid quorum that each current bank has sent: a certificate's choice, or a lock's attempt and
+   * choice.
+   */
   readonly reports: Map<number, string>;
 }
 
@@ -65,8 +70,8 @@ export class EarlierRecord {
   }
 
   /**
-   * Returns whether a certificate needs no retired key, or an honest bank holds one. One honest signer is too few,
-   * because a thief could complete a last round that never had a quorum.
+   * Returns whether a certificate needs no retired key, or an honest bank holds one. One honest signer is too
+   * few, because a thief could complete a last round that never had a quorum.
    */
   #isFinal(certificate: readonly DecisionVote[], senders: readonly number[]): boolean {
     const { faults } = this.current.committee;
@@ -76,8 +81,8 @@ export class EarlierRecord {
   }
 
   /**
-   * Returns whether an honest bank signed round 2 for a lock's attempt and choice. That is enough even if a thief
-   * completed the lock, because no honest bank signs round 2 against an earlier certificate.
+   * Returns whether an honest bank signed round 2 for a lock's attempt and choice. That is enough even if a
+   * thief completed the lock, because no honest bank signs round 2 against an earlier certificate.
    */
   #isBinding(lock: readonly DecisionVote[], senders: readonly number[]): boolean {
     if (this.#confirmed.has(attemptAndChoice(lock[0]!))) return true;
@@ -115,7 +120,10 @@ export class Inheritance {
     return this.records.find(({ context }) => context.isOwn(bytes));
   }
 
-  /** Returns the certificates and locks as messages. A lock still binds a bank that cannot believe the certificate. */
+  /**
+   * Returns the certificates and locks as messages. A lock still binds a bank that cannot believe the
+   * certificate.
+   */
   messages(): Uint8Array[] {
     return this.records.flatMap(({ context, certificate, lock }) =>
       [certificate.votes, lock.votes]

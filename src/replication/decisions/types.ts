@@ -39,7 +39,10 @@ export type DecisionInput =
   | { readonly type: 'message'; readonly from: number; readonly bytes: Uint8Array }
   /** A timer that the decision set has expired. */
   | { readonly type: 'timer'; readonly id: string }
-  /** Resends the bank's votes, and repeats that of an earlier manifest. Pass it first after restoring from a log. */
+  /**
+   * Resends the bank's votes, and repeats that of an earlier manifest. Pass it first after restoring from a
+   * log.
+   */
   | { readonly type: 'resume' };
 
 /**
@@ -82,11 +85,15 @@ export interface DecisionResult extends DecisionGuarantee {
   readonly certificate: readonly DecisionVote[] | null;
   /** @internal One proof for each bank that equivocated, sorted by bank. */
   readonly proofs: readonly ChangedVote[];
-  /** The id of the manifest to which the terms and bank indices refer: the certificate's, else the one in force. */
+  /**
+   * The id of the manifest to which the terms and bank indices refer: the certificate's, else the one in
+   * force.
+   */
   readonly consortiumId: Uint8Array;
   /**
-   * Whether the bank holds certificates of two manifests for opposite outcomes. That can happen only if several banks
-   * left before they had handed the question over, or more than f were faulty. People must then settle it.
+   * Whether the bank holds certificates of two manifests for opposite outcomes. That can happen only if
+   * several banks left before they had handed the question over, or more than f were faulty. People must then
+   * settle it.
    */
   readonly isContested: boolean;
   /** The outcome, which is final only with a certificate. */

@@ -19,9 +19,9 @@ import { ConcordatError, isConcordatError } from '../../errors/error.js';
  *
  * **Driving an engine.** Create it from its write-ahead log ({@link EngineOptions}) and pass `start` once.
  * For each input, call {@link Engine.step}, append `persist` to the log and, unless `mustSync` is false, wait
- * until the log is durable. Then send `send`, set `timers` and handle `output`. A host may run several steps before one sync, if it then
- * carries out their effects in order, with all `persist` first. A log may lose any tail that was not
- * synced, but nothing else.
+ * until the log is durable. Then send `send`, set `timers` and handle `output`. A host may run several steps
+ * before one sync, if it then carries out their effects in order, with all `persist` first. A log may lose
+ * any tail that was not synced, but nothing else.
  *
  * **Recovery from the log.** Pass every durable entry, in order, as {@link EngineOptions.log}.
  *
@@ -41,8 +41,8 @@ export interface Engine {
   /** The number of Byzantine replicas that the engine tolerates: f, or 0 if it tolerates only crashes. */
   readonly maxByzantine: number;
   /**
-   * The milliseconds for which a leader may fail before it is replaced, without any backoff. The operations log
-   * derives its own periods from it.
+   * The milliseconds for which a leader may fail before it is replaced, without any backoff. The operations
+   * log derives its own periods from it.
    */
   readonly timeout: number;
   /** The engine's current role, view and indexes. */
@@ -179,9 +179,9 @@ export type EngineInput =
   | { readonly type: 'waiting'; readonly operation: Uint8Array | null }
   /**
    * Reports that the state after `index` is durable, has this root and can be served to peers. All replicas
-   * report the same indexes, at least every {@link EngineOptions.interval} payloads. After a restart, checkpoints later
-   * than `status.stable` are reported again. No checkpoint follows a `final` one, so the engine must not skip
-   * it.
+   * report the same indexes, at least every {@link EngineOptions.interval} payloads. After a restart,
+   * checkpoints later than `status.stable` are reported again. No checkpoint follows a `final` one, so the
+   * engine must not skip it.
    */
   | {
       readonly type: 'checkpoint';
@@ -244,8 +244,9 @@ export type EngineEffects = LoggedEffects<EngineOutput>;
 /** The effects of a step whose log records may not need a sync. */
 export interface LoggedEffects<O> extends StepEffects<O> {
   /**
-   * Whether the store must be durable before the other effects are carried out. It is false if `persist` holds
-   * only facts that a quorum can supply again, such as a decision. Default: true unless `persist` is empty.
+   * Whether the store must be durable before the other effects are carried out. It is false if `persist`
+   * holds only facts that a quorum can supply again, such as a decision. Default: true unless `persist` is
+   * empty.
    */
   readonly mustSync?: boolean;
 }
@@ -320,7 +321,10 @@ export function throwMisused({ type }: Pick<EngineInput, 'type'>, reason: string
   );
 }
 
-/** Throws `STATE_DIVERGED`. The replica must stop, because it would answer clients from a state that no quorum has. */
+/**
+ * Throws `STATE_DIVERGED`. The replica must stop, because it would answer clients from a state that no quorum
+ * has.
+ */
 export function throwStateDiverged(index: number, replicas: readonly number[]): never {
   throw new ConcordatError<EngineError>(
     { code: 'STATE_DIVERGED', index, replicas },

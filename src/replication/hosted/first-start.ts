@@ -1,8 +1,9 @@
 /**
  * Decides whether a replica may vote from the store on which it is opened. An empty store belongs either to a
- * new replica or to one that lost its disk, and only the first may vote at once. The operator can say which it
- * is. Otherwise the replica asks its peers whether they know it, much as a new etcd member asks whether it has
- * been bootstrapped before. "Limits" in docs/explanation/replication-security.md states when the answers mislead.
+ * new replica or to one that lost its disk, and only the first may vote at once. The operator can say which
+ * it is. Otherwise the replica asks its peers whether they know it, much as a new etcd member asks whether it
+ * has been bootstrapped before. "Limits" in docs/explanation/replication-security.md states when the answers
+ * mislead.
  */
 
 import { ConcordatError } from '../../errors/error.js';

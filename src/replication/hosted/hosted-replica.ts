@@ -64,11 +64,11 @@ export interface HostedReplicaOptions
    *
    * - `new`: it is empty, because this replica has never run.
    * - `existing`: it holds everything that this replica has written.
-   * - `lost`: it was restored from a backup, or replaced by an empty one. The replica catches up, and abstains
-   * until it has rejoined. Pass this for one start only.
+   * - `lost`: it was restored from a backup, or replaced by an empty one. The replica catches up, and
+   *   abstains until it has rejoined. Pass this for one start only.
    *
-   * By default a store with a log counts as `existing`. With an empty one the replica asks its peers whether it
-   * has run before, and waits for a quorum. No default can recognize a backup, so always declare that.
+   * By default a store with a log counts as `existing`. With an empty one the replica asks its peers whether
+   * it has run before, and waits for a quorum. No default can recognize a backup, so always declare that.
    */
   readonly log?: 'new' | 'existing' | 'lost' | undefined;
 }
@@ -122,7 +122,8 @@ export type HostOutput =
 export type HostEffects = Omit<StepEffects<HostOutput>, 'persist'>;
 
 /**
- * A replica's position in the log, and the integrity of its store. Banks are given by their index in the manifest.
+ * A replica's position in the log, and the integrity of its store. Banks are given by their index in the
+ * manifest.
  * @category Running a replica
  * @experimental
  */
@@ -191,7 +192,8 @@ export class HostedReplica {
     const isEmpty = Object.values(entries).every(({ length }) => length === 0);
     expectLog(options.log, isEmpty, this.#quorum < options.replicas);
     this.#firstStart = this.#createFirstStart(isEmpty && options.log === undefined);
-    // The first write leaves entries in the log even if the replica signs nothing, which marks the store as used.
+    // The first write leaves entries in the log even if the replica signs nothing, which marks the store as
+    // used.
     this.#shouldCompact = isEmpty;
     if (isEmpty || options.log === 'lost') this.#log.requireSync();
     this.#client = new Client(
@@ -243,7 +245,8 @@ export class HostedReplica {
       send: (batch, isOverdue) => {
         this.#stepReplica({ type: 'submit', batch });
         if (!isOverdue) return;
-        // One replica alone cannot replace a leader that censors it, so the others must wait for the batch too.
+        // One replica alone cannot replace a leader that censors it, so the others must wait for the batch
+        // too.
         const relay = frameLogMessage({ type: 'relay', batch });
         for (const to of peersOf(this.options)) this.#send(to, relay);
       },
@@ -458,8 +461,8 @@ export class HostedReplica {
   }
 
   /**
-   * Replaces the engine by a fresh one that starts at the last final checkpoint. One write of the log makes the
-   * change durable. The client stays, so callers get their answers under the new manifest.
+   * Replaces the engine by a fresh one that starts at the last final checkpoint. One write of the log makes
+   * the change durable. The client stays, so callers get their answers under the new manifest.
    */
   #restart(restart: Restart): void {
     this.options = { ...this.options, ...restart.setup };
@@ -520,7 +523,9 @@ export class HostedReplica {
     if (this.#tickets.delete(ticket)) this.#outbox.output({ type: 'rejected', ticket, error });
   }
 
-  /** Rejects all waiting callers after a stop, and tells each whether its operations may still be executed. */
+  /**
+   * Rejects all waiting callers after a stop, and tells each whether its operations may still be executed.
+   */
   #rejectWaiting(): void {
     const signed = this.#client.signedTickets();
     for (const ticket of this.#tickets) {
@@ -583,7 +588,9 @@ export class HostedReplica {
     }
   }
 
-  /** Compacts the log. A final checkpoint goes into the same write, because the engine reports it only once. */
+  /**
+   * Compacts the log. A final checkpoint goes into the same write, because the engine reports it only once.
+   */
   #onStable(checkpoint: Checkpoint): void {
     this.#shouldCompact = true;
     const final = this.#executor.finalAnchor(checkpoint);

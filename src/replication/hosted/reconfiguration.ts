@@ -49,7 +49,8 @@ export const unfitSuccessor = (reason: string): ConcordatError<LogReconfiguratio
 
 /**
  * Returns why a manifest with these banks cannot continue a log, or null. A quorum has the state of the
- * final checkpoint, and one honest member of it must stay, because the successor's replicas get the state from each other.
+ * final checkpoint, and one honest member of it must stay, because the successor's replicas get the state
+ * from each other.
  */
 export function membershipFault(
   banks: readonly string[],
@@ -216,8 +217,9 @@ export class Reconfigurer {
   }
 
   /**
-   * The final checkpoint of the manifest in force, once a quorum has its state. Raft calls a checkpoint stable
-   * when one replica has it. If the others then dropped their entries, that replica's loss would end the log.
+   * The final checkpoint of the manifest in force, once a quorum has its state. Raft calls a checkpoint
+   * stable when one replica has it. If the others then dropped their entries, that replica's loss would end
+   * the log.
    */
   get final(): AuditAnchor | null {
     const { own } = this.#finals;

@@ -9,8 +9,8 @@ const tagged = (writer: Writer, entry: Uint8Array): Uint8Array =>
   concatBytes(Uint8Array.of(WRITERS.indexOf(writer)), entry);
 
 /**
- * The write-ahead log that a replica shares with its bank's client, so that one write and one sync make the entries of
- * both durable (group commit).
+ * The write-ahead log that a replica shares with its bank's client, so that one write and one sync make the
+ * entries of both durable (group commit).
  */
 export class SharedLog {
   #unwritten: Uint8Array[] = [];
@@ -54,8 +54,8 @@ export class SharedLog {
   }
 
   /**
-   * Notes that the current step sends a message. The client's entries need a sync only then, because a batch binds
-   * its bank only once it leaves. A leader's batch thus shares the sync of its proposal.
+   * Notes that the current step sends a message. The client's entries need a sync only then, because a batch
+   * binds its bank only once it leaves. A leader's batch thus shares the sync of its proposal.
    */
   onSend(): void {
     this.#mustSync ||= this.#hasClientEntries;

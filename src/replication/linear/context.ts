@@ -20,8 +20,8 @@ import { type LinearMessage, type LinearRecord, linearCodecs } from './messages.
 /** The timeouts and sizes of the linear engine. They may differ among replicas. */
 export interface LinearSettings {
   /**
-   * The milliseconds that pending operations may wait without progress before this replica asks for a view change. Doubles
-   * once f + 1 leaders have failed. Default: 5,000.
+   * The milliseconds that pending operations may wait without progress before this replica asks for a view
+   * change. Doubles once f + 1 leaders have failed. Default: 5,000.
    */
   readonly timeout: number;
   /** The milliseconds between status messages and retransmissions. Default: 1,000. */
@@ -66,8 +66,8 @@ export function votersOf({ consortiumId, faults, keys }: LinearKeys['manifest'])
 }
 
 /**
- * The work that one peer may cause per heartbeat, for the kinds of work that cost far more than the message that
- * triggers them.
+ * The work that one peer may cause per heartbeat, for the kinds of work that cost far more than the message
+ * that triggers them.
  */
 export const LINEAR_ALLOWANCES = {
   /** Bytes of blocks, which may be exceeded by one response. */

@@ -14,8 +14,8 @@ import { unlessRefused } from '../../errors/error.js';
 import { type LinearContext, type LinearKeys, votersOf } from './context.js';
 
 /**
- * Returns the codec of an equivocation: two votes of one replica for different blocks in the same phase and round.
- * Each may be part of an aggregate.
+ * Returns the codec of an equivocation: two votes of one replica for different blocks in the same phase and
+ * round. Each may be part of an aggregate.
  */
 export function equivocationCodec(replicas: number) {
   const votes = certificateCodec(replicas);
@@ -38,9 +38,9 @@ function convicted(voters: Voters, bls: Bls, proof: Uint8Array): number | null {
 }
 
 /**
- * Verifies the `proof` of the linear engine's `proven` output with public keys alone: that a replica voted for
- * two blocks in one phase of one round. A proposal counts as its leader's vote. A proof does not show intent,
- * since a replica that lost its log may also equivocate.
+ * Verifies the `proof` of the linear engine's `proven` output with public keys alone: that a replica voted
+ * for two blocks in one phase of one round. A proposal counts as its leader's vote. A proof does not show
+ * intent, since a replica that lost its log may also equivocate.
  * @returns the index of the faulty replica, or null if the bytes prove nothing
  */
 export function verifyLinearProof({ manifest, bls }: LinearKeys, proof: Uint8Array): number | null {

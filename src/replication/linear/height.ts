@@ -238,8 +238,8 @@ export class HeightConsensus {
   }
 
   /**
-   * Validates a proposal's justification and, if the block is new, the block. Returns the proposal, or a refusal
-   * code. `Safety` decides whether the justification permits the block.
+   * Validates a proposal's justification and, if the block is new, the block. Returns the proposal, or a
+   * refusal code. `Safety` decides whether the justification permits the block.
    */
   #verifyProposal(message: LinearMessage<'proposal'>): BlockProposal | string {
     const { height, round, block, justification } = message;

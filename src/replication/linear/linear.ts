@@ -71,8 +71,8 @@ export interface LinearOptions extends LinearKeys, Partial<LinearSettings> {
  * 5(n − 1) messages, and its certificate is one aggregate BLS signature. Safety holds under any network;
  * liveness needs partial synchrony. A consortium must run only one log with this engine, because votes from
  * two would look like equivocation.
- * @throws `EngineError` `ENGINE_OPTION` unless the heartbeat is shorter than the timeout, and from `create` for a
- * wrong key
+ * @throws `EngineError` `ENGINE_OPTION` unless the heartbeat is shorter than the timeout, and from `create`
+ * for a wrong key
  */
 export function linear(options: LinearOptions): EngineFactory {
   const {

@@ -99,9 +99,14 @@ export function linearCodecs(replicas: number) {
         height: varint,
         committed: varint,
         stable: varint,
-        /** Whether the sender asks for everything that it lacks, including blocks that may still be in transit. */
+        /**
+         * Whether the sender asks for everything that it lacks, including blocks that may still be in
+         * transit.
+         */
         asks: bool,
-        /** Whether the sender abstains after the loss of its log, so that nobody should wait for it to lead. */
+        /**
+         * Whether the sender abstains after the loss of its log, so that nobody should wait for it to lead.
+         */
         abstains: bool,
       }),
       /** Decided blocks, in order. */
@@ -109,7 +114,8 @@ export function linearCodecs(replicas: number) {
       /** A vote for a checkpoint that the sender has reached. */
       checkpoint: struct({ index: varint, root: digest, signature }),
       /**
-       * A certified checkpoint. `gone` says that the sender has pruned the block that the receiver needs next.
+       * A certified checkpoint. `gone` says that the sender has pruned the block that the receiver needs
+       * next.
        */
       stable: struct({ checkpoint, gone: bool }),
       proof: struct({ proof }),
@@ -124,7 +130,9 @@ export function linearCodecs(replicas: number) {
       view: struct({ view: varint, wish: varint }),
       stable: struct({ checkpoint: checkpoint as Codec<VerifiedCheckpoint> }),
       proven: struct({ replica: varint, proof }),
-      /** The replica lost its log, and abstains at all heights up to `through`; null while that is unknown. */
+      /**
+       * The replica lost its log, and abstains at all heights up to `through`; null while that is unknown.
+       */
       abstains: struct({ through: nullable(varint) }),
     }),
   };

@@ -9,10 +9,10 @@ interface BankWindow {
 }
 
 /**
- * Tracks the batch numbers that each bank may submit: those less than `BATCH_WINDOW` below its highest executed
- * number, and those up to `BATCH_WINDOW` above. An honest client never leaves that window. Without both bounds
- * a bank could fill the leader's pool, give the followers one more batch, and have the leader deposed for
- * dropping it.
+ * Tracks the batch numbers that each bank may submit: those less than `BATCH_WINDOW` below its highest
+ * executed number, and those up to `BATCH_WINDOW` above. An honest client never leaves that window. Without
+ * both bounds a bank could fill the leader's pool, give the followers one more batch, and have the leader
+ * deposed for dropping it.
  *
  * This is a cache of the store, which spares most batches a lookup.
  */

@@ -21,8 +21,8 @@ const MAX_DEBT = 15;
 /** The debt that is forgiven in each tick without an overdue batch. */
 const FORGIVEN = 1 / 16;
 /**
- * A slow leader is pardoned after this many ticks without an overdue batch. The others have then had more than a
- * timeout to replace it, so they evidently disagree.
+ * A slow leader is pardoned after this many ticks without an overdue batch. The others have then had more
+ * than a timeout to replace it, so they evidently disagree.
  */
 const PARDON_TICKS = 15;
 /** The requirement is halved at most this often. */
@@ -34,8 +34,8 @@ const RESTORE_TICKS = 120;
  * Decides what the engine is told about the leader's progress. The engine replaces a leader if {@link turn}
  * stays the same for a whole timeout, which happens in two cases:
  *
- * - No batch of the bank with the oldest pending batch is executed. Any batch of that bank counts, because the
- *   bank may have given the leader others that this replica has not seen.
+ * - No batch of the bank with the oldest pending batch is executed. Any batch of that bank counts, because
+ *   the bank may have given the leader others that this replica has not seen.
  * - The leader is slow: a bank has had overdue batches for some time, and has got less than its share.
  */
 export class LeaderMonitor {
@@ -109,7 +109,8 @@ export class LeaderMonitor {
 
   /** Gives a new leader a fresh start. */
   onLeaderChanged(): void {
-    // Half of the limit counts, because the others may have replaced the leader slightly before this replica would.
+    // Half of the limit counts, because the others may have replaced the leader slightly before this replica
+    // would.
     if (this.slowness >= 0.5) this.#failures++;
     this.#debts.fill(0);
     this.#isSlow = false;

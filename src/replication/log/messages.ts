@@ -22,8 +22,9 @@ import { MAX_DEPTH } from '../state/node.js';
 import { MAX_POSITIONS } from '../state/snapshot.js';
 
 /**
- * A message that one replica's operations log sends to another's, to pass on batches, transfer state or compare roots.
- * The engine's messages use the same link; the first byte of each frame says which of the two it carries.
+ * A message that one replica's operations log sends to another's, to pass on batches, transfer state or
+ * compare roots. The engine's messages use the same link; the first byte of each frame says which of the two
+ * it carries.
  */
 export type LogMessage = Decoded<typeof logMessageCodec>;
 

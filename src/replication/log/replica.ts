@@ -134,8 +134,8 @@ export interface ReplicaStatus extends EngineStatus {
  */
 export const MAX_UNEXECUTED = 64;
 /**
- * The minimum number of entries between two integrity checks of the store. A check follows a stable checkpoint,
- * and would take most of the running time if every entry ended in one.
+ * The minimum number of entries between two integrity checks of the store. A check follows a stable
+ * checkpoint, and would take most of the running time if every entry ended in one.
  */
 const INSPECTION_INTERVAL = 12;
 const TICK_TIMER = 'log/tick';
@@ -231,7 +231,9 @@ export class Replica {
     };
   }
 
-  /** Whether the replica abstains. The host asks at every step, for which the whole status is too expensive. */
+  /**
+   * Whether the replica abstains. The host asks at every step, for which the whole status is too expensive.
+   */
   get abstains(): boolean {
     return this.#engine.status.abstains;
   }
@@ -253,8 +255,8 @@ export class Replica {
 
   /**
    * Handles one input and returns its effects. No message of up to f peers can make it throw.
-   * @param more whether further inputs follow at once, the last of them `drained`. Proposals wait for it, so that
-   * batches which arrive together are ordered together.
+   * @param more whether further inputs follow at once, the last of them `drained`. Proposals wait for it, so
+   * that batches which arrive together are ordered together.
    * @throws `EngineError` `STATE_DIVERGED`
    */
   step(input: ReplicaInput, more = false): LoggedEffects<ReplicaOutput> {
@@ -267,7 +269,8 @@ export class Replica {
   #dispatch(input: ReplicaInput): void {
     switch (input.type) {
       case 'start':
-        // A process that was killed may have left writes that this one reads, but that are not on the disk yet.
+        // A process that was killed may have left writes that this one reads, but that are not on the disk
+        // yet.
         this.#outbox.requireSync();
         this.#stepEngine(input);
         this.#outbox.timer(TICK_TIMER, this.tickMs);
@@ -398,7 +401,9 @@ export class Replica {
     this.#anchorAtBase();
   }
 
-  /** Ends the log at the last executed entry. The engine goes on, to certify and serve the final checkpoint. */
+  /**
+   * Ends the log at the last executed entry. The engine goes on, to certify and serve the final checkpoint.
+   */
   #close(successor: Uint8Array): void {
     this.#successor = successor;
     this.#committed = this.#applied;
@@ -413,7 +418,9 @@ export class Replica {
     if (base && this.#applied < base.index && !this.#transfer.checkpoint) this.#transfer.begin(base, []);
   }
 
-  /** Stores the proof of the base checkpoint, so that audit exports can end there until a later one is stable. */
+  /**
+   * Stores the proof of the base checkpoint, so that audit exports can end there until a later one is stable.
+   */
   #anchorAtBase(): void {
     const { base } = this.options;
     if (base && this.#applied >= base.index && this.#engine.status.stable === base.index) {
@@ -464,8 +471,8 @@ export class Replica {
   }
 
   /**
-   * Proposes full entries at once, and a partial one only when no entry is in flight. An idle leader thus never
-   * waits, and a busy one fills its entries, without any timer.
+   * Proposes full entries at once, and a partial one only when no entry is in flight. An idle leader thus
+   * never waits, and a busy one fills its entries, without any timer.
    */
   #propose(): void {
     while (

@@ -8,9 +8,14 @@ import { BatchWindows } from './batch-windows.js';
 import type { LeaderMonitor } from './leader-monitor.js';
 import type { LogEffects } from './messages.js';
 
-/** The ticks after which a batch is forwarded to the leader again. The wait then grows with the batch's age. */
+/**
+ * The ticks after which a batch is forwarded to the leader again. The wait then grows with the batch's age.
+ */
 const RESEND_TICKS = 2;
-/** The longest wait between two forwards. It is below the engine's timeout, so a batch is resent before that ends. */
+/**
+ * The longest wait between two forwards. It is below the engine's timeout, so a batch is resent before that
+ * ends.
+ */
 const MAX_RESEND_TICKS = 8;
 
 /**

@@ -14,7 +14,8 @@ const MAX_PAUSE_TICKS = 8;
  * Detects a state machine that is not deterministic, under any engine, by comparing checkpoint roots with the
  * peers. A checkpoint is *confirmed* once a quorum is known to have the same root. A Byzantine fault-tolerant
  * engine's certificate shows that, so nothing is sent while its checkpoints become stable in time. Otherwise
- * the replica asks all peers, with growing pauses, because a slow network would otherwise get n² messages each tick.
+ * the replica asks all peers, with growing pauses, because a slow network would otherwise get n² messages
+ * each tick.
  *
  * The replica stops once so many peers have another root that no quorum can share its own. Those are always
  * more than f, so Byzantine replicas alone cannot stop it.
@@ -117,7 +118,9 @@ export class RootComparison {
     if (!isEqual) this.effects.suspected(peer, 'other-state');
   }
 
-  /** Returns the peers whose latest comparison had this result, and was of checkpoint `from` or a later one. */
+  /**
+   * Returns the peers whose latest comparison had this result, and was of checkpoint `from` or a later one.
+   */
   #peers(isEqual: boolean, from: number): number[] {
     return [...this.#compared]
       .filter(([, result]) => result.isEqual === isEqual && result.index >= from)

@@ -8,8 +8,9 @@ type SnapshotRequest = Extract<LogMessage, { readonly type: 'ask' }>;
 /** The requests and bytes that one peer is served per tick. The bytes may be exceeded by one response. */
 export const SNAPSHOT_ALLOWANCES = { reads: 32, bytes: 8 << 20 };
 /**
- * The tree nodes that the store may load for one peer per tick. A bank can choose keys that make paths hundreds of
- * nodes long, so one request may need several times as many. The excess is carried over to the following ticks.
+ * The tree nodes that the store may load for one peer per tick. A bank can choose keys that make paths
+ * hundreds of nodes long, so one request may need several times as many. The excess is carried over to the
+ * following ticks.
  */
 export const NODES_PER_TICK = 8192;
 /** The most entries by which a pinned checkpoint may trail the stable one. */
@@ -22,7 +23,10 @@ const MAX_REMEMBERED = 1 << 16;
 /** A peer that downloads a checkpoint. */
 interface Reader {
   readonly index: number;
-  /** A short digest of the first position of each request that was served. An honest reader does not repeat one. */
+  /**
+   * A short digest of the first position of each request that was served. An honest reader does not repeat
+   * one.
+   */
   readonly served: Set<string>;
   ticksLeft: number;
 }
@@ -51,7 +55,10 @@ export class SnapshotServer {
     this.#kept.add(index);
   }
 
-  /** Handles a peer's request. One that exceeds the allowance is deferred, so an honest reader only slows down. */
+  /**
+   * Handles a peer's request. One that exceeds the allowance is deferred, so an honest reader only slows
+   * down.
+   */
   onRequest(from: number, request: SnapshotRequest): void {
     this.#deferred.set(from, request);
     this.#serve(from);
@@ -78,7 +85,9 @@ export class SnapshotServer {
     for (const peer of [...this.#deferred.keys()]) this.#serve(peer);
   }
 
-  /** Returns the index of the oldest checkpoint to keep, given the stable one, and forgets those before it. */
+  /**
+   * Returns the index of the oldest checkpoint to keep, given the stable one, and forgets those before it.
+   */
   release(stable: number): number {
     let oldest = stable;
     for (const { index, ticksLeft } of this.#readers.values()) {

@@ -24,7 +24,10 @@ export class StateTransfer {
   #failedSources = 0;
   /** The number of those sources that no longer had the checkpoint, or sent too short a response. */
   #goneSources = 0;
-  /** The number of times that the timeout has doubled. It carries over from an abandoned checkpoint to the next. */
+  /**
+   * The number of times that the timeout has doubled. It carries over from an abandoned checkpoint to the
+   * next.
+   */
   #doublings = 0;
   #later: { readonly checkpoint: Checkpoint; readonly sources: readonly number[] } | null = null;
   #positions: readonly string[] = [];

@@ -31,7 +31,10 @@ export interface AuditDocument {
   readonly version: 2;
   /** The name of the engine, which determines how the checkpoint is verified. */
   readonly engine: string;
-  /** The id of the manifest under which the log was exported, if it had one. It only helps to find that manifest. */
+  /**
+   * The id of the manifest under which the log was exported, if it had one. It only helps to find that
+   * manifest.
+   */
   readonly manifest?: string;
   /** The index of the exporting bank. */
   readonly bank: number;
@@ -70,7 +73,10 @@ export interface VerifiedAudit {
   readonly bank: number;
   /** @internal The checkpoint at which the export ends. Later ones may exist. */
   readonly checkpoint: Checkpoint;
-  /** Whether a quorum signed the checkpoint at which the export ends. If not, the export rests on the exporter's word alone. */
+  /**
+   * Whether a quorum signed the checkpoint at which the export ends. If not, the export rests on the
+   * exporter's word alone.
+   */
   readonly certified: boolean;
   /** Whether the export begins with the consortium's first record. */
   readonly complete: boolean;
@@ -197,7 +203,8 @@ export function checkAudit(
   }
   for (const { header } of finals) {
     const next = records.findIndex(({ index }) => index > header.index);
-    // An export that begins after a final checkpoint cannot be compared with it, unless it claims to be whole.
+    // An export that begins after a final checkpoint cannot be compared with it, unless it claims to be
+    // whole.
     if (next === 0 && !equalBytes(previous, emptyAudit(consortium))) continue;
     if (records.length > 0 && !equalBytes(records[next]?.previous ?? head, header.audit)) {
       throwMalformed(`its records do not pass through the final checkpoint at entry ${header.index}`);

@@ -65,7 +65,9 @@ export interface AuditRecord {
     readonly number: number;
     /** The 32-byte digest of the batch's contents. */
     readonly digest: Uint8Array;
-    /** `executed` in this entry, `repeated` after an earlier execution, or `expired` if it is too old to tell. */
+    /**
+     * `executed` in this entry, `repeated` after an earlier execution, or `expired` if it is too old to tell.
+     */
     readonly status: 'executed' | 'repeated' | 'expired';
     /** The batch's operations in order. Empty unless the status is `executed`. */
     readonly operations: readonly AuditedOperation[];

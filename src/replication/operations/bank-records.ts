@@ -88,12 +88,15 @@ export class BankRecords {
     if (slot?.number === number) {
       return { ...slot, bank, status: 'repeated', outcomes: decodeOutcomes(slot.outcomes) };
     }
-    // A number below the window expires even if it was never used, so a bank has few batches that can still run.
+    // A number below the window expires even if it was never used, so a bank has few batches that can still
+    // run.
     if (number > this.lastNumber(bank) - BATCH_WINDOW) return null;
     return { bank, number, digest: null, status: 'expired', outcomes: null };
   }
 
-  /** Returns the first execution under a bank's idempotency key, or null if there is none or it has expired. */
+  /**
+   * Returns the first execution under a bank's idempotency key, or null if there is none or it has expired.
+   */
   keyRecord(bank: number, key: string): KeyRecord | null {
     const record = this.#read(keyCodec, STATE_KEYS.key(this.idOf(bank), key));
     return record && { digest: record.digest, outcomes: decodeOutcomes(record.outcomes) };

@@ -1,6 +1,7 @@
 /**
  * The manifest as the operations log sees it, and the built-in operation by which banks close the log under
- * one manifest so that it can continue under the next. See "Reconfiguration" in docs/reference/replication.md.
+ * one manifest so that it can continue under the next. See "Reconfiguration" in
+ * docs/reference/replication.md.
  */
 
 import { concatBytes, equalBytes } from '../../crypto/encoding/bytes.js';
@@ -21,7 +22,9 @@ export interface LogConfiguration {
   readonly predecessors: readonly {
     /** The manifest's 32-byte id. */
     readonly id: Uint8Array;
-    /** Verifies a checkpoint's proof under that manifest. Null for an engine that does not sign checkpoints. */
+    /**
+     * Verifies a checkpoint's proof under that manifest. Null for an engine that does not sign checkpoints.
+     */
     readonly isProven: ((checkpoint: Checkpoint) => boolean) | null;
   }[];
 }
@@ -77,7 +80,9 @@ function latestConsent(state: ReadableState, id: string) {
   return stored && decode(consentCodec, stored);
 }
 
-/** Returns the id of the successor to which each bank consents under this configuration, by its index there. */
+/**
+ * Returns the id of the successor to which each bank consents under this configuration, by its index there.
+ */
 export function consentsIn(state: ReadableState, { id, banks }: LogConfiguration): Map<number, Uint8Array> {
   const consents = new Map<number, Uint8Array>();
   for (const [index, bank] of banks.entries()) {

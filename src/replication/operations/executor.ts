@@ -78,19 +78,21 @@ export interface ExecutorOptions extends ExecutionRules {
    */
   readonly interval?: number;
   /**
-   * An idempotency key is kept until its bank has had this many more operations executed under keys. It must be
-   * the same at all replicas. Default: 1,000,000.
+   * An idempotency key is kept until its bank has had this many more operations executed under keys. It must
+   * be the same at all replicas. Default: 1,000,000.
    */
   readonly keyRetention?: number;
 }
 
 /** The default number of operations between checkpoints. */
 export const CHECKPOINT_INTERVAL = 10_000;
-/** The most entries between checkpoints. It is half of PBFT's window, and bounds the replay after a restart. */
+/**
+ * The most entries between checkpoints. It is half of PBFT's window, and bounds the replay after a restart.
+ */
 export const CHECKPOINT_ENTRIES = 100;
 /**
- * The bytes of entries and of changed items after which a checkpoint is due. It bounds the memory that the log
- * and the unwritten state take.
+ * The bytes of entries and of changed items after which a checkpoint is due. It bounds the memory that the
+ * log and the unwritten state take.
  */
 export const CHECKPOINT_BYTES = 1 << 24;
 
@@ -106,7 +108,10 @@ const APPLICATION = 'app/';
  */
 const MAX_RELEASED = 1000;
 
-/** The work since the last checkpoint. It exists only in memory, and is rebuilt by executing the entries again. */
+/**
+ * The work since the last checkpoint. It exists only in memory, and is rebuilt by executing the entries
+ * again.
+ */
 interface Unwritten {
   entries: number;
   operations: number;
@@ -117,15 +122,15 @@ interface Unwritten {
 }
 
 /**
- * Executes entries in memory, and writes to the store only at checkpoints: the state, the batch results and the
- * audit log, in one transaction. After a restart it continues from the last checkpoint, and the engine delivers
- * the later entries again from its write-ahead log.
+ * Executes entries in memory, and writes to the store only at checkpoints: the state, the batch results and
+ * the audit log, in one transaction. After a restart it continues from the last checkpoint, and the engine
+ * delivers the later entries again from its write-ahead log.
  *
- * A checkpoint follows the entry that reaches `interval` operations, 100 entries or 16 MiB since the last one,
- * any entry with an empty batch, which is how a bank asks for one, and the entry that closes the log.
+ * A checkpoint follows the entry that reaches `interval` operations, 100 entries or 16 MiB since the last
+ * one, any entry with an empty batch, which is how a bank asks for one, and the entry that closes the log.
  *
- * The executor performs a `Replica`'s tasks one at a time. If the store fails during an entry, the executor falls
- * back to its last checkpoint, as after a restart.
+ * The executor performs a `Replica`'s tasks one at a time. If the store fails during an entry, the executor
+ * falls back to its last checkpoint, as after a restart.
  */
 export class Executor implements StateReader {
   /** @internal The banks' batch results and idempotency keys. */
@@ -193,7 +198,9 @@ export class Executor implements StateReader {
     return consentsIn(this.#tree, this.options.configuration!);
   }
 
-  /** @internal Returns the header of a checkpoint with its proof if the log is closed there, otherwise null. */
+  /**
+   * @internal Returns the header of a checkpoint with its proof if the log is closed there, otherwise null.
+   */
   finalAnchor({ index, proof }: Checkpoint): AuditAnchor | null {
     return this.successor && index === this.applied ? { header: this.#header, proof } : null;
   }
@@ -203,7 +210,10 @@ export class Executor implements StateReader {
     return this.#tree.get(APPLICATION + key);
   }
 
-  /** Returns the state machine's current keys with this prefix, and their values. See {@link StateReader.scan}. */
+  /**
+   * Returns the state machine's current keys with this prefix, and their values. See
+   * {@link StateReader.scan}.
+   */
   scan(prefix: string, { after, limit = Number.POSITIVE_INFINITY }: ScanOptions = {}): readonly StateItem[] {
     // No string sorts between `after` and `after` followed by a zero.
     const from = `${APPLICATION}${after ?? ''}\0`;
@@ -336,7 +346,9 @@ export class Executor implements StateReader {
     return new Map([...this.#unwritten.audit].map(([index, record]) => [auditName(index), record]));
   }
 
-  /** Changes a key of the tree, and counts its bytes towards the next checkpoint. Returns the previous value. */
+  /**
+   * Changes a key of the tree, and counts its bytes towards the next checkpoint. Returns the previous value.
+   */
   #set(key: string, value: Uint8Array | null): Uint8Array | null {
     this.#unwritten.bytes += Math.max(weightOf(key, value), MIN_CHANGE_BYTES);
     return this.#tree.set(key, value);

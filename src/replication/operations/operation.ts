@@ -39,14 +39,17 @@ export interface Operation extends RequiredPermissions {
 }
 
 /**
- * An operation as a caller submits it. Only `kind` and `payload` are needed. The defaults are schema version 1,
- * the classification `internal`, no compliance regime and no required role.
+ * An operation as a caller submits it. Only `kind` and `payload` are needed. The defaults are schema version
+ * 1, the classification `internal`, no compliance regime and no required role.
  * @category Running a replica
  * @experimental
  */
 export type OperationInput = Pick<Operation, 'kind' | 'payload'> & Partial<Operation>;
 
-/** Fills in the defaults of an operation. It copies the payload, which is signed later, so the caller may reuse its buffer. */
+/**
+ * Fills in the defaults of an operation. It copies the payload, which is signed later, so the caller may
+ * reuse its buffer.
+ */
 export function completeOperation(input: OperationInput): Operation {
   const { kind, payload, schema = 1, classification = 'internal', compliance = [], access = null } = input;
   // Anything but bytes is left to the codec, whose error names it.
@@ -148,7 +151,10 @@ export const operationCodec: Codec<Operation> = {
 /** The maximum number of characters in an idempotency key. */
 export const MAX_IDEMPOTENCY_KEY = 128;
 
-/** Returns whether a caller may choose this key. Those that start with `#` are reserved for generated references. */
+/**
+ * Returns whether a caller may choose this key. Those that start with `#` are reserved for generated
+ * references.
+ */
 export const isIdempotencyKey = (key: unknown): boolean =>
   typeof key === 'string' && key.length <= MAX_IDEMPOTENCY_KEY && /^(?!#)[!-~]+$/.test(key);
 
@@ -156,7 +162,10 @@ export const idempotencyKeyCodec = restricted(text(MAX_IDEMPOTENCY_KEY, 'key'), 
 
 const operationsCodec = list(operationCodec, BATCH_SIZE, 'operations');
 
-/** Returns whether a batch's keys are distinct, and cover separate operations that can be skipped on their own. */
+/**
+ * Returns whether a batch's keys are distinct, and cover separate operations that can be skipped on their
+ * own.
+ */
 function hasSoundKeys({ keys, operations, atomic }: OperationBatch): boolean {
   let end = 0;
   for (const { from, to } of keys) {

@@ -24,7 +24,10 @@ export type OperationOutcome =
   | { readonly type: 'done'; readonly value: Uint8Array }
   /** The state machine refused the operation for the reason `code`. It had no effect. */
   | { readonly type: 'failed'; readonly code: string }
-  /** The bank's roles do not permit the operation. `code` is `access`, `kind`, `classification` or `compliance`. */
+  /**
+   * The bank's roles do not permit the operation. `code` is `access`, `kind`, `classification` or
+   * `compliance`.
+   */
   | { readonly type: 'denied'; readonly code: string }
   /** The operation had no effect because its atomic batch failed for the reason `code`. */
   | { readonly type: 'rolled-back'; readonly code: string };
@@ -61,8 +64,8 @@ export interface ExecutionRules {
 }
 
 /**
- * Executes a batch on a state, and returns the outcome of each operation. An atomic batch succeeds or fails as a
- * whole. Roles are enforced here for every engine, whatever a leader lets through.
+ * Executes a batch on a state, and returns the outcome of each operation. An atomic batch succeeds or fails
+ * as a whole. Roles are enforced here for every engine, whatever a leader lets through.
  * @throws whatever the state throws, after which it must be discarded
  */
 export function executeBatch(

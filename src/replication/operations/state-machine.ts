@@ -25,9 +25,9 @@ export interface StateReader {
   /** Returns the value of a key, or null. The caller must not modify it. */
   get(key: string): Uint8Array | null;
   /**
-   * Returns the keys that start with `prefix`, with their values, in the order in which JavaScript sorts strings
-   * (by UTF-16 code unit). The work depends on the number of items returned, not on the size of the state. Within
-   * an operation, the result includes that operation's own changes.
+   * Returns the keys that start with `prefix`, with their values, in the order in which JavaScript sorts
+   * strings (by UTF-16 code unit). The work depends on the number of items returned, not on the size of the
+   * state. Within an operation, the result includes that operation's own changes.
    */
   scan(prefix: string, options?: ScanOptions): readonly StateItem[];
 }
@@ -148,8 +148,8 @@ export interface WritableState extends StateReader {
 }
 
 /**
- * The access to the state that one operation or atomic batch gets. It checks the state machine's arguments, writes
- * in place, and keeps an undo log.
+ * The access to the state that one operation or atomic batch gets. It checks the state machine's arguments,
+ * writes in place, and keeps an undo log.
  */
 export class StateTransaction implements StateAccess {
   readonly #state: WritableState;
@@ -210,8 +210,8 @@ export class StateTransaction implements StateAccess {
 
   /**
    * Ends the transaction, and undoes its writes unless `keep` is true.
-   * @throws whatever the store has thrown meanwhile, even if the state machine caught it. A local failure must stop
-   * this replica, and not fail an operation that succeeds at the others.
+   * @throws whatever the store has thrown meanwhile, even if the state machine caught it. A local failure
+   * must stop this replica, and not fail an operation that succeeds at the others.
    */
   end(keep: boolean): void {
     this.#isOver = true;
@@ -220,7 +220,8 @@ export class StateTransaction implements StateAccess {
   }
 
   #write(key: string, after: Uint8Array | null): void {
-    // A state machine that writes from a timer or a promise would otherwise change the state at a random point.
+    // A state machine that writes from a timer or a promise would otherwise change the state at a random
+    // point.
     if (this.#isOver) return;
     this.#writes.push({ key, before: this.#guard(() => this.#state.replace(key, after)), after });
   }

@@ -10,8 +10,9 @@ export type ExecutorTask =
   /** Executes the entry at this index. */
   | { readonly type: 'execute'; readonly index: number; readonly payload: Uint8Array }
   /**
-   * Comes back as `flushed`, in a step that syncs the store. A checkpoint thus reaches the engine only once it is
-   * durable, while the callers that wait for its entry are answered first, and their next writes share the sync.
+   * Comes back as `flushed`, in a step that syncs the store. A checkpoint thus reaches the engine only once
+   * it is durable, while the callers that wait for its entry are answered first, and their next writes share
+   * the sync.
    */
   | { readonly type: 'flush'; readonly index: number; readonly root: Uint8Array }
   /** Looks up the result of a batch. */
@@ -99,7 +100,10 @@ export type TaskAnswer =
    * still missing.
    */
   | { readonly type: 'refuted'; readonly from: number; readonly positions: readonly string[] }
-  /** Answers `fetch` or `take`: the checkpoint's state is complete and stored. If it is the final checkpoint, `successor` is the id of the next manifest. */
+  /**
+   * Answers `fetch` or `take`: the checkpoint's state is complete and stored. If it is the final checkpoint,
+   * `successor` is the id of the next manifest.
+   */
   | { readonly type: 'restored'; readonly checkpoint: Checkpoint; readonly successor?: Uint8Array }
   /** Answers `inspect` with the numbers of state nodes and audit records found intact since the start. */
   | { readonly type: 'inspected'; readonly nodes: number; readonly records: number };

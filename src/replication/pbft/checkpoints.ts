@@ -21,8 +21,8 @@ import type { WithPayload } from './wal.js';
 const TICKS_BEFORE_TRANSFER = 3;
 
 /**
- * While every entry ends in a checkpoint, as with a short interval, only one in this many is signed at once and
- * the others are deferred. Signing each would account for a third of all signatures.
+ * While every entry ends in a checkpoint, as with a short interval, only one in this many is signed at once
+ * and the others are deferred. Signing each would account for a third of all signatures.
  */
 const STRIDE = 8;
 

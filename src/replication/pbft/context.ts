@@ -22,7 +22,8 @@ export type PbftSettings = Readonly<typeof PBFT_DEFAULTS>;
 /** The default settings: timeouts for a wide-area network, and the paper's window. */
 export const PBFT_DEFAULTS = {
   /**
-   * The time that pending operations may wait without progress at a backup before the backup complains about the primary.
+   * The time that pending operations may wait without progress at a backup before the backup complains about
+   * the primary.
    */
   request: 5000,
   /** The time that the next index may lack a pre-prepare while a later index has one. */
@@ -60,7 +61,10 @@ const ALLOWANCES = {
   /** Copies of the payload of one index. */
   repeats: 2,
   proofs: 8,
-  /** Votes that replace the sender's vote for the same index by one of a view that this replica has not reached. */
+  /**
+   * Votes that replace the sender's vote for the same index by one of a view that this replica has not
+   * reached.
+   */
   'early-votes': 64,
   forgeries: MAX_FORGERIES,
 };
@@ -107,7 +111,10 @@ export class PbftContext {
     if (to !== this.committee.self) this.outbox.send(to, encode(messageCodec, message));
   }
 
-  /** Sends messages that may already be on their way to a peer, if the pause for their subject in this view is over. */
+  /**
+   * Sends messages that may already be on their way to a peer, if the pause for their subject in this view is
+   * over.
+   */
   resend(to: number, subject: string, messages: readonly PbftMessage[]): void {
     const encoded = messages.map((message) => encode(messageCodec, message));
     const size = encoded.reduce((sum, { length }) => sum + length, 0);

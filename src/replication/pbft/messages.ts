@@ -35,8 +35,8 @@ export interface ViewChangeSummary {
 export interface SignedSummary extends ViewChangeSummary, ReplicaSignature {}
 
 /**
- * The certificates that prove a view-change summary. A view change has one replica's own; a new-view message has
- * the highest among a quorum's.
+ * The certificates that prove a view-change summary. A view change has one replica's own; a new-view message
+ * has the highest among a quorum's.
  */
 export interface SummaryProofs {
   /** The stable checkpoint's certificate, or null before the first. */
@@ -46,7 +46,8 @@ export interface SummaryProofs {
 }
 
 /**
- * The body of a new-view message: a quorum's signed summaries, and the certificates that the view starts from.
+ * The body of a new-view message: a quorum's signed summaries, and the certificates that the view starts
+ * from.
  */
 export interface PbftNewView extends SummaryProofs {
   readonly view: number;
@@ -125,7 +126,8 @@ export const messageCodec = union({
     stable: varint,
     committed: varint,
     /**
-     * The view of the last view-change message that the sender has received from this status's receiver, or 0.
+     * The view of the last view-change message that the sender has received from this status's receiver,
+     * or 0.
      */
     lastViewChange: varint,
     /** Whether the sender has committed nothing lately. Votes are retransmitted only then. */
@@ -135,7 +137,9 @@ export const messageCodec = union({
      * those, so only some are asked.
      */
     helper: bool,
-    /** Whether the sender abstains after the loss of its log, so that nobody should wait for it as primary. */
+    /**
+     * Whether the sender abstains after the loss of its log, so that nobody should wait for it as primary.
+     */
     abstains: bool,
   }),
   /** A commit or checkpoint certificate, for a replica that missed the votes. */

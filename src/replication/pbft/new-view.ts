@@ -58,7 +58,9 @@ export const newViewStatement = (newView: PbftNewView): PbftStatement => ({
   digest: digestOf(encode(newViewCodec, newView)),
 });
 
-/** Returns whether the summary's entries ascend, lie between its watermarks, and are from views before `view`. */
+/**
+ * Returns whether the summary's entries ascend, lie between its watermarks, and are from views before `view`.
+ */
 function areInOrder(summary: ViewChangeSummary, view: number, window: number, base: number): boolean {
   const { prepared } = summary;
   const stable = Math.max(summary.stable, base);

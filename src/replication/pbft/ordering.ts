@@ -21,7 +21,10 @@ interface IndexVotes {
   asked: boolean;
   /** The last view whose primary proposed an inadmissible payload for this index, or −1. */
   rejectedView: number;
-  /** The primary's payload, if this replica may not vote for it. Keeping it saves a request after the decision. */
+  /**
+   * The primary's payload, if this replica may not vote for it. Keeping it saves a request after the
+   * decision.
+   */
   offered: DigestedPayload | null;
 }
 

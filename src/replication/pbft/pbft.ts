@@ -2,8 +2,8 @@
  * PBFT: Castro and Liskov, "Practical Byzantine Fault Tolerance" (OSDI 1999), in the form with signatures of
  * its §4. Section numbers in this folder refer to that paper. This engine departs from it as follows:
  *
- * - Replicas sign summaries in a view change, and the new-view message carries only the highest certificate for
- * each index.
+ * - Replicas sign summaries in a view change, and the new-view message carries only the highest certificate
+ *   for each index.
  * - A backup that times out complains first, and keeps voting until f + 1 replicas complain.
  * - The pre-prepare is the primary's prepare, so a certificate is a quorum of signatures on one statement.
  * - A quorum of commits from any view decides an index, even at a replica that has not prepared it.
@@ -176,7 +176,8 @@ class PbftEngine implements Engine {
         this.#checkpoints.onFetched(null);
         return;
       case 'nonce-ordered':
-        // Every checkpoint that was stable before the loss precedes the nonce, and votes reach one window further.
+        // Every checkpoint that was stable before the loss precedes the nonce, and votes reach one window
+        // further.
         this.#lastForgotten ??= input.index - 1 + this.context.settings.window;
         return;
     }
@@ -273,8 +274,8 @@ class PbftEngine implements Engine {
   }
 
   /**
-   * Complains about a primary that is late, abstains or is proven faulty, and withdraws the complaint if it makes progress
-   * after all.
+   * Complains about a primary that is late, abstains or is proven faulty, and withdraws the complaint if it
+   * makes progress after all.
    */
   #monitorPrimary(): void {
     const { wal, committee, convicted, primary } = this.context;

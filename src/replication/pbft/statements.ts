@@ -42,7 +42,9 @@ export interface PbftCertificate extends PbftStatement {
 /** A vote that this replica has verified or signed itself. */
 export type VerifiedPbftVote = PbftVote & VerifiedMark;
 
-/** A certificate that this replica has verified, or built from verified votes. No other can change its state. */
+/**
+ * A certificate that this replica has verified, or built from verified votes. No other can change its state.
+ */
 export type VerifiedPbftCertificate = PbftCertificate & VerifiedMark;
 
 /** The largest supported number of replicas. */

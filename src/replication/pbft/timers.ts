@@ -16,8 +16,8 @@ type TimedPhase = keyof typeof REASONS;
 const MAX_DOUBLINGS = 10;
 /**
  * The ticks after a change of the backoff level during which it does not fall. Every entry may end in a
- * checkpoint, and even a view with too short timeouts orders one entry. Without this pause each such view would
- * cancel its own failure, and the timeouts would never grow.
+ * checkpoint, and even a view with too short timeouts orders one entry. Without this pause each such view
+ * would cancel its own failure, and the timeouts would never grow.
  */
 const HOLD_TICKS = 20;
 /** Longer delays overflow the timers of hosts. */
@@ -36,7 +36,9 @@ interface Wait {
  */
 export class PhaseTimers {
   readonly #waits = new Map<string, Wait>();
-  /** The backoff level: it rises with each view change and falls with a stable checkpoint in a lasting view. */
+  /**
+   * The backoff level: it rises with each view change and falls with a stable checkpoint in a lasting view.
+   */
   #failures = 0;
   /** The number of ticks since the backoff level last changed. */
   #heldTicks = 0;

@@ -143,8 +143,8 @@ export class ViewChanger {
   }
 
   /**
-   * Moves to the highest view that f + 1 replicas want, since one of them is honest. An abstaining replica has
-   * no view change to offer, and waits for the new-view message.
+   * Moves to the highest view that f + 1 replicas want, since one of them is honest. An abstaining replica
+   * has no view change to offer, and waits for the new-view message.
    */
   #joinViewChange(): void {
     const { wal, committee } = this.context;

@@ -38,7 +38,9 @@ interface PbftSlot {
   decided?: WithPayload<VerifiedPbftCertificate>;
 }
 
-/** Encodes a logged statement. `payload` is null if the slot already has it, so each payload is written once. */
+/**
+ * Encodes a logged statement. `payload` is null if the slot already has it, so each payload is written once.
+ */
 const storedCodec = <S>(statement: Codec<S>) => struct({ statement, payload: nullable(payloadCodec) });
 /** Only verified certificates can be written to the log, so they are not verified again when it is read. */
 const verifiedCodec = certificateCodec as Codec<VerifiedPbftCertificate>;
@@ -57,8 +59,8 @@ export const recordCodec = union({
 type PbftRecord = Decoded<typeof recordCodec>;
 
 /**
- * The records that need no sync. A quorum has durably prepared a decided payload, and signed a stable checkpoint
- * whose state it holds, so a replica that loses such a record learns it again.
+ * The records that need no sync. A quorum has durably prepared a decided payload, and signed a stable
+ * checkpoint whose state it holds, so a replica that loses such a record learns it again.
  */
 const RECOVERABLE: ReadonlySet<PbftRecord['type']> = new Set(['decided', 'stable']);
 

@@ -16,8 +16,8 @@ interface LeaderOptions extends Pick<EngineOptions, 'index' | 'replicas'> {
 }
 
 /**
- * The most times per heartbeat that a follower's rejection or heartbeat answer, of a few bytes, makes the leader
- * send entries again. A follower that needs more is probed after the next heartbeat.
+ * The most times per heartbeat that a follower's rejection or heartbeat answer, of a few bytes, makes the
+ * leader send entries again. A follower that needs more is probed after the next heartbeat.
  */
 export const MAX_RESENDS = 16;
 

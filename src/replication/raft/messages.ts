@@ -29,7 +29,9 @@ export const entriesCodec: Codec<readonly RaftEntry[]> = list(
 /** The fields that all answers to a leader have. */
 const answerFields = {
   term: u53,
-  /** Whether the follower lost its log and has not rejoined yet. Its answer then counts toward no majority. */
+  /**
+   * Whether the follower lost its log and has not rejoined yet. Its answer then counts toward no majority.
+   */
   abstains: bool,
 };
 

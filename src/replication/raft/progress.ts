@@ -10,7 +10,9 @@ export class FollowerProgress {
   #state: 'probe' | 'replicate' | 'snapshot' = 'probe';
   /** The last index up to which the logs are known to match. */
   match = 0;
-  /** The last index that the follower acknowledged while it did not abstain. Only this counts toward a commit. */
+  /**
+   * The last index that the follower acknowledged while it did not abstain. Only this counts toward a commit.
+   */
   counted = 0;
   /** The index of the next entry to send. */
   next: number;

@@ -439,7 +439,10 @@ export class RaftEngine implements Engine {
 /** A message from the leader of a term to its followers. */
 type LeaderMessage = Extract<RaftMessage, { readonly type: 'append' | 'heartbeat' | 'snapshot' }>;
 
-/** Returns whether the log still holds an entry that it acknowledged, or a checkpoint after it. Term 0 is unknown. */
+/**
+ * Returns whether the log still holds an entry that it acknowledged, or a checkpoint after it. Term 0 is
+ * unknown.
+ */
 function holds(log: RaftLog, { index, term }: RaftPosition): boolean {
   return index <= log.start.index || (term === 0 ? index <= log.last.index : log.term(index) === term);
 }

@@ -41,8 +41,8 @@ export const recordCodec = union({
   /** The replica has lost its log and abstains, or has rejoined. */
   abstains: struct({ abstains: bool }),
   /**
-   * The entries up to this one are committed, so a restart executes them again without waiting for a leader. The
-   * record needs no sync, because any leader supplies the same fact.
+   * The entries up to this one are committed, so a restart executes them again without waiting for a leader.
+   * The record needs no sync, because any leader supplies the same fact.
    */
   committed: struct({ index: u53 }),
 });
@@ -105,7 +105,9 @@ export class RaftWal {
     this.#write({ type: 'entries', previous, entries });
   }
 
-  /** Records that a checkpoint's state is durable. If the log lacks its last entry, the log restarts there. */
+  /**
+   * Records that a checkpoint's state is durable. If the log lacks its last entry, the log restarts there.
+   */
   saveCheckpoint({ last, root }: RaftCheckpoint): void {
     this.#write({ type: 'checkpoint', last, root });
   }

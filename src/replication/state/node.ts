@@ -33,8 +33,8 @@ const MAX_TREE_KEY = MAX_KEY + 8;
 /** The most nodes on a path from the root: one inner node for each digit of a key, and a leaf. */
 export const MAX_DEPTH = 4 * MAX_TREE_KEY + 1;
 /**
- * The largest weight of a leaf with several items. A checkpoint rewrites every leaf that has changed, so larger
- * leaves cost more bytes, and smaller ones more rows in the store.
+ * The largest weight of a leaf with several items. A checkpoint rewrites every leaf that has changed, so
+ * larger leaves cost more bytes, and smaller ones more rows in the store.
  */
 export const LEAF_WEIGHT = 2048;
 /** The weight of an item in addition to its key and value. It bounds the number of items in a leaf. */
@@ -61,7 +61,9 @@ export interface LeafNode {
   readonly items: StateItem[];
 }
 
-/** A node that divides the items that are too heavy for a leaf, by the first digit in which their keys differ. */
+/**
+ * A node that divides the items that are too heavy for a leaf, by the first digit in which their keys differ.
+ */
 export interface InnerNode {
   readonly type: 'inner';
   /** The weight of all items in the subtree. */
@@ -139,7 +141,10 @@ const prefixCodec = mapped(
 const keyCodec = text(MAX_TREE_KEY, 'key');
 const valueCodec = bytes(MAX_VALUE, 'value');
 
-/** Encodes an item. Every checkpoint encodes thousands, so this names the fields, which is faster than `struct`. */
+/**
+ * Encodes an item. Every checkpoint encodes thousands, so this names the fields, which is faster than
+ * `struct`.
+ */
 const itemCodec: Codec<StateItem> = {
   write(writer, { key, value }) {
     keyCodec.write(writer, key);
@@ -149,8 +154,8 @@ const itemCodec: Codec<StateItem> = {
 };
 
 /**
- * The canonical encoding of a node, which is hashed and sent. It omits where nodes are stored, so equal states
- * have equal digests.
+ * The canonical encoding of a node, which is hashed and sent. It omits where nodes are stored, so equal
+ * states have equal digests.
  */
 export const nodeCodec = union({
   leaf: struct({
@@ -211,7 +216,8 @@ export function encodeStored(node: TreeNode, encoded: Uint8Array): Uint8Array {
 }
 
 /**
- * Inverts {@link encodeStored}. Returns the canonical encoding, and the node with links to its stored children.
+ * Inverts {@link encodeStored}. Returns the canonical encoding, and the node with links to its stored
+ * children.
  * @throws an encoding error
  */
 export function decodeStored(stored: Uint8Array): { readonly encoded: Uint8Array; readonly node: TreeNode } {

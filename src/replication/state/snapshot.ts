@@ -133,7 +133,10 @@ export class SnapshotInstaller {
     return bad ?? null;
   }
 
-  /** Adds to a transaction the changes that switch the store to the new state. Call it when no positions are left. */
+  /**
+   * Adds to a transaction the changes that switch the store to the new state. Call it when no positions are
+   * left.
+   */
   finish(changes: Map<string, Uint8Array | null>): void {
     const stored = encode(storedHeaderCodec, this.#stored!);
     const { index } = this.checkpoint;
@@ -173,7 +176,8 @@ export class SnapshotInstaller {
   }
 
   /**
-   * Points a link at the local subtree with the same digest, if there is one, and otherwise marks it as missing.
+   * Points a link at the local subtree with the same digest, if there is one, and otherwise marks it as
+   * missing.
    * @param key a string with the digits that lead to the link, up to and including the one at `depth`
    */
   #reuseOrRequest(link: NodeLink, position: string, key: string, depth: number): void {

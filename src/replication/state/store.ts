@@ -5,7 +5,10 @@ import { partitionPoint } from '../../data/schema/integer.js';
 import { ConcordatError } from '../../errors/error.js';
 import { valueOrCode } from '../engine/engine.js';
 
-/** The key-value part of a {@link ReplicaStore}, which holds the state, the results of batches and the audit log. */
+/**
+ * The key-value part of a {@link ReplicaStore}, which holds the state, the results of batches and the audit
+ * log.
+ */
 export type OperationStore = Pick<ReplicaStore, 'get' | 'names' | 'transact'>;
 
 /**
@@ -23,8 +26,8 @@ export interface DurableEntries {
 }
 
 /**
- * The storage of a replica: a transactional, ordered key-value store, and a few append-only logs. Implement it
- * to keep a replica in a database of your own. All methods are synchronous.
+ * The storage of a replica: a transactional, ordered key-value store, and a few append-only logs. Implement
+ * it to keep a replica in a database of your own. All methods are synchronous.
  *
  * The store's keys are called names. They are ASCII, at most 200 characters long, and sorted bytewise. The
  * part before the first slash is the name's folder.
@@ -39,8 +42,8 @@ export interface ReplicaStore {
    */
   names(from: string, to: string, limit: number): readonly string[];
   /**
-   * Applies the changes atomically; a null value deletes its name. If it throws, or the process dies during it,
-   * nothing has changed. See {@link ReplicaStore.sync} for when they are durable.
+   * Applies the changes atomically; a null value deletes its name. If it throws, or the process dies during
+   * it, nothing has changed. See {@link ReplicaStore.sync} for when they are durable.
    */
   transact(changes: ReadonlyMap<string, Uint8Array | null>): void;
   /** The store's size on disk in bytes, if known. */
@@ -48,8 +51,8 @@ export interface ReplicaStore {
   /** Returns the log with this name, which is empty at first. */
   log(name: string): DurableEntries;
   /**
-   * Waits until all earlier transactions, on the state and on any log, are durable. Until then a crash may lose
-   * them, but only from the end: if a transaction survives, so do all before it.
+   * Waits until all earlier transactions, on the state and on any log, are durable. Until then a crash may
+   * lose them, but only from the end: if a transaction survives, so do all before it.
    */
   sync(): void;
 }
@@ -61,8 +64,8 @@ interface Folder {
 }
 
 /**
- * A store in memory, for tests. A replica that restarts with an empty one has forgotten its votes, and must be
- * opened with `log: 'lost'`.
+ * A store in memory, for tests. A replica that restarts with an empty one has forgotten its votes, and must
+ * be opened with `log: 'lost'`.
  * @category Stores
  * @experimental
  */

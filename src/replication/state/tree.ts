@@ -3,8 +3,8 @@
  * key-value store (store.ts, layout.ts) and transferred subtree by subtree (snapshot.ts).
  *
  * The tree is a PATRICIA trie (Morrison, 1968) whose leaves are buckets, as in a burst trie (Heinz, Zobel and
- * Williams, 2002). It has no balancing and no hashed boundaries that chosen keys could upset: a node's size is
- * bounded by its definition, and a path's length by the length of its key.
+ * Williams, 2002). It has no balancing and no hashed boundaries that chosen keys could upset: a node's size
+ * is bounded by its definition, and a path's length by the length of its key.
  */
 
 import { equalBytes, equalOrAbsent } from '../../crypto/encoding/bytes.js';
@@ -40,8 +40,8 @@ export interface TreeRoot {
 export const rootOf = ({ header, address }: StoredHeader): TreeRoot => ({ digest: header.state, address });
 
 /**
- * The weight of unchanged nodes in memory at which all of them are evicted. They take about five times as many
- * bytes if their values are short.
+ * The weight of unchanged nodes in memory at which all of them are evicted. They take about five times as
+ * many bytes if their values are short.
  */
 const CACHE_WEIGHT = 1 << 25;
 
@@ -49,8 +49,8 @@ const unstored = (node: TreeNode): NodeLink => ({ digest: null, address: null, n
 
 /**
  * The replicated key-value state as a Merkle tree whose shape depends only on its contents. The root
- * authenticates every item, and also that no item is missing from a range. Two replicas find their differences
- * by comparing digests from the root down.
+ * authenticates every item, and also that no item is missing from a range. Two replicas find their
+ * differences by comparing digests from the root down.
  *
  * Changes stay in memory, unhashed, until {@link StateTree.write}. Stored nodes are immutable, so earlier
  * checkpoints stay readable for as long as their nodes are kept.
@@ -89,8 +89,8 @@ export class StateTree {
   }
 
   /**
-   * Returns up to `limit` items whose keys start with `prefix` and do not sort before `from`, in order. It reads
-   * only their leaves, the paths to them, and the neighbouring path on each side.
+   * Returns up to `limit` items whose keys start with `prefix` and do not sort before `from`, in order. It
+   * reads only their leaves, the paths to them, and the neighbouring path on each side.
    */
   scan(prefix: string, from: string, limit: number): StateItem[] {
     const items: StateItem[] = [];
@@ -99,7 +99,10 @@ export class StateTree {
     return items;
   }
 
-  /** Sets the value of a key. Null deletes the key. Returns the previous value. If the store fails, the tree must be discarded. */
+  /**
+   * Sets the value of a key. Null deletes the key. Returns the previous value. If the store fails, the tree
+   * must be discarded.
+   */
   set(key: string, value: Uint8Array | null): Uint8Array | null {
     const before = this.get(key);
     if (equalOrAbsent(before, value)) return before;

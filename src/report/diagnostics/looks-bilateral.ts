@@ -13,8 +13,8 @@ const MIN_EVIDENCE = 3;
 type Holders = readonly { readonly bank: number; readonly row: number }[];
 
 /**
- * Returns a clause that says why datasets look like books of business between pairs of banks, and not like copies
- * of one table, or null if they do not. It is a guess from a sample.
+ * Returns a clause that says why datasets look like books of business between pairs of banks, and not like
+ * copies of one table, or null if they do not. It is a guess from a sample.
  */
 export function whyBilateral(schema: Schema, datasets: readonly Dataset[]): string | null {
   const sample = sampleOf(schema, datasets);

@@ -1,4 +1,6 @@
-/** Tells breaks that may be two notations of one value from those of a time that each bank sets for itself. */
+/**
+ * Tells breaks that may be two notations of one value from those of a time that each bank sets for itself.
+ */
 
 import { countOccurrences } from '../../data/maps.js';
 import { DAY_MS, parseTimestamp, timeParts } from '../../data/schema/date.js';
@@ -71,7 +73,10 @@ function timeFormsOf(value: unknown): unknown[] {
   return [...readingsOf(text), ...localTimesOf(text), parseTimestamp(text)].filter((form) => form !== null);
 }
 
-/** Returns a day or a time in milliseconds, without its zone, or null for any other value. An ambiguous day gets its first reading. */
+/**
+ * Returns a day or a time in milliseconds, without its zone, or null for any other value. An ambiguous day
+ * gets its first reading.
+ */
 function millisecondsOf({ type }: Field, value: Value | undefined): bigint | null {
   if (typeof value === 'bigint' && type === 'date') return value * DAY_MS;
   if (typeof value === 'bigint' && type === 'timestamp') return value;
@@ -98,8 +103,9 @@ const QUARTER_HOUR_MS = 900_000n;
 const MIN_TIMES = 3;
 
 /**
- * Returns whether the banks' times are the same distance apart in most breaks, but not in all. Suppose that north writes each
- * payment's day of booking, and south the day after. A payment that is a month apart is then an error.
+ * Returns whether the banks' times are the same distance apart in most breaks, but not in all. Suppose that
+ * north writes each payment's day of booking, and south the day after. A payment that is a month apart is
+ * then an error.
  * @param disputes the times of each break, in milliseconds
  */
 function hasExceptionToShift(disputes: readonly (readonly bigint[])[]): boolean {
@@ -113,7 +119,10 @@ function hasExceptionToShift(disputes: readonly (readonly bigint[])[]): boolean 
   return [...counts.values()].some((count) => 2 * count > disputes.length && count < disputes.length);
 }
 
-/** Returns whether most breaks of a field have days or times, which are neither one time in two notations nor in two zones. */
+/**
+ * Returns whether most breaks of a field have days or times, which are neither one time in two notations nor
+ * in two zones.
+ */
 export function looksLikeLoadTime({ fields }: Schema, breaks: readonly Break[], name: string): boolean {
   const f = fields.findIndex((each) => each.name === name);
   const field = fields[f]!;

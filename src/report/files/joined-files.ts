@@ -1,4 +1,5 @@
-// The files of a whole table, from the outcomes of its partitions. They have the order that one node would give them.
+// The files of a whole table, from the outcomes of its partitions. They have the order that one node would
+// give them.
 
 import { utf8 } from '../../crypto/encoding/bytes.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -43,7 +44,10 @@ function* explanationLines(outcomes: PartitionOutcomes): Generator<KeyedText> {
   }
 }
 
-/** Returns `reconciled.csv`, `breaks.csv` and `explain.jsonl` of a bank. Each is written with one partition in memory at a time. */
+/**
+ * Returns `reconciled.csv`, `breaks.csv` and `explain.jsonl` of a bank. Each is written with one partition in
+ * memory at a time.
+ */
 export function joinedFiles(
   schema: Schema,
   outcomes: PartitionOutcomes,

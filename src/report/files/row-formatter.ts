@@ -1,5 +1,5 @@
-// Turns the canonical bytes of a row (see `encodeRecord`) into its line of CSV and its sort key. A table has millions
-// of rows, so the usual values go from bytes to bytes, without a string or a bigint for each.
+// Turns the canonical bytes of a row (see `encodeRecord`) into its line of CSV and its sort key. A table has
+// millions of rows, so the usual values go from bytes to bytes, without a string or a bigint for each.
 import { utf8 } from '../../crypto/encoding/bytes.js';
 import { type Codec, decode, encode } from '../../crypto/encoding/encoding.js';
 import { GrowableBuffer } from '../../data/paged/paged-records.js';
@@ -11,7 +11,10 @@ import type { Schema } from '../../data/schema/schema.js';
 import { formatValue, type Value } from '../../data/schema/value.js';
 import { csvCell } from '../text/formats.js';
 
-/** A row as its valid canonical bytes, or as its values in the schema's order with `undefined` for an undecided one. */
+/**
+ * A row as its valid canonical bytes, or as its values in the schema's order with `undefined` for an
+ * undecided one.
+ */
 export type TableRow = { readonly bytes: Uint8Array } | { readonly values: readonly (Value | undefined)[] };
 
 /** The form of a table's lines. */
@@ -108,7 +111,10 @@ export class RowFormatter {
     return key.drain();
   }
 
-  /** Returns `prefix` and the line of the current row, in UTF-8. The cells are those of `formatValue` and `csvCell`. */
+  /**
+   * Returns `prefix` and the line of the current row, in UTF-8. The cells are those of `formatValue` and
+   * `csvCell`.
+   */
   line(prefix: Uint8Array): Uint8Array {
     const { fields } = this.schema;
     const line = this.#line;
@@ -123,7 +129,10 @@ export class RowFormatter {
     return line.drain();
   }
 
-  /** Appends a cell and returns true, unless it is an integer of more than six bytes or a text that is not plain. */
+  /**
+   * Appends a cell and returns true, unless it is an integer of more than six bytes or a text that is not
+   * plain.
+   */
   #putUsualCell(f: number): boolean {
     const field = this.schema.fields[f]!;
     const bytes = this.#bytes;
@@ -170,8 +179,9 @@ function afterLength(bytes: Uint8Array, start: number): number {
 }
 
 /**
- * Appends a text so that bytes sort as UTF-16 code units do. That is the order of UTF-8, except that U+E000 to U+FFFF,
- * which begin with 0xEE and 0xEF, come last. Each byte is raised by one, so that zero can end the text.
+ * Appends a text so that bytes sort as UTF-16 code units do. That is the order of UTF-8, except that U+E000
+ * to U+FFFF, which begin with 0xEE and 0xEF, come last. Each byte is raised by one, so that zero can end the
+ * text.
  */
 function putSortableText(key: GrowableBuffer, bytes: Uint8Array, from: number, to: number): void {
   const start = key.allocate(to - from);
@@ -197,7 +207,10 @@ function mayBeWideSpace(bytes: Uint8Array, at: number): boolean {
   return first === 0xe1 || first === 0xe2 || (first === 0xef && bytes[at + 1] === 0xbb);
 }
 
-/** Appends a text, in quotes if it has a comma, and returns true if that is its cell. Otherwise it appends nothing. */
+/**
+ * Appends a text, in quotes if it has a comma, and returns true if that is its cell. Otherwise it appends
+ * nothing.
+ */
 function putPlainText(line: GrowableBuffer, bytes: Uint8Array, from: number, to: number): boolean {
   const mayHaveOuterSpace =
     bytes[to - 1] === SPACE || mayBeWideSpace(bytes, from) || mayBeWideSpace(bytes, Math.max(from, to - 3));

@@ -143,7 +143,10 @@ ${dataTable(heads, listedRows, 'Breaks', { id: 'breaks', isLong: true, stacks: t
 ${whose}`;
 }
 
-/** Estimates whether a desktop screen has a column for each bank, in which no word breaks and no text needs three lines. */
+/**
+ * Estimates whether a desktop screen has a column for each bank, in which no word breaks and no text needs
+ * three lines.
+ */
 function bankColumnsFit(
   banks: readonly string[],
   breaks: readonly ShownBreak[],
@@ -161,7 +164,10 @@ function bankColumnsFit(
   return width >= MIN_BANK_WIDTH && banks.every((bank) => fits(bank)) && breaks.every(fitsRow);
 }
 
-/** Marks a side's text if it differs from the decision or, without a decision, is not the single most common one. */
+/**
+ * Marks a side's text if it differs from the decision or, without a decision, is not the single most common
+ * one.
+ */
 function marked(text: Html | string, side: NamedSide, { state, sides, dissenters }: ShownBreak): Html {
   if (side.banks.some((bank) => dissenters.includes(bank))) return html`<mark>${text}</mark>`;
   const claims = sides.filter(({ holds }) => holds !== 'empty');
@@ -271,7 +277,10 @@ function distanceCell(difference: ShownBreak['difference']): Html {
   return html`<td class="number" data-value="${Number.parseFloat(difference.text)}">${distance(difference.text)}</td>`;
 }
 
-/** Lists the sides of a break, and the agreed value unless a side shows it. Many agreeing banks are only counted. */
+/**
+ * Lists the sides of a break, and the agreed value unless a side shows it. Many agreeing banks are only
+ * counted.
+ */
 function sidesList(shown: ShownBreak, { banks: all, reportOf }: BreaksContext): Html {
   const { state, sides, agreedRecord } = shown;
   const items = sides.map((side) => {

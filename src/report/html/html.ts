@@ -10,7 +10,8 @@ export class Html {
   /**
    * Creates markup from a template literal. Every interpolated value that is not itself markup is escaped,
    * for text and for quoted attributes. This stops a record or a bank's name from running a script in the
-   * reader's browser. A backslash at the end of a line breaks the template without adding white space to the page.
+   * reader's browser. A backslash at the end of a line breaks the template without adding white space to the
+   * page.
    */
   static template(strings: TemplateStringsArray, ...values: readonly HtmlValue[]): Html {
     return new Html(strings.reduce((page, part, i) => page + render(values[i - 1]!) + part));

@@ -17,7 +17,9 @@ ${details.map((sentence) => html`<p class="detail">${sentence}</p>`)}</div>`;
 /** The shortest bar, in percent of the longest, so that a tiny size stays visible. */
 const MIN_BAR_PERCENT = 0.3;
 
-/** Draws the bars as SVG, because the page's content security policy forbids a width in a `style` attribute. */
+/**
+ * Draws the bars as SVG, because the page's content security policy forbids a width in a `style` attribute.
+ */
 function barChart({ bars }: Answer): Html {
   if (!bars) return html``;
   const most = Math.max(...bars.map(({ bytes }) => bytes));

@@ -10,7 +10,10 @@ export interface PageScript {
 /** The bundle of Chart.js that the build creates. This relative path is valid from both `src` and `dist`. */
 const CHART_LIBRARY = new URL('../../../dist/report/html/chart-library.js', import.meta.url);
 
-/** Returns the scripts of a page in the order in which they run: Chart.js, the script that draws, and the one that sorts tables. */
+/**
+ * Returns the scripts of a page in the order in which they run: Chart.js, the script that draws, and the one
+ * that sorts tables.
+ */
 export function pageScripts(drawing: URL = new URL('./charts.js', import.meta.url)): readonly PageScript[] {
   const shared = readFileSync(new URL('./chart-page.js', import.meta.url), 'utf8');
   return [

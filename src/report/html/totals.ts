@@ -29,7 +29,10 @@ export function totalsTables({ byBank, byField, tolerated }: Differences): Html 
   }${fields.length === 0 ? html`` : dataTable(heads, fields, 'Breaks of each field', { isLong: fields.length > 12, stacks: true })}`;
 }
 
-/** Renders on how many keys each bank differs in each field. A cell is shaded by its share of the largest count. */
+/**
+ * Renders on how many keys each bank differs in each field. A cell is shaded by its share of the largest
+ * count.
+ */
 function bankGrid(byBank: readonly BankTotal[]): Html {
   const tallies = byBank.flatMap(({ fields }) => fields).sort((a, b) => b.keys - a.keys);
   const names = [...new Set(tallies.map(({ name }) => name))];

@@ -4,7 +4,10 @@ import type { NamedBreak } from './outcome-details.js';
 /** The number of breaks that a summary shows with their values. */
 const MAX_SHOWN = 5;
 
-/** The counts of breaks that a summary shows, and the first few breaks. Its memory does not grow with the breaks. */
+/**
+ * The counts of breaks that a summary shows, and the first few breaks. Its memory does not grow with the
+ * breaks.
+ */
 export class BreakTally {
   total = 0;
   /** The number of breaks for which {@link isLoneKey} holds. */
@@ -26,7 +29,10 @@ export class BreakTally {
   }
 }
 
-/** Returns whether a break is about an unvouched key with a single holder, whose record was compared with no other. */
+/**
+ * Returns whether a break is about an unvouched key with a single holder, whose record was compared with no
+ * other.
+ */
 export const isLoneKey = ({ state, holders }: NamedBreak): boolean =>
   state === 'unvouched' && holders.length < 2;
 

@@ -8,7 +8,8 @@ import {
 import type { OprfRecord } from '../../virtual/epoch-record.js';
 
 /**
- * The OPRF budgets of an epoch under the `private` profile, and their use. Its traffic is the step `oprf` of the totals.
+ * The OPRF budgets of an epoch under the `private` profile, and their use. Its traffic is the step `oprf` of
+ * the totals.
  *
  * @category Reports
  * @experimental
@@ -18,7 +19,9 @@ export interface OprfReport {
   readonly threshold: number;
   /** The number of days for which the epoch waited while banks saved tokens. */
   readonly daysWaited: number;
-  /** The most guessed records or keys that f colluding banks can test: `in30Days`, and `soFar` in this run. */
+  /**
+   * The most guessed records or keys that f colluding banks can test: `in30Days`, and `soFar` in this run.
+   */
   readonly bound: { readonly in30Days: number; readonly soFar: number };
   /** The OPRF outputs that Byzantine banks have obtained so far, including those for their own datasets. */
   readonly byzantineOutputs: number;

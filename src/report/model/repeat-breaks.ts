@@ -6,8 +6,8 @@ import type { NamedBreak, OutcomeDetails } from './outcome-details.js';
 type Repeat = BankTables['repeats'][number];
 
 /**
- * Adds a `divergent` break for each key whose row some banks' files repeat exactly. A dataset holds a key once,
- * so the protocol never sees the copies: these breaks come from reading the files, and are not sealed.
+ * Adds a `divergent` break for each key whose row some banks' files repeat exactly. A dataset holds a key
+ * once, so the protocol never sees the copies: these breaks come from reading the files, and are not sealed.
  */
 export function withRepeatBreaks<T extends OutcomeDetails>(outcome: T, repeats: readonly Repeat[]): T {
   if (repeats.length === 0) return outcome;

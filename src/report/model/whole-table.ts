@@ -1,9 +1,10 @@
 /**
- * Judges a partitioned table as one node would judge the same rows. Breaks can be added up, because partitions share no key.
- * Two causes of `notCompared` cannot, so they are found anew for the whole table:
+ * Judges a partitioned table as one node would judge the same rows. Breaks can be added up, because
+ * partitions share no key. Two causes of `notCompared` cannot, so they are found anew for the whole table:
  *
  * - `key-spelling`: `AB1` and `ab1` can fall into different partitions, which are then both clean.
- * - `no-common-keys`: a partition that is empty, or in which a bank has no rows, says nothing about the table.
+ * - `no-common-keys`: a partition that is empty, or in which a bank has no rows, says nothing about the
+ *   table.
  */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
@@ -36,7 +37,10 @@ export interface SealedPartition {
   readonly seal: Seal;
 }
 
-/** Yields the outcomes that a bank has, each with its seal. An outcome need be readable only until the next one is taken. */
+/**
+ * Yields the outcomes that a bank has, each with its seal. An outcome need be readable only until the next
+ * one is taken.
+ */
 export type PartitionOutcomes = () => Iterable<SealedPartition & { readonly outcome: ReportedOutcome }>;
 
 /** The findings on a whole table. They lack the partitions of which the bank has no outcome. */
@@ -89,7 +93,10 @@ export function tableFindings(
   };
 }
 
-/** Yields the holders of each key that is not unanimous. A key with a row has an explanation, and any other has one break. */
+/**
+ * Yields the holders of each key that is not unanimous. A key with a row has an explanation, and any other
+ * has one break.
+ */
 function* contestedHolders(
   schema: Schema,
   { breaks, explanations }: ReportedOutcome,
@@ -102,7 +109,10 @@ function* contestedHolders(
   }
 }
 
-/** Returns one entry for a bank that was left out everywhere, and otherwise one for each partition that lacks it. */
+/**
+ * Returns one entry for a bank that was left out everywhere, and otherwise one for each partition that lacks
+ * it.
+ */
 function leftOutEntries(
   partitions: readonly SealedPartition[],
   inputs: readonly string[],
@@ -122,12 +132,15 @@ function sumOfWithheld(entries: readonly NotCompared[], inputs: readonly string[
     .map(({ name, keys }) => ({ bank: name, keys, cause: 'withheld' }));
 }
 
-/** A key that only some banks hold, as it is sorted: its folded text, the text of each key field, and its holders. */
+/**
+ * A key that only some banks hold, as it is sorted: its folded text, the text of each key field, and its
+ * holders.
+ */
 type SortedKey = [folded: string, texts: string[], holders: readonly string[]];
 
 /**
- * Finds the keys that banks write differently, in whichever partitions. An external sort brings the spellings of each key
- * together, so only keys with several spellings stay in memory.
+ * Finds the keys that banks write differently, in whichever partitions. An external sort brings the spellings
+ * of each key together, so only keys with several spellings stay in memory.
  */
 function similarKeysOf(schema: Schema, outcomes: PartitionOutcomes): SimilarKeys[] {
   if (!schema.keyIndexes.some((f) => schema.fields[f]!.type === 'string')) return [];

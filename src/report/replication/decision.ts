@@ -34,7 +34,10 @@ export function decisionFacts(
   return facts;
 }
 
-/** Marks a headline with a green tick only for an approval that is safe against Byzantine banks, and with a warning otherwise. */
+/**
+ * Marks a headline with a green tick only for an approval that is safe against Byzantine banks, and with a
+ * warning otherwise.
+ */
 export const decisionHeadline = (
   text: string,
   { outcome, byzantineSafe }: { outcome: string | null; byzantineSafe: boolean },

@@ -16,9 +16,9 @@ import { breakTable } from './break-table.js';
 const MAX_COLUMNS = 10;
 
 /**
- * Returns the terminal lines on breaks: their counts by state and by column, the first few with their values, and any
- * patterns. A verbose summary also says why keys stayed unresolved. After an attack, which takes up the screen, only a verbose
- * one has the values.
+ * Returns the terminal lines on breaks: their counts by state and by column, the first few with their values,
+ * and any patterns. A verbose summary also says why keys stayed unresolved. After an attack, which takes up
+ * the screen, only a verbose one has the values.
  */
 export function breakLines(
   outcome: ReconcileOutcome,

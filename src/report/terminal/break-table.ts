@@ -33,8 +33,8 @@ interface BreakRow {
 }
 
 /**
- * Returns a table with a column for each bank or, if that is too wide, a list with a line for each side. It shows what the
- * breaks contain, so they must be masked already.
+ * Returns a table with a column for each bank or, if that is too wide, a list with a line for each side. It
+ * shows what the breaks contain, so they must be masked already.
  * @param titles the name to show for each field
  */
 export function breakTable(
@@ -73,7 +73,10 @@ function rowOf(each: NamedBreak, key: string, column: string): BreakRow {
   return { key, column, sides: each.sides.map(({ banks }, i) => ({ banks, text: numbered(texts[i]!, i) })) };
 }
 
-/** Describes a side that has no value to show. Brackets set the description apart from the values of other sides. */
+/**
+ * Describes a side that has no value to show. Brackets set the description apart from the values of other
+ * sides.
+ */
 export function holdingOf({ hasRecord, holds, value, record }: NamedSide, { about }: NamedBreak): string {
   if (about === 'existence') return hasRecord ? 'present' : 'missing';
   if (!hasRecord) return '(no row)';

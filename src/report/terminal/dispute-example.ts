@@ -16,9 +16,9 @@ const MAX_VERSIONS = 4;
 const MAX_NAMES = 2;
 
 /**
- * Returns the lines on the disputed row that takes least space: for each field that differs, the banks' values and the
- * result. It reads only the masked breaks, so it shows no sensitive value. There are no lines if no disputed row of
- * the result has a break, as when all differences are within tolerance.
+ * Returns the lines on the disputed row that takes least space: for each field that differs, the banks'
+ * values and the result. It reads only the masked breaks, so it shows no sensitive value. There are no lines
+ * if no disputed row of the result has a break, as when all differences are within tolerance.
  */
 export function disputeFacts({ schema, breaks, explanations }: OutcomeDetails): Fact[] {
   const disputed = new Set(explanations.filter((each) => each.class === 'disputed').map(({ key }) => key));

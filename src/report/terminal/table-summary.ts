@@ -1,4 +1,5 @@
-// The summary of a partitioned table that `partitions run` and `export` print. It is made of the parts of that of `reconcile`.
+// The summary of a partitioned table that `partitions run` and `export` print. It is made of the parts of
+// that of `reconcile`.
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { resolutionOf } from '../../protocol/model/seal/seal.js';

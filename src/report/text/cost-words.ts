@@ -3,7 +3,10 @@
 import type { Report } from '../model/report.js';
 import { counted, grouped } from './numbers.js';
 
-/** Returns the text that follows the number of rounds: `to agree, after 1 change of leader; 22 to the signed result`. */
+/**
+ * Returns the text that follows the number of rounds:
+ * `to agree, after 1 change of leader; 22 to the signed result`.
+ */
 export function restOfRounds(report: Report): string {
   const { roundsToSeal } = report;
   const toSeal = roundsToSeal === null ? '' : `; ${grouped(roundsToSeal)} to the signed result`;
@@ -15,8 +18,8 @@ export const leaderChangesInWords = ({ views }: Report): string =>
   views > 1 ? `, after ${counted(views - 1, 'change')} of leader` : '';
 
 /**
- * Returns the clause that follows a count of disclosed records. That count leaves out the rows of a sealed table that a
- * bank fetches, so by itself it would suggest more privacy than there is.
+ * Returns the clause that follows a count of disclosed records. That count leaves out the rows of a sealed
+ * table that a bank fetches, so by itself it would suggest more privacy than there is.
  */
 export function agreedTableClause({ protocol, byEpoch, agreement }: Report): string {
   const hasTable = agreement || byEpoch.some((epoch) => epoch.agreement);

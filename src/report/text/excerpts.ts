@@ -4,7 +4,10 @@ import { codePointLabel } from './printable.js';
 
 const WHITE_SPACE: Readonly<Record<string, string>> = { '\t': '<TAB>', '\n': '<LF>', '\r': '<CR>' };
 
-/** Spells out control and invisible characters, and writes `␣` for each space that is not alone between two words. */
+/**
+ * Spells out control and invisible characters, and writes `␣` for each space that is not alone between two
+ * words.
+ */
 export function visibleText(text: string): string {
   return text
     .replace(
@@ -15,8 +18,9 @@ export function visibleText(text: string): string {
 }
 
 /**
- * Returns the {@link visibleText} of each text. If one is wider than `width`, all are cut down to the places where
- * they first differ, with `…` for the rest. Cutting never makes them equal, even if very many then exceed the width.
+ * Returns the {@link visibleText} of each text. If one is wider than `width`, all are cut down to the places
+ * where they first differ, with `…` for the rest. Cutting never makes them equal, even if very many then
+ * exceed the width.
  * @param widthOf measures a text; by default, it counts UTF-16 units
  */
 export function excerpts(

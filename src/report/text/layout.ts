@@ -1,5 +1,5 @@
-// Lays out text for a terminal: tables, labelled facts and bars. All widths are terminal columns, so East Asian wide characters
-// count as two and combining marks as none.
+// Lays out text for a terminal: tables, labelled facts and bars. All widths are terminal columns, so East
+// Asian wide characters count as two and combining marks as none.
 import stringWidth from 'string-width';
 import type { Paint } from './paint.js';
 import { printable } from './printable.js';
@@ -29,8 +29,8 @@ export interface Cell {
 export const widthOf = (text: string): number => stringWidth(text);
 
 /**
- * Draws a table with box-drawing characters. The shrinking column is narrowed to fit the table into `width` as far as possible. Its
- * text wraps between words, and a word that is too long ends in `…`.
+ * Draws a table with box-drawing characters. The shrinking column is narrowed to fit the table into `width`
+ * as far as possible. Its text wraps between words, and a word that is too long ends in `…`.
  */
 export function drawTable(
   columns: readonly Column[],
@@ -69,7 +69,10 @@ export function drawTable(
   ];
 }
 
-/** Splits a row into as many lines as its shrinking column needs. The other cells are filled only in the first line. */
+/**
+ * Splits a row into as many lines as its shrinking column needs. The other cells are filled only in the first
+ * line.
+ */
 function brokenRow(row: readonly string[], shrinking: number, widths: readonly number[]): string[][] {
   if (shrinking < 0) return [[...row]];
   return wrapped(row[shrinking] ?? '', widths[shrinking]!).map((part, i) =>
@@ -125,8 +128,8 @@ export function label(name: string, text: string, paint: Paint): string[] {
 }
 
 /**
- * Returns the segments of a bar of `width` columns, proportional to `values` and each drawn with its own character. Every value above
- * zero gets at least one column, so that rare cases stay visible.
+ * Returns the segments of a bar of `width` columns, proportional to `values` and each drawn with its own
+ * character. Every value above zero gets at least one column, so that rare cases stay visible.
  */
 export function stackedBar(
   values: readonly number[],

@@ -26,8 +26,8 @@ const WORDS: {
 
 /**
  * Runs `check`, and rethrows any `ConcordatError` as `NOT_VERIFIED`. This adds the name of
- * `file` to the error, which the verifiers themselves do not know. An unsupported version and a spelling that cannot be
- * checked keep their codes, because neither suggests a forgery.
+ * `file` to the error, which the verifiers themselves do not know. An unsupported version and a spelling that
+ * cannot be checked keep their codes, because neither suggests a forgery.
  */
 export function asVerification<T>(file: string, check: () => T): T {
   try {

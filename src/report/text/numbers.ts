@@ -46,8 +46,9 @@ export function ratio(more: number, less: number): string | null {
 }
 
 /**
- * Compares bytes with a baseline. Returns the figure and the word that links it to the baseline's name, such as
- * `43× less` and `than`, or `about the same` and `as` if the ratio rounds to 1.0. Returns null unless both are positive.
+ * Compares bytes with a baseline. Returns the figure and the word that links it to the baseline's name, such
+ * as `43× less` and `than`, or `about the same` and `as` if the ratio rounds to 1.0. Returns null unless both
+ * are positive.
  */
 export function comparison(bytes: number, baseline: number): [figure: string, link: string] | null {
   const more = Math.max(bytes, baseline);

@@ -4,7 +4,9 @@ import type { SchemaPartition } from '../../data/schema/key-range.js';
 import type { Fact } from './facts.js';
 import { fewInWords } from './numbers.js';
 
-/** Returns the sentence that limits an output to a partition, or no line if the output covers the whole table. */
+/**
+ * Returns the sentence that limits an output to a partition, or no line if the output covers the whole table.
+ */
 export function partitionLines(partition: SchemaPartition | undefined): string[] {
   if (!partition || partition.count === 1) return [];
   return [

@@ -1,5 +1,5 @@
-// The lines of `simulate` on what each cryptographic primitive did in the last epoch. They describe the draft that was
-// sealed, and do not count the work on drafts that failed.
+// The lines of `simulate` on what each cryptographic primitive did in the last epoch. They describe the draft
+// that was sealed, and do not count the work on drafts that failed.
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { countRows } from '../../protocol/model/outcome/result.js';
@@ -10,7 +10,10 @@ import type { Fact } from './facts.js';
 import { fewNames } from './findings.js';
 import { counted } from './numbers.js';
 
-/** Returns one fact for each of the five primitives, from an honest bank's seal. Without agreement there are none. */
+/**
+ * Returns one fact for each of the five primitives, from an honest bank's seal. Without agreement there are
+ * none.
+ */
 export function primitiveFacts({ consortium, last, adversaries }: FinishedDryRun, report: Report): Fact[] {
   const sealed = last.sealed.find((output, bank) => output?.outcome && !adversaries.has(bank));
   if (!report.agreement || !sealed?.outcome) return [];
@@ -47,7 +50,10 @@ function slicesInWords(
   return `${counted(agreed.holdings.length, 'bank')} secret-shared ${what}; any ${faults + 1} can recover them`;
 }
 
-/** Names the leader that made the sealed draft. Its proof seeds the next epoch even if a later view decided that draft. */
+/**
+ * Names the leader that made the sealed draft. Its proof seeds the next epoch even if a later view decided
+ * that draft.
+ */
 function leaderInWords({ banks }: Manifest, { header: { schedule, slot } }: Seal): string {
   const order = schedule.map((bank) => banks[bank]!.id);
   const leader = order[slot.view % order.length];

@@ -21,7 +21,8 @@ export function describeReceipt(
   const verified = checkReceipt(manifest, document, suite);
   const { fields, keyIndexes } = manifest.schema;
   const { undecidedFields } = verified;
-  // The command line shows values as `reconciled.csv` has them, which is the only spelling that a valid receipt can have.
+  // The command line shows values as `reconciled.csv` has them, which is the only spelling that a valid
+  // receipt can have.
   const { claim, key: keyTexts } = readReceipt(document);
   const key = keyIndexes.map((f, i) => (fields[f]!.sensitive ? REDACTED : keyTexts[i]!));
   const cells = fields.flatMap(({ name, sensitive }) =>

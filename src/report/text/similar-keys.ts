@@ -12,7 +12,10 @@ const VARIATIONS = {
 /** The most spellings of the example that are shown. */
 const MAX_SPELLINGS = 3;
 
-/** Describes keys that banks write differently, with an example and the remedy. `schema` says where that belongs. */
+/**
+ * Describes keys that banks write differently, with an example and the remedy. `schema` says where that
+ * belongs.
+ */
 export function similarKeysInWords(
   { field, keys, differBy, banks, example, normalise }: SimilarKeys,
   schema = 'the schema',

@@ -3,8 +3,8 @@ import { matchRecords } from '../datasets/share-records.js';
 import { NaiveMessages } from './naive-messages.js';
 
 /**
- * Counts the bytes of a naive broadcast in which the receivers keep every bank's dataset. A bank then sends only its new
- * and changed records, the digests of its removed keys, and the digest of its result.
+ * Counts the bytes of a naive broadcast in which the receivers keep every bank's dataset. A bank then sends
+ * only its new and changed records, the digests of its removed keys, and the digest of its result.
  */
 export class ChangesCounter {
   /** The dataset that each bank sent last. */

@@ -45,7 +45,10 @@ function unite(datasets: readonly Dataset[]): UnionResult {
   return { digest: hash('simulation', utf8('naive-union'), digests), records };
 }
 
-/** Merges the sorted datasets. Simulated banks share most entries, which then need no comparison of their bytes. */
+/**
+ * Merges the sorted datasets. Simulated banks share most entries, which then need no comparison of their
+ * bytes.
+ */
 function* versionsOfEachKey(datasets: readonly Dataset[]): Generator<Version[]> {
   const cursors = datasets.map(({ entries }) => ({ entries, position: 0 }));
   for (;;) {

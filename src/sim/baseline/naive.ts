@@ -46,7 +46,10 @@ export interface NaiveOptions {
   readonly silent?: readonly number[];
   /** The indices of the Byzantine banks that send each bank a different table: a copy of that bank's own. */
   readonly equivocating?: readonly number[];
-  /** The indices of the Byzantine banks that follow the protocol with false records. Agreement does not cover them. */
+  /**
+   * The indices of the Byzantine banks that follow the protocol with false records. Agreement does not cover
+   * them.
+   */
   readonly falsifying?: readonly number[];
   /** Transforms an encoded message of records for the wire. By default it is sent unchanged. */
   readonly pack?: (message: Uint8Array) => Uint8Array;
@@ -151,7 +154,10 @@ export function runNaive(options: NaiveOptions): NaiveResult {
   };
 }
 
-/** A Byzantine bank that returns every message to its sender, and so confirms each bank's own table and digest. */
+/**
+ * A Byzantine bank that returns every message to its sender, and so confirms each bank's own table and
+ * digest.
+ */
 const ECHOING_NODE: SimNode = {
   ...SILENT_NODE,
   message: (from, bytes) => ({ send: [{ to: from, bytes }], timers: [] }),

@@ -76,8 +76,8 @@ const CURRENCIES = ['EUR', 'USD', 'GBP', 'CHF', 'JPY', 'SEK', 'PLN'] as const;
 export const PAYMENTS: Schema = paymentsWith('vote');
 // An alias of `ReturnType` alone loses its name, so the reference would print all fields in each signature.
 /**
- * The schema of the generated payments. Its key is `payment`, and its other fields are `beneficiary`, `account`,
- * `amount`, `currency`, `valueDate`, `bookedAt` and `cleared`.
+ * The schema of the generated payments. Its key is `payment`, and its other fields are `beneficiary`,
+ * `account`, `amount`, `currency`, `valueDate`, `bookedAt` and `cleared`.
  * @category Test data
  * @stable
  */
@@ -123,7 +123,10 @@ export interface GenerateEpochsOptions extends GenerateOptions {
   readonly epochs: number;
   /** The fraction of records, from 0 to 1, that change between epochs. */
   readonly churn: number;
-  /** Supplies the true table of the first epoch. All calls that share a cache must have the same seed and schema. */
+  /**
+   * Supplies the true table of the first epoch. All calls that share a cache must have the same seed and
+   * schema.
+   */
   readonly truths?: TruthCache | undefined;
 }
 
@@ -158,8 +161,8 @@ interface Truth {
 }
 
 /**
- * Keeps the latest true table for further runs with the same seed. The table depends only on the seed and the number
- * of records, not on the banks or their errors.
+ * Keeps the latest true table for further runs with the same seed. The table depends only on the seed and the
+ * number of records, not on the banks or their errors.
  */
 export class TruthCache {
   #latest: Truth | undefined;

@@ -40,7 +40,10 @@ export class ByzantineProcess extends BankProcess {
     this.#attacker = new Attacker(adversary, tools);
   }
 
-  /** The machine cannot tell which epoch a replaced core is in, so that core is started directly, in its first run only. */
+  /**
+   * The machine cannot tell which epoch a replaced core is in, so that core is started directly, in its first
+   * run only.
+   */
   override startEpoch(epoch: number, dataset: Dataset, run = 0): NodeEffects {
     if (!this.#core) return super.startEpoch(epoch, dataset, run);
     if (epoch <= this.#startedEpoch) return NO_EFFECTS;

@@ -1,4 +1,7 @@
-/** The simulator's additions to the banks' OPRF: the passing of days, crashes, adversaries and the invariant checker. */
+/**
+ * The simulator's additions to the banks' OPRF: the passing of days, crashes, adversaries and the invariant
+ * checker.
+ */
 
 import type { StepEffects, TimerRequest } from '../../consortium/machine/effects.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
@@ -97,7 +100,9 @@ export class OprfScenario {
     });
   }
 
-  /** Creates the OPRF part of a bank's machine from its storage. After a crash, it resumes the bank's request. */
+  /**
+   * Creates the OPRF part of a bank's machine from its storage. After a crash, it resumes the bank's request.
+   */
   createPart(bank: number): VirtualOprf {
     const part = new CheckedOprf(this, bank);
     this.#parts[bank] = part;
@@ -106,8 +111,8 @@ export class OprfScenario {
   }
 
   /**
-   * Lets days pass until at most `maxSittingOut` honest banks lack outputs, checks the budgets of each day, and completes
-   * the epoch's record.
+   * Lets days pass until at most `maxSittingOut` honest banks lack outputs, checks the budgets of each day,
+   * and completes the epoch's record.
    * @param present the banks that are up
    */
   evaluate(banks: VirtualBanks, present: readonly number[], maxSittingOut: number): void {
@@ -124,7 +129,8 @@ export class OprfScenario {
         return dataset.oprf ? new Uint8Array(0) : this.storages[bank]!.cache.missing(dataset).digests;
       });
     const count = (digests: Uint8Array | null | undefined) => (digests?.length ?? 0) / DIGEST;
-    // If requests overtake each other, servers may spend a whole bucket on different batches of the client's window.
+    // If requests overtake each other, servers may spend a whole bucket on different batches of the client's
+    // window.
     const keepsOrder = !network.loss && !network.reorder && !network.partitions.length && !network.unstable;
     const maxStalledDays = REFILL_DAYS * (keepsOrder ? 1 : OPRF_WINDOW);
     if (this.#epochsToday >= (oprf?.epochsPerDay ?? 1)) this.#nextDay();
@@ -178,7 +184,10 @@ export class OprfScenario {
     );
   }
 
-  /** Adds the OPRF outputs to the epoch's datasets, once. Byzantine banks keep the records for which they have outputs. */
+  /**
+   * Adds the OPRF outputs to the epoch's datasets, once. Byzantine banks keep the records for which they have
+   * outputs.
+   */
   fixDatasets({ record }: VirtualBanks): void {
     this.datasets ??= record.datasets.map((dataset, bank) => {
       if (dataset.oprf) return dataset;
@@ -282,7 +291,10 @@ function recordsWithOprfOutputs(dataset: Dataset, cache: OprfElementCache): Data
 class CheckedOprf extends VirtualOprf {
   /** The event whose effects have yet to be taken: a message, an adversary's delayed action, or neither. */
   #event: { received?: OprfAttackContext['received']; sends?: readonly OprfSend[] } | null = null;
-  /** The time since the last outputs, up to the next retry, and the retries within it that followed all faults. */
+  /**
+   * The time since the last outputs, up to the next retry, and the retries within it that followed all
+   * faults.
+   */
   #idle = { ms: 0, retries: 0 };
   /** The adversary's delayed actions, by the id of their timer. */
   readonly #actions = new Map<string, () => readonly OprfSend[]>();
@@ -306,7 +318,9 @@ class CheckedOprf extends VirtualOprf {
     return this.#round.isAsking || this.#actions.size > 0;
   }
 
-  /** @param isAtBarrier whether the machine makes the request, once the start barrier has it read the records */
+  /**
+   * @param isAtBarrier whether the machine makes the request, once the start barrier has it read the records
+   */
   beginRound(isAtBarrier: boolean): void {
     this.#event = {};
     this.#idle = { ms: 0, retries: 0 };
@@ -319,7 +333,10 @@ class CheckedOprf extends VirtualOprf {
     if (!this.progress) super.onEpochSealed();
   }
 
-  /** Nodes would begin without a bank that saves tokens. Simulated banks wait for it, so that every dataset is reconciled. */
+  /**
+   * Nodes would begin without a bank that saves tokens. Simulated banks wait for it, so that every dataset is
+   * reconciled.
+   */
   override allowedWaitMs(banks: readonly number[]): number {
     return this.scenario.isHonestBankShort ? Infinity : super.allowedWaitMs(banks);
   }
@@ -332,7 +349,10 @@ class CheckedOprf extends VirtualOprf {
     return complete;
   }
 
-  /** A Byzantine bank keeps only the elements that it has paid for, because the checker counts them as guesses. */
+  /**
+   * A Byzantine bank keeps only the elements that it has paid for, because the checker counts them as
+   * guesses.
+   */
   override learn(elements: Parameters<VirtualOprf['learn']>[0]): number {
     const kept = [...elements].filter(({ output }) => output || this.#isHonest);
     for (const each of kept) this.scenario.checker.onElement(this.bank, each.digest, each.oprfElement);
@@ -357,7 +377,8 @@ class CheckedOprf extends VirtualOprf {
       const faultsMs = (oprf?.crashes ?? []).reduce((sum, { downMs }) => sum + downMs, healedAtMs(network));
       if (this.#idle.ms > faultsMs && ++this.#idle.retries > MAX_IDLE_RETRIES) this.#round.isAsking = false;
       if (!this.#round.isAsking) return;
-      // This network has no connections, so wherever it can lose a message, each timeout counts as a reconnection.
+      // This network has no connections, so wherever it can lose a message, each timeout counts as a
+      // reconnection.
       if (oprf?.crashes?.length || faultsMs > 0 || network.loss > 0) this.onReconnected();
       this.#event = {};
     }
@@ -394,7 +415,10 @@ class CheckedOprf extends VirtualOprf {
     }
   }
 
-  /** Returns the messages that the adversary sends in place of these, and adds the timers of its delayed actions. */
+  /**
+   * Returns the messages that the adversary sends in place of these, and adds the timers of its delayed
+   * actions.
+   */
   #attack(sends: readonly OprfSend[], received: OprfAttackContext['received'], timers: TimerRequest[]) {
     const { tools, steps } = this.#round;
     const tampered = this.scenario.options.adversaries.get(this.bank)!.oprf?.(sends, {

@@ -26,12 +26,14 @@ const MAX_TABLES_SERVED = 24;
 /**
  * Checks the bases of all epochs under one manifest:
  *
- * - Each epoch starts from the base that the previous seal prescribes, and honest banks claim exactly the keys on
- *   which their datasets differ from it.
+ * - Each epoch starts from the base that the previous seal prescribes, and honest banks claim exactly the
+ *   keys on which their datasets differ from it.
  * - An honest executor holds a base before it signs it, so f + 1 honest banks hold every sealed base.
- * - A base follows from the previous one: rows keep their numbers, and undecided ones are suspended with their old record.
+ * - A base follows from the previous one: rows keep their numbers, and undecided ones are suspended with
+ *   their old record.
  * - A suspended row cannot be opened for a receipt, and no gap covers a key of the base.
- * - Only sealed bases are served, at a limited rate, and the base's version of a key is never sent as a record.
+ * - Only sealed bases are served, at a limited rate, and the base's version of a key is never sent as a
+ *   record.
  *
  * The unsuspended rows are part of the result, which `checkRows` compares with the banks' whole datasets.
  */
@@ -48,7 +50,10 @@ export class BaseChecker extends GuaranteeChecker {
   readonly #served = new Map<string, number>();
   /** The most leaves that a sealed base has had. */
   #mostLeaves = 1;
-  /** The check of a base that was made from the empty one. It waits for a next epoch, which a dry run does not have. */
+  /**
+   * The check of a base that was made from the empty one. It waits for a next epoch, which a dry run does not
+   * have.
+   */
   #deferred: (() => void) | null = null;
 
   constructor(

@@ -4,8 +4,8 @@ import type { Seal } from '../../protocol/model/seal/seal.js';
 import type { Alarm, CheckerFacts } from './facts.js';
 
 /**
- * Returns each bank's disclosure penalty in an epoch, which lowers its rate limit. A bank incurs it by claiming versions that it never
- * opens, and it decays by an eighth in each epoch.
+ * Returns each bank's disclosure penalty in an epoch, which lowers its rate limit. A bank incurs it by
+ * claiming versions that it never opens, and it decays by an eighth in each epoch.
  */
 export function penaltiesInEpoch(
   { ids }: CheckerFacts,

@@ -79,8 +79,8 @@ export class OprfChecker {
   /** The accounts by server name and client name. They carry over to the next manifest if the key does. */
   readonly #accounts: Map<string, EvaluationAccount>;
   /**
-   * The history of this key: the first and the current day, the number of times that a server has lost its counters,
-   * and the highest allowance that each bank has had, by name.
+   * The history of this key: the first and the current day, the number of times that a server has lost its
+   * counters, and the highest allowance that each bank has had, by name.
    */
   readonly #history: {
     first: number | null;
@@ -281,7 +281,10 @@ export class OprfChecker {
     }
   }
 
-  /** Checks the bound on guesses that the notice states. Each loss of counters adds a bucket, which is four days' refill. */
+  /**
+   * Checks the bound on guesses that the notice states. Each loss of counters adds a bucket, which is four
+   * days' refill.
+   */
   checkGuessBound(): void {
     const { highest, losses } = this.#history;
     const most = guessBound([...highest.values()], this.facts.manifest.faults, this.days + 4 * losses);

@@ -43,8 +43,8 @@ export class SketchChecker extends GuaranteeChecker {
   readonly #exhausted = new Set<number>();
 
   /**
-   * The number of views in which an honest leader needed the last part of an honest bank's sketch, and made no draft. Two
-   * items share all of m symbols with probability 170/m⁴, and such a pair does not decode.
+   * The number of views in which an honest leader needed the last part of an honest bank's sketch, and made
+   * no draft. Two items share all of m symbols with probability 170/m⁴, and such a pair does not decode.
    */
   get undecodedViews(): number {
     return this.#exhausted.size;

@@ -119,7 +119,9 @@ function isFeasible(
   return squares >= 0n && sum * sum <= count * squares && squares <= (min + max) * sum - count * min * max;
 }
 
-/** Returns the records that all inputs hold: the common claims, and the rows of the base that nobody claimed. */
+/**
+ * Returns the records that all inputs hold: the common claims, and the rows of the base that nobody claimed.
+ */
 function commonRecords({ schema, common, baseRows }: ReconcileRequest): Entry[] {
   const { base, records, removed } = common;
   const claimed = new Set([...removed, ...[...baseRows.values()].map(({ number }) => number)]);

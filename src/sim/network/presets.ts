@@ -55,14 +55,14 @@ const LOSSES_IN_DELTA = 3;
 /**
  * Returns a built-in network model.
  *
- * - `synchronous`: latency between half of `latencyMs` and `latencyMs`, 10% jitter and unlimited bandwidth. Every
- *   delay is below Δ.
- * - `wan`: five regions that are up to `latencyMs` apart, 10% jitter and a 100 Mbit/s uplink for each bank. Every
- *   delay is below Δ as long as no uplink has more than a second of backlog.
- * - `lossy`: like `synchronous`, but 5% of transmissions are lost, 2% are duplicated and 10% are reordered. Δ allows
- *   for three consecutive losses of one message, so a message occasionally takes longer.
- * - `partition`: like `synchronous`, but from Δ until 20Δ the banks are split so that no group has a quorum: two
- *   halves, plus one isolated bank if their number is odd. Δ does not hold until the partition heals.
+ * - `synchronous`: latency between half of `latencyMs` and `latencyMs`, 10% jitter and unlimited bandwidth.
+ *   Every delay is below Δ.
+ * - `wan`: five regions that are up to `latencyMs` apart, 10% jitter and a 100 Mbit/s uplink for each bank.
+ *   Every delay is below Δ as long as no uplink has more than a second of backlog.
+ * - `lossy`: like `synchronous`, but 5% of transmissions are lost, 2% are duplicated and 10% are reordered. Δ
+ *   allows for three consecutive losses of one message, so a message occasionally takes longer.
+ * - `partition`: like `synchronous`, but from Δ until 20Δ the banks are split so that no group has a quorum:
+ *   two halves, plus one isolated bank if their number is odd. Δ does not hold until the partition heals.
  *
  * @param options.latencyMs the maximum one-way latency before jitter, a whole number from 0 to 60,000.
  * The default is 50 ms, or 120 ms for `wan`.

@@ -17,15 +17,22 @@ import {
 
 /** The options of a simulation on given datasets. */
 export interface DatasetsPlanOptions extends DatasetsOptions, NetworkOptions {
-  /** The adversary that controls each Byzantine bank, by the bank's name: the name of a built-in one, or your own. */
+  /**
+   * The adversary that controls each Byzantine bank, by the bank's name: the name of a built-in one, or your
+   * own.
+   */
   readonly adversaries?: Readonly<Record<string, string | Adversary>>;
-  /** Selects whether naive broadcast and the lower bound are measured; true by default. If false, the report has null for both. */
+  /**
+   * Selects whether naive broadcast and the lower bound are measured; true by default. If false, the report
+   * has null for both.
+   */
   readonly baseline?: boolean;
 }
 
 /**
  * Validates the options of a simulation on given datasets.
- * @param raisesLimits whether the limits follow the datasets, as in `reconcile`, or are a real consortium's defaults
+ * @param raisesLimits whether the limits follow the datasets, as in `reconcile`, or are a real consortium's
+ * defaults
  * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`, `ADVERSARY_UNKNOWN`, `ADVERSARY_INVALID`
  */
 export async function planOnDatasets(

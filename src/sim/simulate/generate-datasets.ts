@@ -16,8 +16,8 @@ export interface DataOptions {
   /** The share of keys on which one honest bank has an error; 0.01 by default. */
   readonly divergence?: number;
   /**
-   * The share of keys on which so many honest banks have different errors that no version settles; 0 by default.
-   * This and `divergence` add up to at most 1.
+   * The share of keys on which so many honest banks have different errors that no version settles; 0 by
+   * default. This and `divergence` add up to at most 1.
    */
   readonly disputed?: number;
   /** The share of keys on which every honest bank's amount is off by up to five cents; 0 by default. */
@@ -37,8 +37,8 @@ export interface GenerateDatasetsOptions<Name extends string = string> extends D
 }
 
 /**
- * Generates a table of interbank payments, and a copy with random errors for each bank. A record has 8 fields and
- * about 100 bytes. Of every four errors, two change a field, one drops the record, and one adds a record.
+ * Generates a table of interbank payments, and a copy with random errors for each bank. A record has 8 fields
+ * and about 100 bytes. Of every four errors, two change a field, one drops the record, and one adds a record.
  *
  * @returns the schema, each bank's copy by name, and the table without errors
  * @throws `OPTION_INVALID`

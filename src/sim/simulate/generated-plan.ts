@@ -36,8 +36,8 @@ export interface GeneratedOptions extends DataOptions {
   /** The number n of banks, from 1 to 256; 7 by default. */
   readonly banks?: number;
   /**
-   * The number of banks that are Byzantine: by default f if adversaries are named, and 0 otherwise. Above f no
-   * guarantee holds.
+   * The number of banks that are Byzantine: by default f if adversaries are named, and 0 otherwise. Above f
+   * no guarantee holds.
    */
   readonly actualFaults?: number;
   /** Determines the data, the keys, the network and the adversaries' choices; 1 by default. */
@@ -150,7 +150,9 @@ export function expectBankForEach({ length }: readonly unknown[], byzantine: num
   throwOptionError('adversaries', `${given}; each needs its own, ${remedy}`);
 }
 
-/** Returns only the report of a simulation on generated data: of the protocol, or of naive broadcast alone. */
+/**
+ * Returns only the report of a simulation on generated data: of the protocol, or of naive broadcast alone.
+ */
 export async function simulationReport({
   protocol = 'concordat',
   ...options

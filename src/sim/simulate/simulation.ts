@@ -18,9 +18,9 @@ import type { SimulationResult } from './simulation-result.js';
 export interface SimulationOptions<S extends Schema = Schema>
   extends Omit<SimulateDatasetsOptions<S>, 'reconcileFunction'> {
   /**
-   * The periods in which an honest bank is down: from the start of epoch `from`, counted from 0, until the start of
-   * epoch `until`, when it restarts and catches up. A bank that is down counts towards f. With outages, the checker
-   * does not require that epochs end in time or that they include every honest bank.
+   * The periods in which an honest bank is down: from the start of epoch `from`, counted from 0, until the
+   * start of epoch `until`, when it restarts and catches up. A bank that is down counts towards f. With
+   * outages, the checker does not require that epochs end in time or that they include every honest bank.
    */
   readonly outages?: readonly { readonly bank: string; readonly from: number; readonly until: number }[];
 }
@@ -28,8 +28,8 @@ export interface SimulationOptions<S extends Schema = Schema>
 type ResultOf<S extends Schema> = (finished: FinishedSimulation) => SimulationResult<S>;
 
 /**
- * A simulated consortium that you run one epoch at a time, and whose datasets you change in between. Each epoch is
- * checked and measured as by `simulate`.
+ * A simulated consortium that you run one epoch at a time, and whose datasets you change in between. Each
+ * epoch is checked and measured as by `simulate`.
  *
  * @example
  * ```ts
@@ -88,14 +88,18 @@ export class Simulation<S extends Schema = Schema> {
     return this.#measured.consortium.now;
   }
 
-  /** A SHA-256 chain over all events so far, in hexadecimal. Two simulations with the same digest behaved identically. */
+  /**
+   * A SHA-256 chain over all events so far, in hexadecimal. Two simulations with the same digest behaved
+   * identically.
+   */
   get traceDigest(): string {
     return this.#measured.consortium.traceDigest;
   }
 
   /**
    * Runs the next epoch until all honest banks have sealed it, or until it is clear that they cannot.
-   * @param datasets the new records of some banks, by name. The other banks keep theirs. The first epoch takes none.
+   * @param datasets the new records of some banks, by name. The other banks keep theirs. The first epoch
+   * takes none.
    * @throws `OPTION_INVALID`; `SIMULATION_STUCK` if the previous epoch did not end
    */
   runEpoch(datasets: Readonly<Record<string, Dataset<S>>> = {}): SimulationResult<S> {

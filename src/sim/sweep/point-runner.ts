@@ -11,8 +11,8 @@ import { broadcastOf, MeasuredConsortium } from '../simulate/measured-consortium
 import { estimatedSeconds, type Grid, type PointSettings } from './grid.js';
 
 /**
- * Measures points of a sweep, and keeps what the next point can use again: the banks' keys and the generated table.
- * Neither changes a figure, so a row does not depend on the points that were measured before it.
+ * Measures points of a sweep, and keeps what the next point can use again: the banks' keys and the generated
+ * table. Neither changes a figure, so a row does not depend on the points that were measured before it.
  */
 export class PointRunner {
   readonly #keys = new Map<string, BankKeys>();
@@ -20,7 +20,10 @@ export class PointRunner {
 
   constructor(private readonly settings: PointSettings) {}
 
-  /** Runs the epochs of a point under the invariant checker, and the baselines on the same datasets and network. */
+  /**
+   * Runs the epochs of a point under the invariant checker, and the baselines on the same datasets and
+   * network.
+   */
   async measure(point: SweepPoint): Promise<SweepRow[]> {
     const { seed, epochs, churn, faults, networkOptions, attacks } = this.settings;
     const { adversary, ...options } = point;
@@ -89,8 +92,8 @@ export class PointRunner {
 }
 
 /**
- * Shares the points of a grid among runners, and returns the rows in the grid's order. A row depends only on its point
- * and the settings, so the number of runners does not change the result.
+ * Shares the points of a grid among runners, and returns the rows in the grid's order. A row depends only on
+ * its point and the settings, so the number of runners does not change the result.
  * @param onProgress called with the number of finished points, first with 0
  */
 export async function measureGrid(
@@ -98,7 +101,8 @@ export async function measureGrid(
   onProgress: (done: number) => void,
   runners: readonly Pick<PointRunner, 'measure'>[] = [new PointRunner(grid)],
 ): Promise<SweepRow[]> {
-  // Points with the same number of records share a generated table. Long runs go first, so that runners end together.
+  // Points with the same number of records share a generated table. Long runs go first, so that runners end
+  // together.
   const queue = [...grid.points.entries()]
     .sort(([, a], [, b]) => b.records - a.records || estimatedSeconds(b, grid) - estimatedSeconds(a, grid))
     .values();

@@ -1,7 +1,7 @@
 /**
- * A multiset of an export's rows, with which the next export is compared in any order. Memory holds 96 bits of each
- * row's SipHash under a secret random key, so nobody who can plant rows can make two of them collide. The rows
- * themselves are on scratch pages, and are read only once they have left the export.
+ * A multiset of an export's rows, with which the next export is compared in any order. Memory holds 96 bits
+ * of each row's SipHash under a secret random key, so nobody who can plant rows can make two of them collide.
+ * The rows themselves are on scratch pages, and are read only once they have left the export.
  */
 
 import { Writer } from '../../crypto/encoding/encoding.js';
@@ -18,7 +18,9 @@ const PAGE_BYTES = 2 ** 15;
 const LENGTH_BYTES = 4;
 const INITIAL_ENTRIES = 2 ** 8;
 
-/** Rows with a count each. An entry is the number of a distinct row, and stays when its count falls to zero. */
+/**
+ * Rows with a count each. An entry is the number of a distinct row, and stays when its count falls to zero.
+ */
 export class RowSet {
   /** The number of entries. */
   size = 0;

@@ -1,4 +1,5 @@
-// A reader sees only its own file, so some of its notices turn out to be harmless once the other files are known.
+// A reader sees only its own file, so some of its notices turn out to be harmless once the other files are
+// known.
 
 import type { BankTables } from '../bank-tables.js';
 import { type Notice, remark } from '../notice.js';
@@ -32,8 +33,9 @@ const isTypedEverywhere = (field: string, tables: readonly ReadTable[]): boolean
   tables.every(({ columns }) => columns.some((column) => column.field === field && column.isTyped));
 
 /**
- * Shortens a statement's list of the elements that are not compared to those in which statements of its format differ.
- * Any other file, such as a ledger, cannot have these elements, so it neither confirms nor contradicts them.
+ * Shortens a statement's list of the elements that are not compared to those in which statements of its
+ * format differ. Any other file, such as a ledger, cannot have these elements, so it neither confirms nor
+ * contradicts them.
  */
 function aboutUnreadElements(notice: Notice, own: ReadTable, tables: readonly ReadTable[]): Notice | null {
   const { names = [], digests } = notice;

@@ -15,7 +15,10 @@ export interface BadRowPolicy {
   readonly skipBadRows?: boolean;
   /** Whether the files are compared by `--key`, which has remedies of its own. */
   readonly isByKey?: boolean;
-  /** The only bank whose bad and repeated rows are kept, because those of others may quote cells that it must not see. */
+  /**
+   * The only bank whose bad and repeated rows are kept, because those of others may quote cells that it must
+   * not see.
+   */
   readonly reader?: string | undefined;
   /** Returns whether `bad` out of `rows` rows are too many to skip. */
   readonly isTooMany: (bad: number, rows: number) => boolean;
@@ -58,7 +61,10 @@ export function collectTables(
 const counted = (count: number, noun: string): string =>
   `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`;
 
-/** Throws the first error of the files, with a count of the others. By default, as in a node, no row may be skipped. */
+/**
+ * Throws the first error of the files, with a count of the others. By default, as in a node, no row may be
+ * skipped.
+ */
 export function expectReadable(
   schema: Schema,
   results: readonly TableReadResult[],
@@ -86,7 +92,10 @@ export function expectReadable(
   );
 }
 
-/** Names a likely cause of bad rows that their own errors would not: they are the headings and totals of a report. */
+/**
+ * Names a likely cause of bad rows that their own errors would not: they are the headings and totals of a
+ * report.
+ */
 function reportHint(results: readonly TableReadResult[]): string {
   const report = results.find(
     ({ table }) => table!.badRows.length > 0 && table!.noticeData.some(isAboutGroups),

@@ -45,10 +45,10 @@ const unreachable = new FinalizationRegistry<() => void>((close) => {
 });
 
 /**
- * Stores pages in memory up to a limit, and above it in a file that only its owner can read. The file is unlinked
- * as soon as it is created, so that it disappears with the process. In the file, each page is followed by its GMAC
- * (NIST SP 800-38D) under a random key, with the page number as nonce. Every read verifies it, which detects a
- * modified, moved or foreign page. Every method throws {@link StorageFault}.
+ * Stores pages in memory up to a limit, and above it in a file that only its owner can read. The file is
+ * unlinked as soon as it is created, so that it disappears with the process. In the file, each page is
+ * followed by its GMAC (NIST SP 800-38D) under a random key, with the page number as nonce. Every read
+ * verifies it, which detects a modified, moved or foreign page. Every method throws {@link StorageFault}.
  */
 export class PageFile implements Pages {
   #memory: Uint8Array[] | null = [];
@@ -119,7 +119,10 @@ export class PageFile implements Pages {
 
 /** The place and the limit for data that does not fit in memory. */
 export interface ScratchOptions {
-  /** The folder for scratch files, which are unlinked as soon as they exist. The default is the temporary folder. */
+  /**
+   * The folder for scratch files, which are unlinked as soon as they exist. The default is the temporary
+   * folder.
+   */
   readonly folder?: string | undefined;
   /** The size in bytes above which data spills to disk; 64 MiB by default. */
   readonly memoryBytes?: number | undefined;

@@ -1,4 +1,6 @@
-/** Reads a source or a program's rows into a dataset of any size. Above a limit, it spills to scratch files. */
+/**
+ * Reads a source or a program's rows into a dataset of any size. Above a limit, it spills to scratch files.
+ */
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { RecordSorter } from '../../data/paged/record-sorter.js';
@@ -22,7 +24,8 @@ export type DatasetStorageError = {
 };
 
 /**
- * Like `readSource`, but for a dataset of any size. If the disk fails later, the dataset throws {@link StorageFault}.
+ * Like `readSource`, but for a dataset of any size. If the disk fails later, the dataset throws
+ * {@link StorageFault}.
  *
  * @throws the errors of `readSource`, though a duplicate key is found only after the last row;
  * {@link DatasetStorageError}

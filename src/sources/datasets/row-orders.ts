@@ -1,5 +1,6 @@
-// Compares the order of the rows in text files and sheets, where a heading or a label may apply to the rows below it.
-// A row can have moved to another group only if the files differ in their order, so the guess at groups counts only then.
+// Compares the order of the rows in text files and sheets, where a heading or a label may apply to the rows
+// below it. A row can have moved to another group only if the files differ in their order, so the guess at
+// groups counts only then.
 
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Dataset } from '../../data/records/dataset.js';
@@ -13,7 +14,9 @@ import type { TableReadResult } from './tables.js';
 export const isAboutGroups = ({ kind }: Notice): boolean =>
   kind === 'group-labels' || kind === 'group-headings';
 
-/** Returns whether files that were read have their rows in one order. A source without a layout has no order. */
+/**
+ * Returns whether files that were read have their rows in one order. A source without a layout has no order.
+ */
 const haveOneOrder = (files: readonly TableReadResult[]): boolean =>
   files.every(({ table }) => table!.order !== null && table!.order === files[0]!.table!.order);
 
@@ -21,8 +24,8 @@ const haveEqualRecords = (a: Dataset, b: Dataset): boolean =>
   a.size === b.size && a.rows.every((row, i) => equalBytes(a.store.bytes(row), b.store.bytes(b.rows[i]!)));
 
 /**
- * Returns whether a notice is about labels that may have moved to other rows without a break. That takes a field in
- * which an empty cell abstains, and records that differ.
+ * Returns whether a notice is about labels that may have moved to other rows without a break. That takes a
+ * field in which an empty cell abstains, and records that differ.
  */
 function mayLabelsHaveMoved({ column }: Notice, table: ReadTable, all: readonly TableReadResult[]): boolean {
   const { dataset, columns } = table;
@@ -30,7 +33,10 @@ function mayLabelsHaveMoved({ column }: Notice, table: ReadTable, all: readonly 
   return field?.empty === 'abstain' && !all.every((other) => haveEqualRecords(dataset, other.table!.dataset));
 }
 
-/** Returns the files' own notices. If several files have one order, no row has moved, so those about groups are left out. */
+/**
+ * Returns the files' own notices. If several files have one order, no row has moved, so those about groups
+ * are left out.
+ */
 export function readersNotices(results: readonly TableReadResult[]): BankTables['notices'] {
   const isUnmoved = results.length > 1 && haveOneOrder(results);
   return results.flatMap(({ bank, file, table }) =>
@@ -41,7 +47,8 @@ export function readersNotices(results: readonly TableReadResult[]): BankTables[
 }
 
 /**
- * Returns the notice that qualifies a tick, if the files differ in the order of their rows or in rows that are left out.
+ * Returns the notice that qualifies a tick, if the files differ in the order of their rows or in rows that
+ * are left out.
  * @throws `INPUT_UNREADABLE` if such files look like reports with groups
  */
 export function checkRowOrders(schema: Schema, results: readonly TableReadResult[]): BankTables['notices'] {
@@ -63,8 +70,8 @@ export function checkRowOrders(schema: Schema, results: readonly TableReadResult
 }
 
 /**
- * Returns the files that look like reports with groups, each with its notice. Empty labels do not count if no other
- * file may have groups. They are then usually values that one bank lacks, which are reported as breaks.
+ * Returns the files that look like reports with groups, each with its notice. Empty labels do not count if no
+ * other file may have groups. They are then usually values that one bank lacks, which are reported as breaks.
  */
 export function likelyReports(files: readonly TableReadResult[]): { file: string; sign: Notice }[] {
   const mayGapsAgree = files.filter(({ table }) => table!.mayHaveGroups).length > 1;

@@ -15,11 +15,16 @@ export interface CsvRow {
   /** The physical line on which the row starts. A quoted cell may span more lines. */
   readonly line: number;
   readonly cells: readonly string[];
-  /** Whether each cell was marked as a text, by quotes or by escapes. It may be absent without {@link CsvSyntax.listsQuoted}. */
+  /**
+   * Whether each cell was marked as a text, by quotes or by escapes. It may be absent without
+   * {@link CsvSyntax.listsQuoted}.
+   */
   readonly quoted?: readonly boolean[];
   /** Set if a quoted cell has a line end. */
   spansLines?: boolean;
-  /** With {@link CsvSyntax.marksEscapes}, set if a cell seems to have escapes that the syntax does not read. */
+  /**
+   * With {@link CsvSyntax.marksEscapes}, set if a cell seems to have escapes that the syntax does not read.
+   */
   keepsEscapes?: boolean;
 }
 
@@ -30,7 +35,8 @@ export const MAX_CELLS = 4096;
 
 /**
  * The special characters of a CSV file, each one UTF-16 unit: the cell delimiter, the quote, and the escape
- * character. Null disables the quote or the escape. If there is a quote, the escape applies only within quotes.
+ * character. Null disables the quote or the escape. If there is a quote, the escape applies only within
+ * quotes.
  */
 export interface CsvSyntax {
   readonly delimiter: string;
@@ -63,22 +69,24 @@ const ESCAPED_LITERALS = '\\"\'\n\r';
 export const isEscapedText = (syntax: CsvSyntax): boolean => syntax.quote === null && Boolean(syntax.escape);
 
 /**
- * Parses CSV text (RFC 4180) and yields its rows. It converts nothing, because two banks that guessed a cell's type
- * differently would see a difference that does not exist.
+ * Parses CSV text (RFC 4180) and yields its rows. It converts nothing, because two banks that guessed a
+ * cell's type differently would see a difference that does not exist.
  *
  * Lines may end in CRLF, LF or CR, and the last line needs no ending. A quoted cell may contain delimiters,
  * line ends and doubled quotes. A quote inside an unquoted cell is an ordinary character, as in spreadsheets.
  * Empty lines are skipped, and nothing is trimmed.
  *
- * In the text format of databases, a CR without an LF belongs to its cell, because MariaDB does not escape it.
- * All rows must then end alike, or else a CR before an LF could be either part of a value or of the line end.
+ * In the text format of databases, a CR without an LF belongs to its cell, because MariaDB does not escape
+ * it. All rows must then end alike, or else a CR before an LF could be either part of a value or of the line
+ * end.
  *
  * @param firstChunk the whole text, or a first part that ends at a line end
  * @param syntax the special characters; comma and double quote by default
  * @param skip the number of physical lines to skip before the first row
  * @param more returns the next chunk, which also ends at a line end, or null after the last
  * @throws {@link CsvSyntaxError} on reaching a quoted cell that is unterminated or continues after its
- * closing quote, an unknown escape, a cell over {@link MAX_CELL_LENGTH} units, or a row over {@link MAX_CELLS} cells
+ * closing quote, an unknown escape, a cell over {@link MAX_CELL_LENGTH} units, or a row over
+ * {@link MAX_CELLS} cells
  */
 export function* parseCsv(
   firstChunk: string,
@@ -242,8 +250,9 @@ export function* parseCsv(
 }
 
 /**
- * Returns whether every backslash of a parsed cell could begin an escape, which rules out a path such as `\\host\share`.
- * `DOM\tom` is an ordinary value in CSV, so `\t` alone counts only in a file that is laid out like the text format.
+ * Returns whether every backslash of a parsed cell could begin an escape, which rules out a path such as
+ * `\\host\share`. `DOM\tom` is an ordinary value in CSV, so `\t` alone counts only in a file that is laid out
+ * like the text format.
  */
 function keepsEscapes(cell: string, isQuoted: boolean, syntax: CsvSyntax): boolean {
   if (!cell.includes('\\') || (isQuoted && syntax.escape)) return false;
@@ -264,8 +273,8 @@ const isLfOrCrlf = (text: string, at: number): boolean =>
   text.charCodeAt(text.charCodeAt(at) === CR ? at + 1 : at) === LF;
 
 /**
- * Returns the character that a backslash and `next` stand for. An escape that no known program writes is refused,
- * because the backslash is then probably part of the value.
+ * Returns the character that a backslash and `next` stand for. An escape that no known program writes is
+ * refused, because the backslash is then probably part of the value.
  */
 function unescaped(next: string, { delimiter, quote }: CsvSyntax, line: number): string {
   if (next === '') throwMalformed(line, 'the file ends within an escape');

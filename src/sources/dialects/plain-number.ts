@@ -59,7 +59,10 @@ export function plainNumber(dialect: Dialect, text: string): string | null {
   return `${sign}${plain}${fraction === null ? '' : `.${fraction}`}`;
 }
 
-/** Writes out a number with an exponent of up to two digits, such as `1.50E-2`. Returns null for any other text. */
+/**
+ * Writes out a number with an exponent of up to two digits, such as `1.50E-2`. Returns null for any other
+ * text.
+ */
 export function withoutExponent(text: string): string | null {
   const [, sign, whole, fraction = '', exponent] = /^(-?)(\d+)(?:\.(\d+))?e([-+]?\d{1,2})$/i.exec(text) ?? [];
   if (whole === undefined) return null;

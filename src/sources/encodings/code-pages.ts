@@ -1,6 +1,6 @@
 /**
- * The characters of bytes 0x80 to 0xff in the DOS code pages, which banking programs still write. U+FFFD marks
- * a byte without a character, and the bytes below 0x80 are ASCII.
+ * The characters of bytes 0x80 to 0xff in the DOS code pages, which banking programs still write. U+FFFD
+ * marks a byte without a character, and the bytes below 0x80 are ASCII.
  *
  * `TextDecoder` has only ibm866, and iconv-lite needs Node's `Buffer` and cannot be loaded on demand by the
  * synchronous `readCsv`. A test compares every byte with iconv-lite.

@@ -1,6 +1,9 @@
 import { CODE_PAGES, type CodePage } from './code-pages.js';
 
-/** The text encodings that a dialect may declare: some of the WHATWG Encoding Standard, and the DOS code pages. */
+/**
+ * The text encodings that a dialect may declare: some of the WHATWG Encoding Standard, and the DOS code
+ * pages.
+ */
 export const ENCODINGS: readonly Encoding[] = [
   'utf-8',
   'utf-16',
@@ -80,8 +83,9 @@ export function decodeStrictly(encoding: Exclude<Encoding, 'utf-16'>, bytes: Uin
 }
 
 /**
- * Returns the offset of the first character that is invalid in an encoding. It advances in steps that it halves when they
- * fail. No encoding has a state or a character of more than four bytes, so one of four lengths ends between two.
+ * Returns the offset of the first character that is invalid in an encoding. It advances in steps that it
+ * halves when they fail. No encoding has a state or a character of more than four bytes, so one of four
+ * lengths ends between two.
  */
 export function faultOffset(encoding: Exclude<Encoding, 'utf-16'>, bytes: Uint8Array): number {
   let offset = 0;

@@ -1,6 +1,7 @@
 /**
- * Finds the settings that a file's dialect lacks to read a column of times, or of amounts with a currency. They state or drop
- * something that no cell can confirm, so inference never proposes them: the column stays text, and a question recommends them.
+ * Finds the settings that a file's dialect lacks to read a column of times, or of amounts with a currency.
+ * They state or drop something that no cell can confirm, so inference never proposes them: the column stays
+ * text, and a question recommends them.
  */
 
 import type { Column, ColumnGuess } from './column.js';
@@ -59,7 +60,9 @@ function withOneCurrency(field: string, guesses: readonly ColumnGuess[]): Column
 
 type StepsByField = Readonly<Record<string, readonly unknown[]>>;
 
-/** Returns a dialect with the settings that a column lacks. New steps of `normalise` follow the declared ones. */
+/**
+ * Returns a dialect with the settings that a column lacks. New steps of `normalise` follow the declared ones.
+ */
 export function withSettings(dialect: DialectJson, lacks: DialectJson): DialectJson {
   if (!lacks.normalise) return { ...dialect, ...lacks };
   const normalise = new Map(Object.entries((dialect.normalise ?? {}) as StepsByField));

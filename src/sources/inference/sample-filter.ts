@@ -1,4 +1,7 @@
-/** Applies a dialect's `where` before there is a schema. Each condition takes its type from the values that it names. */
+/**
+ * Applies a dialect's `where` before there is a schema. Each condition takes its type from the values that it
+ * names.
+ */
 
 import { parseSchema } from '../../data/definition/schema-json.js';
 import type { Field } from '../../data/schema/field.js';
@@ -27,7 +30,9 @@ const { fields: TYPES } = parseSchema({
   },
 });
 
-/** Returns a function that says whether a row meets a condition. It returns null if only the schema can tell. */
+/**
+ * Returns a function that says whether a row meets a condition. It returns null if only the schema can tell.
+ */
 export function conditionTest(
   condition: string,
   { columns, fields }: Pick<SampledRows, 'columns' | 'fields'>,

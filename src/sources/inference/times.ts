@@ -1,6 +1,7 @@
 /**
- * Decides whether a field of days and times is a date or a timestamp. The files decide this together, because one bank's
- * 2030-03-04 may be another's 2030-03-04 00:00:00. Each file's own dialect must say how its cells become that type.
+ * Decides whether a field of days and times is a date or a timestamp. The files decide this together, because
+ * one bank's 2030-03-04 may be another's 2030-03-04 00:00:00. Each file's own dialect must say how its cells
+ * become that type.
  */
 
 import type { TimeParts } from '../../data/schema/date.js';
@@ -60,8 +61,9 @@ export const isReadableAs = (type: TimeType, { lacks }: TimeReadings): boolean =
   Object.keys(lacks[type]).length === 0;
 
 /**
- * Returns the type of a field with these columns. A timestamp loses nothing, so it is preferred unless some file has only days.
- * `dateFromTime` applies to all date fields of a file, so it does not make a date of a field that has times in every file.
+ * Returns the type of a field with these columns. A timestamp loses nothing, so it is preferred unless some
+ * file has only days. `dateFromTime` applies to all date fields of a file, so it does not make a date of a
+ * field that has times in every file.
  */
 export function commonTimeType(columns: readonly TimeReadings[]): TimeType {
   const has = (precision: TimeReadings['precision']) => columns.some((each) => each.precision === precision);

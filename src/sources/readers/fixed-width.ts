@@ -64,7 +64,10 @@ export function fixedWidthSource(file: SourceBytes, dialect: Dialect, layout: La
   };
 }
 
-/** Watches the bytes of one type of record that are in none of its columns, because they may hold a sign or a currency. */
+/**
+ * Watches the bytes of one type of record that are in none of its columns, because they may hold a sign or a
+ * currency.
+ */
 class GapWatch {
   /** The gaps, each with its first and last byte, from 1. */
   readonly #gaps: { readonly first: number; readonly last: number; hasText: boolean }[] = [];
@@ -237,7 +240,10 @@ class RecordReader {
     }
   }
 
-  /** A writer that pads by characters shifts all that follows a letter of several bytes, and so cuts digits off. */
+  /**
+   * A writer that pads by characters shifts all that follows a letter of several bytes, and so cuts digits
+   * off.
+   */
   #expectUnshifted({ line, bytes }: FixedRecord, names: readonly string[]): void {
     const { positions, recordLength, ebcdic } = this.layout;
     if (recordLength || ebcdic || isSingleByte(this.#encoding)) return;
@@ -306,7 +312,9 @@ class RecordReader {
   }
 }
 
-/** Reads a packed decimal: a digit in each half byte, and the sign in the last, of which B and D are a minus. */
+/**
+ * Reads a packed decimal: a digit in each half byte, and the sign in the last, of which B and D are a minus.
+ */
 function unpacked(bytes: Buffer): string | null {
   const [, digits, sign] = /^(\d+)([a-f])$/.exec(bytes.toString('hex')) ?? [];
   return digits === undefined ? null : String(BigInt(digits) * (sign === 'b' || sign === 'd' ? -1n : 1n));

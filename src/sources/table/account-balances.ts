@@ -1,4 +1,7 @@
-/** Reads the accounts of bank statements through the schema and the dialect, so that copies in other notations compare alike. */
+/**
+ * Reads the accounts of bank statements through the schema and the dialect, so that copies in other notations
+ * compare alike.
+ */
 
 import { getOrInsert } from '../../data/maps.js';
 import type { StatedAccount } from '../../data/records/dataset.js';
@@ -16,8 +19,8 @@ export const BALANCE_COLUMN = 'day_opening_balance';
 const ACCOUNT_COLUMNS = ['account', 'currency'];
 
 /**
- * Returns the accounts of a source, or undefined if it states no balances or no field reads them. Only conditions on the
- * account and the currency exclude an account, because any other condition selects entries.
+ * Returns the accounts of a source, or undefined if it states no balances or no field reads them. Only
+ * conditions on the account and the currency exclude an account, because any other condition selects entries.
  * @param read parses the value of a field in a row
  */
 export function statedAccounts(
@@ -32,7 +35,8 @@ export function statedAccounts(
 
   const accountColumns = ACCOUNT_COLUMNS.map((name) => names.indexOf(name));
   const accountFields = [...fields.keys()].filter((field) => accountColumns.includes(columnOf[field]!));
-  // A quiet account must not make a file unreadable, so a cell that does not fit its field is compared as written.
+  // A quiet account must not make a file unreadable, so a cell that does not fit its field is compared as
+  // written.
   const textOf = (field: number, row: SourceRow): string =>
     String(unlessRefused(() => read(field, row)) ?? row.cells[columnOf[field]!]);
 

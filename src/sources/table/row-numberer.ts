@@ -25,9 +25,10 @@ export const unreadableDuplicate = (line: number): string =>
   `line ${line} has the same key, and cannot be read`;
 
 /**
- * Fills in a schema's `occurrence` field, which counts equal rows. Rows that share the rest of the key and differ in a
- * required field are refused: if one were missing at a bank, the others would take each other's numbers there.
- * Optional fields cannot tell rows apart, because some banks may not have them, so they only fix the order.
+ * Fills in a schema's `occurrence` field, which counts equal rows. Rows that share the rest of the key and
+ * differ in a required field are refused: if one were missing at a bank, the others would take each other's
+ * numbers there. Optional fields cannot tell rows apart, because some banks may not have them, so they only
+ * fix the order.
  */
 export class RowNumberer {
   readonly #groups = new Map<string, HeldRow[]>();

@@ -5,8 +5,9 @@ import type { SourceRow } from '../source-row.js';
 const LEFT_OUT = -1;
 
 /**
- * A digest of the order of a table's rows. Records are paired by key, but a report may name a group only once, for
- * all the rows below. If two files have equal records and equal digests, no row can have moved to another group.
+ * A digest of the order of a table's rows. Records are paired by key, but a report may name a group only
+ * once, for all the rows below. If two files have equal records and equal digests, no row can have moved to
+ * another group.
  */
 export class RowOrder {
   readonly #checksum = new Checksum();

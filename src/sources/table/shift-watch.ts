@@ -12,9 +12,9 @@ interface WatchedColumn {
 }
 
 /**
- * Refuses a table whose values stand beside their header. A report generator writes a field that is a pixel off its heading
- * into a column without a name, and leaves the named column empty. If a field may be empty, such files would agree whatever
- * their values are.
+ * Refuses a table whose values stand beside their header. A report generator writes a field that is a pixel
+ * off its heading into a column without a name, and leaves the named column empty. If a field may be empty,
+ * such files would agree whatever their values are.
  */
 export class ShiftWatch {
   readonly #watched: readonly WatchedColumn[];
@@ -26,7 +26,8 @@ export class ShiftWatch {
     read: ReadonlySet<number>,
   ) {
     const names = info.header.cells;
-    // Leading columns without a name are the index of a data frame, and an empty name in a dialect marks an unneeded column.
+    // Leading columns without a name are the index of a data frame, and an empty name in a dialect marks an
+    // unneeded column.
     const firstNamed = names.findIndex((name) => name.trim() !== '');
     const isNameless = (column: number): boolean =>
       dialect.columns === null && column > firstNamed && names[column]?.trim() === '' && !read.has(column);

@@ -15,11 +15,11 @@ type Side = 'debit' | 'credit';
 type Cursor = { place: number };
 
 /**
- * Reads the amounts of one field whose sign is not simply the written one, because the dialect lists the field
- * under `debits` or `negate`.
+ * Reads the amounts of one field whose sign is not simply the written one, because the dialect lists the
+ * field under `debits` or `negate`.
  *
- * Some banks write ordinary debits with a minus, and others use the minus for refunds. If the dialect does not
- * say which, all debits must have the same sign and no credit may have a minus.
+ * Some banks write ordinary debits with a minus, and others use the minus for refunds. If the dialect does
+ * not say which, all debits must have the same sign and no credit may have a minus.
  */
 export class SignedAmount {
   /** The field without its constraints, which apply to the result and not to a cell. */

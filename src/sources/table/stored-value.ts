@@ -25,7 +25,8 @@ export function storedText(text: string): string {
 
 /**
  * For each kind of float, the significant digits that it always keeps, and the number of units of a field's
- * last digit from which it is not trusted to tell two neighbouring values apart. Floats below `leastNormal` are subnormal.
+ * last digit from which it is not trusted to tell two neighbouring values apart. Floats below `leastNormal`
+ * are subnormal.
  */
 const PRECISION = {
   single: { digits: 6, units: 2 ** 23, leastNormal: 2 ** -126 },
@@ -81,9 +82,10 @@ export function roundFloat(field: Field, text: string, kind: FloatKind, scale: n
 }
 
 /**
- * Returns the shortest text that identifies a float, for a field that has no scale to round it to, such as a string.
- * Equal floats give equal texts, and different ones do not.
- * @throws {@link ValueError} if the float is so large that it may be an id which has lost digits, or is subnormal
+ * Returns the shortest text that identifies a float, for a field that has no scale to round it to, such as a
+ * string. Equal floats give equal texts, and different ones do not.
+ * @throws {@link ValueError} if the float is so large that it may be an id which has lost digits, or is
+ * subnormal
  */
 export function exactFloat(field: Field, text: string, kind: FloatKind): string {
   // The format of a sheet's cell may add leading zeros.

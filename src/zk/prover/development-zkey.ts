@@ -1,7 +1,9 @@
-// The development proving key: the setup of Groth16, computed from a public trapdoor. ANYBODY CAN PROVE ANYTHING under it.
-// With tau known, every point is a single multiple of a generator, whereas a ceremony needs Fourier transforms over the groups.
+// The development proving key: the setup of Groth16, computed from a public trapdoor. ANYBODY CAN PROVE
+// ANYTHING under it. With tau known, every point is a single multiple of a generator, whereas a ceremony
+// needs Fourier transforms over the groups.
 //
-// The repository contains the key. The package leaves it out because of its size, and generates it into the cache on request.
+// The repository contains the key. The package leaves it out because of its size, and generates it into the
+// cache on request.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
@@ -27,7 +29,8 @@ const { Fp, Fr } = bn254.fields;
 const cachedFile = (): string => join(cacheFolder(), `development-${CIRCUIT_DIGEST.slice(0, 16)}.zkey.br`);
 
 /**
- * Returns the path of the compressed development proving key: the repository's copy, or else the one in the cache.
+ * Returns the path of the compressed development proving key: the repository's copy, or else the one in the
+ * cache.
  * @throws `ZK_DEVELOPMENT_KEY_MISSING`, `ZK_PACKAGE_MISSING`
  */
 export function developmentZkeyFile(): string {
@@ -52,7 +55,8 @@ export const compressZkey = (zkey: Buffer): Buffer =>
   brotliCompressSync(zkey, { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } });
 
 /**
- * Generates the development proving key into the cache, and returns its path. It blocks the thread while it computes.
+ * Generates the development proving key into the cache, and returns its path. It blocks the thread while it
+ * computes.
  * @throws `ZkError`
  */
 export async function cacheDevelopmentZkey(): Promise<string> {
@@ -73,7 +77,10 @@ function lagrangeBasisAt(tau: bigint, size: number): bigint[] {
   return inverses.map((inverse, i) => Fr.create(inverse * roots[i]! * factor));
 }
 
-/** Returns a function that encodes multiples of the generator as snarkjs stores them: affine, times 2^256, infinity as zeros. */
+/**
+ * Returns a function that encodes multiples of the generator as snarkjs stores them: affine, times 2^256,
+ * infinity as zeros.
+ */
 function multiplesEncoder<T>(Point: WeierstrassPointCons<T>, limbsOf: (coordinate: T) => bigint[]) {
   const generator = Point.fromAffine(Point.BASE.toAffine()).precompute(12);
   return (scalars: readonly bigint[]): Buffer => {
@@ -87,7 +94,10 @@ function multiplesEncoder<T>(Point: WeierstrassPointCons<T>, limbsOf: (coordinat
   };
 }
 
-/** Evaluates each wire's polynomials A, B and C at tau, and lists the coefficients of A and B as a proving key stores them. */
+/**
+ * Evaluates each wire's polynomials A, B and C at tau, and lists the coefficients of A and B as a proving key
+ * stores them.
+ */
 function evaluateWires(circuit: Circuit, tau: bigint) {
   const constraints: WireCombination[][] = constraintsOf(circuit);
   // One more constraint per public wire makes their polynomials linearly independent.

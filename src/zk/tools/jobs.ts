@@ -100,9 +100,10 @@ const digestAt = (file: string | undefined): string | null =>
   file !== undefined && existsSync(file) && statSync(file).size > 0 ? digestOf(readFileSync(file)) : null;
 
 /**
- * Runs a function of snarkjs that writes a file, and checks that it did. snarkjs reports several failures only by returning −1 or
- * false, sometimes after it has created the file.
- * @throws `ZK_TOOL_FAILED` if it returns −1 or false, or if the file is missing, empty, as it was before, or a copy of the input
+ * Runs a function of snarkjs that writes a file, and checks that it did. snarkjs reports several failures
+ * only by returning −1 or false, sometimes after it has created the file.
+ * @throws `ZK_TOOL_FAILED` if it returns −1 or false, or if the file is missing, empty, as it was before, or
+ * a copy of the input
  */
 export async function writeChecked(
   { kind, from, to }: WritingJob,

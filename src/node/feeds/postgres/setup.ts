@@ -1,9 +1,10 @@
 /**
  * The statements that prepare a table for a feed.
  *
- * A feed needs `REPLICA IDENTITY FULL`. Otherwise an update omits long values that it did not touch, and the old row
- * that `where` is applied to. PostgreSQL accepts that setting on any table, but then refuses every `UPDATE` and `DELETE`
- * if some publication leaves out a column. The statements are therefore given only if the table stays writable.
+ * A feed needs `REPLICA IDENTITY FULL`. Otherwise an update omits long values that it did not touch, and the
+ * old row that `where` is applied to. PostgreSQL accepts that setting on any table, but then refuses every
+ * `UPDATE` and `DELETE` if some publication leaves out a column. The statements are therefore given only if
+ * the table stays writable.
  */
 
 import type { Catalog, Publication } from './catalog.js';
@@ -59,7 +60,10 @@ export function setupProblem(catalog: Catalog): string | null {
 const mustPublishStored = ({ replicatesGenerated, columns }: Catalog): boolean =>
   replicatesGenerated && columns.some(({ generated }) => generated === 's');
 
-/** Returns a cause of blocked writes that the feed may not remove. Other publications have their own subscribers. */
+/**
+ * Returns a cause of blocked writes that the feed may not remove. Other publications have their own
+ * subscribers.
+ */
 function findObstacle(catalog: Catalog, own: Publication | undefined): string | null {
   const virtual = catalog.columns.find(({ generated }) => generated === 'v');
   if (virtual) return `the virtual column ${JSON.stringify(virtual.name)} cannot be published`;

@@ -16,11 +16,14 @@ const ROW_BYTES = 400;
 type Tuple = Readonly<Record<string, string | null | undefined>>;
 
 /**
- * The net effect of a transaction. Applying its statements in order would be wrong: under a deferrable constraint, or
- * if only selected rows have unique keys, one row can take a key before another row gives that key up.
+ * The net effect of a transaction. Applying its statements in order would be wrong: under a deferrable
+ * constraint, or if only selected rows have unique keys, one row can take a key before another row gives that
+ * key up.
  */
 export class Transaction {
-  /** The insertions minus the deletions of each row, by the JSON of its cells. Null if the effect is unknown. */
+  /**
+   * The insertions minus the deletions of each row, by the JSON of its cells. Null if the effect is unknown.
+   */
   #balances: Map<string, number> | null = new Map();
   #bytes = 0;
 
@@ -29,7 +32,9 @@ export class Transaction {
     private readonly table: PublishedTable,
   ) {}
 
-  /** Counts an inserted row with 1 and a deleted row with −1. The row is null if the server sent only its key. */
+  /**
+   * Counts an inserted row with 1 and a deleted row with −1. The row is null if the server sent only its key.
+   */
   count(row: Tuple | null, sign: 1 | -1): void {
     const balances = this.#balances;
     if (!balances) return;
@@ -52,8 +57,8 @@ export class Transaction {
   }
 
   /**
-   * Returns the removals and then the new records, or null if the table must be read again. That read reports a row
-   * that is invalid or repeats a key.
+   * Returns the removals and then the new records, or null if the table must be read again. That read reports
+   * a row that is invalid or repeats a key.
    */
   changes(at: number): FeedChange[] | null {
     const balances = this.#balances;

@@ -10,7 +10,10 @@ import {
 
 /** The errors from opening an SQLite store. */
 export type SqliteError =
-  /** This Node.js has no SQLite, and the optional package that replaces it is missing, has an unsupported version, or fails to load. */
+  /**
+   * This Node.js has no SQLite, and the optional package that replaces it is missing, has an unsupported
+   * version, or fails to load.
+   */
   | { readonly code: 'SQLITE_PACKAGE_MISSING'; readonly install: string }
   /** Another process has the file open. Two replicas with one state would contradict each other. */
   | { readonly code: 'SQLITE_IN_USE'; readonly path: string }
@@ -24,8 +27,8 @@ export type SqliteError =
  * `@photostructure/sqlite`.
  *
  * A transaction survives the death of the process once it returns, and a power failure after the next
- * {@link SqliteStore.sync}, provided that the disk honours syncs. Opening checks the whole file for accidental
- * damage. Each value is checked again when it is read, and a damaged one throws `STORE_CORRUPT`.
+ * {@link SqliteStore.sync}, provided that the disk honours syncs. Opening checks the whole file for
+ * accidental damage. Each value is checked again when it is read, and a damaged one throws `STORE_CORRUPT`.
  *
  * @example
  * ```ts

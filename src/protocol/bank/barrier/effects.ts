@@ -62,7 +62,10 @@ export interface BarrierTick {
   readonly mayEnter: boolean;
   /** Whether the operator has requested the barrier's current epoch. */
   readonly isRequested: boolean;
-  /** Whether the bank cannot act on a `begin` output yet, as after the loss of its log. The epoch then still waits. */
+  /**
+   * Whether the bank cannot act on a `begin` output yet, as after the loss of its log. The epoch then still
+   * waits.
+   */
   readonly isStartHeld: boolean;
   /** The losses that the bank announces. */
   readonly losses?: BarrierStatus['losses'];
@@ -73,8 +76,9 @@ export interface BarrierTick {
   /** The time that the OPRF evaluations of other banks may take, or 0 if there are none. */
   readonly allowedWaitMs: number;
   /**
-   * The consortium id of the successor manifest to which the operator consents, or null if there is none or the bank
-   * could not sign for it. A consent names no epoch, and lasts until the manifest changes or the operator withdraws it.
+   * The consortium id of the successor manifest to which the operator consents, or null if there is none or
+   * the bank could not sign for it. A consent names no epoch, and lasts until the manifest changes or the
+   * operator withdraws it.
    */
   readonly consent: Uint8Array | null;
 }
@@ -124,7 +128,10 @@ export type BarrierOutput =
   | { readonly type: 'withdraw'; readonly epoch: number; readonly run: number }
   /** Find the cause, and tell the operator. The output is repeated every minute while the stall lasts. */
   | ({ readonly type: 'stalled' } & Stall)
-  /** Warn the operator that two more scheduled times got no epoch. `missedTimes` counts all. At most one a minute. */
+  /**
+   * Warn the operator that two more scheduled times got no epoch. `missedTimes` counts all. At most one a
+   * minute.
+   */
   | ({ readonly type: 'missed'; readonly missedTimes: number } & Pick<Stall, 'banks'>)
   /** Ask the other banks for the seals that this one has missed. */
   | { readonly type: 'catch-up' }
@@ -147,7 +154,10 @@ export type BarrierOutput =
   | { readonly type: 'stop-forwarding' }
   | { readonly type: 'refused'; readonly from: number; readonly code: string };
 
-/** An epoch that has been due for longer than an ordinary start takes, and is not sealed. It may merely be slow. */
+/**
+ * An epoch that has been due for longer than an ordinary start takes, and is not sealed. It may merely be
+ * slow.
+ */
 export interface Stall {
   readonly epoch: number;
   readonly waitedMs: number;
@@ -169,7 +179,9 @@ export interface StalledBank {
   readonly clockOffsetMs: number | null;
 }
 
-/** A run that the bank has begun, so that it may have committed to its records. Times are by the wall clock. */
+/**
+ * A run that the bank has begun, so that it may have committed to its records. Times are by the wall clock.
+ */
 export interface BegunRun {
   readonly run: number;
   readonly readAt: number;

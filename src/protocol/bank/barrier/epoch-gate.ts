@@ -1,23 +1,23 @@
 /**
- * One bank's way into one epoch: which run it asks for, which run it reads its export for, when it begins, and
- * when it gives a run up.
+ * One bank's way into one epoch: which run it asks for, which run it reads its export for, when it begins,
+ * and when it gives a run up.
  *
  * Banks converge on a run as replicas converge on a view in FastSync (Bravo, Chockler and Gotsman, "Making
  * Byzantine Consensus Live", 2020): a bank joins the wish of f + 1 banks, and selects a run once 2f + 1 wish
  * for it or for a later one. Runs are times and not consecutive numbers, so a Byzantine bank could lead the
  * others through every millisecond between two honest wishes. A bank therefore joins only a run that f + 1
- * name exactly, and otherwise falls back to the current minute. A schedule with a shorter period would overtake
- * that minute at once, so banks that fail to meet also round their own wishes down to the minute.
+ * name exactly, and otherwise falls back to the current minute. A schedule with a shorter period would
+ * overtake that minute at once, so banks that fail to meet also round their own wishes down to the minute.
  *
  * Banks then begin the run together, with the f + 1 and 2f + 1 thresholds of Bracha's reliable broadcast
- * ("Asynchronous Byzantine Agreement Protocols", 1987). docs/explanation/architecture.md draws the stages. It omits
- * three transitions, which start from several stages:
+ * ("Asynchronous Byzantine Agreement Protocols", 1987). docs/explanation/architecture.md draws the stages. It
+ * omits three transitions, which start from several stages:
  *
- * - The bank drops its records before it begins, because the export has changed or grown stale, and returns to
- *   `waiting`. Until it says `go`, it also drops them if it may no longer enter the epoch, and is then
+ * - The bank drops its records before it begins, because the export has changed or grown stale, and returns
+ *   to `waiting`. Until it says `go`, it also drops them if it may no longer enter the epoch, and is then
  *   `unavailable`.
- * - The bank selects another run, and starts again from `waiting`, although an OPRF evaluation that is under way
- *   finishes first. If it has already begun that run, as after a restart, it goes straight to `go`, or to
+ * - The bank selects another run, and starts again from `waiting`, although an OPRF evaluation that is under
+ *   way finishes first. If it has already begun that run, as after a restart, it goes straight to `go`, or to
  *   `withdrawn` if it no longer offers those records.
  * - The epoch is sealed, and the next epoch starts in `waiting`.
  */
@@ -36,8 +36,8 @@ const MEETING_DELTAS = 4;
 /** The time in Δ that one view may take, with the change to the next. */
 const VIEW_DELTAS = 32;
 /**
- * The time in Δ by which a relay can delay a bank's read, by withholding the aggregate of the wish. That bank waits 2Δ,
- * and then needs a round trip to hear the wishes, which would otherwise have taken one message.
+ * The time in Δ by which a relay can delay a bank's read, by withholding the aggregate of the wish. That bank
+ * waits 2Δ, and then needs a round trip to hear the wishes, which would otherwise have taken one message.
  */
 const WITHHELD_WISH_DELTAS = 3;
 
@@ -54,7 +54,9 @@ function preparationTimeout(options: BarrierOptions): number {
   return gatherMs + oprfWaitMs + runTimeout(options);
 }
 
-/** The stage that the bank announces. `timeout` times the wait for the remaining banks once a quorum is ready. */
+/**
+ * The stage that the bank announces. `timeout` times the wait for the remaining banks once a quorum is ready.
+ */
 type StageState =
   | { readonly name: Exclude<BarrierStage, 'ready' | 'go'>; readonly timeout?: never }
   | { readonly name: 'ready' | 'go'; readonly timeout?: StragglerTimeout };
@@ -76,8 +78,9 @@ type ReadState =
   | ReadRecords;
 
 /**
- * The bank's offer of records in the last run that it began, which stands while it prepares a later run. `startedAt`
- * is the time at which this process passed the run to the bank. A run from before a restart is `saved` until then.
+ * The bank's offer of records in the last run that it began, which stands while it prepares a later run.
+ * `startedAt` is the time at which this process passed the run to the bank. A run from before a restart is
+ * `saved` until then.
  */
 type OfferState =
   | { readonly name: 'saved'; readonly begun: BegunRun; readonly startedAt?: never }
@@ -85,8 +88,9 @@ type OfferState =
   | { readonly name: 'withdrawn'; readonly begun: BegunRun; readonly startedAt?: Instant };
 
 /**
- * The precision of the bank's own wish. It is `scattered` while a quorum asks for runs without preparing a common
- * one, `since` a monotonic time. If that lasts, it is `rounded` down to the minute for the rest of the epoch.
+ * The precision of the bank's own wish. It is `scattered` while a quorum asks for runs without preparing a
+ * common one, `since` a monotonic time. If that lasts, it is `rounded` down to the minute for the rest of the
+ * epoch.
  */
 type RoundingState =
   { readonly name: 'exact' | 'rounded' } | { readonly name: 'scattered'; readonly since: number };
@@ -126,7 +130,9 @@ export class EpochGate {
   private firmWish = 0;
   /** The time since which a quorum has been preparing the run. */
   private preparedSince: Instant | null = null;
-  /** The time by which the bank has begun its run before the others, upon an aggregate that they did not get. */
+  /**
+   * The time by which the bank has begun its run before the others, upon an aggregate that they did not get.
+   */
   private leadMs = 0;
   private backoff = 1;
   /** The latest run that has timed out, or 0 for none. */
@@ -151,7 +157,9 @@ export class EpochGate {
     this.offer = { name: isLost ? 'withdrawn' : 'saved', begun };
   }
 
-  /** The run that the bank prepares or takes part in, or 0 for none. It is never below a run that it began. */
+  /**
+   * The run that the bank prepares or takes part in, or 0 for none. It is never below a run that it began.
+   */
   get run(): number {
     return this.selection.run;
   }
@@ -186,8 +194,9 @@ export class EpochGate {
   }
 
   /**
-   * Forgets a read that the host gave up, and any failure before it. A bank that stayed `unavailable` would not help
-   * to hold the next run, so a schedule that is faster than its read could interrupt every further attempt.
+   * Forgets a read that the host gave up, and any failure before it. A bank that stayed `unavailable` would
+   * not help to hold the next run, so a schedule that is faster than its read could interrupt every further
+   * attempt.
    */
   onReadAbandoned(): void {
     if (this.read.name !== 'held') this.read = { name: 'none' };
@@ -262,9 +271,9 @@ export class EpochGate {
   }
 
   /**
-   * Returns whether a bank has withdrawn from the run, and the others have had time since `since` to finish without
-   * it. It cannot return to the run, and they may need it for a quorum. The backoff does not apply, because it
-   * differs between banks.
+   * Returns whether a bank has withdrawn from the run, and the others have had time since `since` to finish
+   * without it. It cannot return to the run, and they may need it for a quorum. The backoff does not apply,
+   * because it differs between banks.
    */
   #isAbandoned(since: Instant | undefined, now: Instant): boolean {
     const hasWithdrawn = ({ stage, run }: BarrierStatus): boolean => stage === 'withdrawn' && run >= this.run;
@@ -278,8 +287,9 @@ export class EpochGate {
   }
 
   /**
-   * Rule 7 of the linear start: the run's time limit does not pass while an honest bank still waits to begin it. A relay
-   * could otherwise let f banks begin, and keep the others waiting for a Byzantine bank until those f have withdrawn.
+   * Rule 7 of the linear start: the run's time limit does not pass while an honest bank still waits to begin
+   * it. A relay could otherwise let f banks begin, and keep the others waiting for a Byzantine bank until
+   * those f have withdrawn.
    */
   #measureLead(now: Instant): void {
     const { offer, options } = this;
@@ -290,8 +300,8 @@ export class EpochGate {
   }
 
   /**
-   * Withdraws the records of a begun run when they are too old, or when the run has timed out. Otherwise banks
-   * that were cut off from each other would seal them as soon as they meet again.
+   * Withdraws the records of a begun run when they are too old, or when the run has timed out. Otherwise
+   * banks that were cut off from each other would seal them as soon as they meet again.
    */
   #withdrawIfStale(offer: OfferState, now: Instant): void {
     if (offer.name === 'withdrawn' || this.isAgreed) return;
@@ -301,8 +311,9 @@ export class EpochGate {
   }
 
   /**
-   * Starts rounding when a quorum that could take part has failed to meet, as when clocks differ by more than the
-   * schedule's period. It ignores whether a run is named, because f banks could echo each bank's wish to it alone.
+   * Starts rounding when a quorum that could take part has failed to meet, as when clocks differ by more than
+   * the schedule's period. It ignores whether a run is named, because f banks could echo each bank's wish to
+   * it alone.
    */
   #watchForScatter(isHeld: boolean, now: Instant): void {
     if (this.rounding.name === 'rounded') return;
@@ -327,8 +338,8 @@ export class EpochGate {
       .map((bank) => board.statuses.get(bank)!.wish)
       .map((wish) => (wish <= now.wall + MAX_SKEW_MS ? wish : requestedRun(now.wall)));
     this.ownWish = Math.max(due, isRequested ? requestedRun(now.wall) : 0, ...followed);
-    // Rule 1 of the linear start: a signed wish is not taken back, unless a wrong clock named it. The relay could
-    // otherwise use the signature to let the others read while this bank is idle.
+    // Rule 1 of the linear start: a signed wish is not taken back, unless a wrong clock named it. The relay
+    // could otherwise use the signature to let the others read while this bank is idle.
     if (Math.abs(this.signedWish - now.wall) <= MAX_SKEW_MS) this.ownWish ||= this.signedWish;
     if (this.rounding.name === 'rounded') this.ownWish = Math.min(this.ownWish, requestedRun(this.ownWish));
     const isAbandoned = this.#isAbandoned(this.selection.since, now);
@@ -368,8 +379,9 @@ export class EpochGate {
     const { read, stage, epoch } = this;
     const { run, hasReread } = this.selection;
     if (read.name === 'held') {
-      // While a quorum prepares the run, a new export delays it only once, and not at all once they are ready.
-      // Exports that are rewritten more often than the slowest bank can read would otherwise stop all epochs.
+      // While a quorum prepares the run, a new export delays it only once, and not at all once they are
+      // ready. Exports that are rewritten more often than the slowest bank can read would otherwise stop all
+      // epochs.
       const isChanged = tick.isExportChanged && !(isHeld && (stage.timeout || hasReread));
       this.selection = { ...this.selection, hasReread: isHeld && (hasReread || isChanged) };
       const isAged = timeSince(read.receivedAt, now) > this.backoff * preparationTimeout(this.options);
@@ -407,9 +419,9 @@ export class EpochGate {
   }
 
   /**
-   * Rule 5 of the linear start: the time by which the relay may have delayed a bank that still prepares its records. It
-   * binds every bank that has signed the wish, with or without the aggregate, because one honest `go` and f Byzantine
-   * ones end the wait.
+   * Rule 5 of the linear start: the time by which the relay may have delayed a bank that still prepares its
+   * records. It binds every bank that has signed the wish, with or without the aggregate, because one honest
+   * `go` and f Byzantine ones end the wait.
    */
   get #extraWaitMs(): number {
     const isPossible = this.signedWish > 0 && this.#countIn('waiting', 'evaluating') > 0;
@@ -417,9 +429,9 @@ export class EpochGate {
   }
 
   /**
-   * Returns whether the bank keeps from saying `go` first, and times that (stop rule 8). A Byzantine leader could
-   * otherwise get a draft decided in every epoch, and so put the change off. An agreed epoch cannot be stopped, and
-   * its seal may need a bank that waits for a later run.
+   * Returns whether the bank keeps from saying `go` first, and times that (stop rule 8). A Byzantine leader
+   * could otherwise get a draft decided in every epoch, and so put the change off. An agreed epoch cannot be
+   * stopped, and its seal may need a bank that waits for a later run.
    */
   #withholdsGo(wantsStop: boolean, isWaitOver: boolean, now: Instant): boolean {
     const { thresholds, delta } = this.options;
@@ -437,8 +449,8 @@ export class EpochGate {
   }
 
   /**
-   * Begins the run when 2f + 1 banks have announced `go` for it, or an honest bank is past the epoch. Of those
-   * 2f + 1, at least f + 1 are honest, which ends the wait at all other banks too.
+   * Begins the run when 2f + 1 banks have announced `go` for it, or an honest bank is past the epoch. Of
+   * those 2f + 1, at least f + 1 are honest, which ends the wait at all other banks too.
    */
   beginIfOpen(now: Instant): void {
     if (this.stage.name !== 'go') return;

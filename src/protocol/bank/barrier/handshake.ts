@@ -1,8 +1,8 @@
 /**
- * The reconfiguration handshake, by which banks replace their manifest at the start of an epoch. It is our own
- * construction. Consents and signatures travel in the statuses of the start barrier. A bank takes part once it has
- * stopped before the epoch, and signs only once a quorum takes part, because a signature binds it to one successor.
- * Banks that missed the handshake are sent its result.
+ * The reconfiguration handshake, by which banks replace their manifest at the start of an epoch. It is our
+ * own construction. Consents and signatures travel in the statuses of the start barrier. A bank takes part
+ * once it has stopped before the epoch, and signs only once a quorum takes part, because a signature binds it
+ * to one successor. Banks that missed the handshake are sent its result.
  */
 
 import type { Outbox } from '../../../consortium/machine/effects.js';
@@ -65,7 +65,8 @@ export class ReconfigurationHandshake {
 
   /**
    * Returns whether the links under the old manifest must stay open, because other banks may still need this
-   * one's signature. They stay open until Δ after all that take part have the reconfiguration, and at most `lingerMs`.
+   * one's signature. They stay open until Δ after all that take part have the reconfiguration, and at most
+   * `lingerMs`.
    */
   isLingering(now: number): boolean {
     return this.isDone && now < this.leaveAt;
@@ -89,7 +90,8 @@ export class ReconfigurationHandshake {
       outbox.output({ type: 'sign', epoch, successor });
     }
     if (this.isDone) {
-      // Banks that are absent or do not take part are not waited for. The reconfiguration is forwarded to them later.
+      // Banks that are absent or do not take part are not waited for. The reconfiguration is forwarded to
+      // them later.
       const isKnown = consenting.every((bank) => consents.get(bank)!.done);
       this.leaveAt = Math.min(this.leaveAt, now + (isKnown ? options.delta : options.lingerMs));
     } else if (this.signatures.size >= quorum && now >= this.assembleAt) {

@@ -1,12 +1,13 @@
 /**
- * The linear start, by which a large consortium begins a calm epoch with 6(n − 1) statuses instead of 4n(n − 1). It
- * replaces broadcasts by a collector and an aggregate signature, and falls back to broadcasts, as SBFT does for votes
- * (Golan Gueta and others, 2019). Unlike there, an aggregate needs all n banks, so that the collector cannot choose
- * whom to leave out. docs/reference/protocol.md, "The linear start", has the rules whose numbers the comments give.
+ * The linear start, by which a large consortium begins a calm epoch with 6(n − 1) statuses instead of
+ * 4n(n − 1). It replaces broadcasts by a collector and an aggregate signature, and falls back to broadcasts,
+ * as SBFT does for votes (Golan Gueta and others, 2019). Unlike there, an aggregate needs all n banks, so
+ * that the collector cannot choose whom to leave out. docs/reference/protocol.md, "The linear start", has the
+ * rules whose numbers the comments give.
  *
- * A bank takes three steps into an epoch: its entry, its wish, and `ready`. It signs each, and reports it to the epoch's
- * first leader, the relay. The relay returns the aggregate of all n signatures, which stands for n statuses. A bank to
- * which anything else happens broadcasts, and so does every bank that hears it.
+ * A bank takes three steps into an epoch: its entry, its wish, and `ready`. It signs each, and reports it to
+ * the epoch's first leader, the relay. The relay returns the aggregate of all n signatures, which stands for
+ * n statuses. A bank to which anything else happens broadcasts, and so does every bank that hears it.
  */
 
 import type { Outbox } from '../../../consortium/machine/effects.js';
@@ -22,7 +23,10 @@ import type { Instant } from './time.js';
 
 /** The time in Δ for which a bank waits for an aggregate: Δ for its report, and Δ for the answer. */
 const PATIENCE_DELTAS = 2;
-/** The time in Δ in which a bank that broadcasts joins a run that others have begun: a round trip, and the last `go`. */
+/**
+ * The time in Δ in which a bank that broadcasts joins a run that others have begun: a round trip, and the
+ * last `go`.
+ */
 const JOIN_DELTAS = 3;
 
 /** The stages of an ordinary start, each with the stage that its step states. */
@@ -73,12 +77,14 @@ interface Report {
 }
 
 /**
- * The fate of a bank's status: it must be `broadcast`, or it is `reported` to the relay, or it has just become
- * `unanimous`, so that the board has changed.
+ * The fate of a bank's status: it must be `broadcast`, or it is `reported` to the relay, or it has just
+ * become `unanimous`, so that the board has changed.
  */
 type Route = 'broadcast' | 'reported' | 'unanimous';
 
-/** Decides whether a bank reports its status to the relay or broadcasts it, and acts as the relay in its turn. */
+/**
+ * Decides whether a bank reports its status to the relay or broadcasts it, and acts as the relay in its turn.
+ */
 export class StatusRelay {
   /** Whether trouble has occurred since the last tick. */
   private isTroubled = false;
@@ -99,7 +105,10 @@ export class StatusRelay {
     return this.report?.step.epoch === epoch ? this.report.step.wish : 0;
   }
 
-  /** Returns whether the others may have begun this epoch upon the bank's signed `ready`, without its knowledge. */
+  /**
+   * Returns whether the others may have begun this epoch upon the bank's signed `ready`, without its
+   * knowledge.
+   */
   mayOthersHaveBegun(epoch: number, now: Instant): boolean {
     const { report, options } = this;
     if (report?.step.epoch !== epoch || report.step.stage !== 'ready') return false;
@@ -120,8 +129,8 @@ export class StatusRelay {
   onBroadcast(from: number, status: BarrierStatus, epoch: number): void {
     // Rule 2: a broadcast voids its sender's last step, which that bank may have taken back or forgotten.
     this.signed.delete(from);
-    // Rule 4: the sender may have been denied an aggregate, so it needs everybody's status. A status of an earlier epoch
-    // needs no answer, unless it replaces a later one that only an answer would bring back.
+    // Rule 4: the sender may have been denied an aggregate, so it needs everybody's status. A status of an
+    // earlier epoch needs no answer, unless it replaces a later one that only an answer would bring back.
     const isStepBack = status.epoch < (this.board.statuses.get(from)?.epoch ?? 0);
     if (status.epoch === epoch || isStepBack) this.onTrouble();
     // One false claim of a distant epoch must not end the linear start for good.
@@ -138,7 +147,8 @@ export class StatusRelay {
     const isOnCourse = reported
       ? reported.isUnanimous || now.elapsed < reported.deadline
       : this.#isNextStep(step);
-    // Rule 4: Byzantine banks can name a run to this bank alone. If it then read in silence, the others would start late.
+    // Rule 4: Byzantine banks can name a run to this bank alone. If it then read in silence, the others would
+    // start late.
     const hasSelected = this.board.statuses.get(this.options.self)!.run > 0;
     const isReadingAlone = hasSelected && step.stage === 'waiting' && !reported?.isUnanimous;
     if (!isOnCourse || isReadingAlone || !this.#isCalm(step)) return this.#fallBack(step, now);
@@ -146,14 +156,20 @@ export class StatusRelay {
     return report.isUnanimous ? 'reported' : this.#collect(report, relay, now);
   }
 
-  /** Returns whether a step continues an ordinary start. A bank may skip its entry if the epoch is already due. */
+  /**
+   * Returns whether a step continues an ordinary start. A bank may skip its entry if the epoch is already
+   * due.
+   */
   #isNextStep(step: BarrierStatus): boolean {
     const last = this.report;
     if (step.stage !== 'ready') return !last || rankOf(step) > rankOf(last.step);
     return last?.isUnanimous === true && rankOf(last.step) === rankOf(step) - 1 && last.step.run === step.run;
   }
 
-  /** Rule 4: returns whether no trouble lasts, all links are up, and all statuses are ordinary, including this bank's. */
+  /**
+   * Rule 4: returns whether no trouble lasts, all links are up, and all statuses are ordinary, including this
+   * bank's.
+   */
   #isCalm(step: BarrierStatus): boolean {
     const { present, statuses } = this.board;
     if (this.isTroubled || periodOf(step) <= this.broadcastUntil) return false;
@@ -190,14 +206,16 @@ export class StatusRelay {
     });
     if (signatures.length < senders.length) return 'reported';
     const signature = relay.keys.aggregate(signatures);
-    // Rule 4: an invalid aggregate is trouble, so a peer can cause at most two failed verifications in an epoch.
+    // Rule 4: an invalid aggregate is trouble, so a peer can cause at most two failed verifications in an
+    // epoch.
     if (!signature || !relay.keys.verify(bytes, signature)) return this.#fallBack(step, now);
     report.isUnanimous = true;
     const others = board.present.filter((bank) => bank !== options.self);
     // Rule 2: the relay sends the aggregate to everybody.
     const message = encodeBarrierStatus({ ...step, signature }, now.wall);
     if (isRelay) for (const bank of others) this.outbox.send(bank, message);
-    // Rule 3: the aggregate is every bank's status. A bank that sees all banks ready says `go`, so nobody waits to hear that.
+    // Rule 3: the aggregate is every bank's status. A bank that sees all banks ready says `go`, so nobody
+    // waits to hear that.
     const status: BarrierStatus = step.stage === 'ready' ? { ...step, stage: 'go' } : step;
     for (const bank of others) board.statuses.set(bank, status);
     return 'unanimous';

@@ -1,6 +1,6 @@
 /**
- * Notices an epoch that is due and is not sealed, and scheduled times that get no epoch. It only reports: no decision
- * of the barrier depends on it.
+ * Notices an epoch that is due and is not sealed, and scheduled times that get no epoch. It only reports: no
+ * decision of the barrier depends on it.
  */
 
 import type { Outbox } from '../../../consortium/machine/effects.js';
@@ -21,12 +21,19 @@ const MISSES_PER_WARNING = 2;
 export class StallDetector {
   /** The number of scheduled times that came while this barrier ran, and got no epoch of their own. */
   missedTimes = 0;
-  /** Whether a scheduled time has come before the last one was served, and the bank has not caught up since. */
+  /**
+   * Whether a scheduled time has come before the last one was served, and the bank has not caught up since.
+   */
   isBehind = false;
-  /** The scheduled times that may still get an epoch: how many, the latest, and the epoch at the last tick. */
+  /**
+   * The scheduled times that may still get an epoch: how many, the latest, and the epoch at the last tick.
+   */
   private pending = { count: 0, due: 0, epoch: 0 };
   private lastWarning = { missedTimes: 0, at: Number.NEGATIVE_INFINITY };
-  /** Each peer's wall clock minus this bank's monotonic one, which stays right if this bank's wall clock is set. */
+  /**
+   * Each peer's wall clock minus this bank's monotonic one, which stays right if this bank's wall clock is
+   * set.
+   */
   private readonly clocks = new Map<number, number>();
   private wait: { readonly epoch: number; readonly since: number; reportedAt: number | null } | null = null;
   private isUnderWay = false;
@@ -42,8 +49,8 @@ export class StallDetector {
   }
 
   /**
-   * Counts missed times, and warns of them. Each seal serves one scheduled time. At most two can wait for one: that
-   * of the epoch in progress, and the latest. Times that pass between two ticks count as one.
+   * Counts missed times, and warns of them. Each seal serves one scheduled time. At most two can wait for
+   * one: that of the epoch in progress, and the latest. Times that pass between two ticks count as one.
    * @param due the scheduled time that calls for an epoch, or 0 for none
    */
   onSchedule(epoch: number, due: number, outbox: Outbox<BarrierOutput>, now: Instant): void {
@@ -104,7 +111,8 @@ export class StallDetector {
     const named = this.board.namedRuns(statuses.get(this.options.self)?.epoch ?? 0);
     return Array.from({ length: this.options.thresholds.size }, (_, bank) => {
       const status = statuses.get(bank) ?? null;
-      // A waiting bank may announce its wish as its run, but it selects a run, and reads for it, only once that is named.
+      // A waiting bank may announce its wish as its run, but it selects a run, and reads for it, only once
+      // that is named.
       const isUnselected = status?.stage === 'waiting' && !named.includes(status.run);
       const clock = this.clocks.get(bank);
       return {

@@ -2,10 +2,10 @@
  * The start barrier, by which banks synchronise the beginning of an epoch and select its run. It is our own
  * construction; docs/reference/protocol.md, "The start barrier", specifies it.
  *
- * Each bank repeats its whole status (`status.ts`) instead of sending each message once. `epoch-gate.ts` takes
- * a bank into one epoch, and `handshake.ts` into a successor manifest. This file connects them. The choice between
- * the two is made by the epoch's consensus; the numbered stop rules are those of "Stopping" in the same document.
- * In a large consortium, `relay.ts` replaces the broadcasts of a calm epoch.
+ * Each bank repeats its whole status (`status.ts`) instead of sending each message once. `epoch-gate.ts`
+ * takes a bank into one epoch, and `handshake.ts` into a successor manifest. This file connects them. The
+ * choice between the two is made by the epoch's consensus; the numbered stop rules are those of "Stopping" in
+ * the same document. In a large consortium, `relay.ts` replaces the broadcasts of a calm epoch.
  */
 
 import { Outbox, type StepEffects } from '../../../consortium/machine/effects.js';
@@ -28,23 +28,30 @@ import { StallDetector } from './stall.js';
 import { type BarrierStatus, decodeBarrierStatus, encodeBarrierStatus, StatusBoard } from './status.js';
 import type { Instant } from './time.js';
 
-/** The id of the only timer. The host answers it with a `tick` input, and also ticks soon after any other input. */
+/**
+ * The id of the only timer. The host answers it with a `tick` input, and also ticks soon after any other
+ * input.
+ */
 const TICK_TIMER = 'tick';
 /**
  * The interval at which an unchanged status is resent. A status is also resent whenever a link reports a
  * possible loss, so this is a last resort.
  */
 export const REPEAT_MS = 60_000;
-/** The delay before the first resend after a link comes up. The first pause of a bank that forwards is shorter. */
+/**
+ * The delay before the first resend after a link comes up. The first pause of a bank that forwards is
+ * shorter.
+ */
 const FIRST_REPEAT_MS = FORWARD_INTERVAL_MS + 1000;
 
 /**
  * One bank's start barrier under one manifest, as a deterministic state machine without clock, network or
  * disk. f banks can neither start an epoch nor hold it up, and ready honest banks begin within two message
- * delays of each other. A status replaces the one before it, so links that reorder messages would delay the start.
+ * delays of each other. A status replaces the one before it, so links that reorder messages would delay the
+ * start.
  *
- * The host carries out the effects of a step in this order: a `store` output, `persist`, `send`, and the other
- * outputs. Only a `tick` persists or sends.
+ * The host carries out the effects of a step in this order: a `store` output, `persist`, `send`, and the
+ * other outputs. Only a `tick` persists or sends.
  */
 export class StartBarrier {
   readonly board: StatusBoard;
@@ -83,7 +90,9 @@ export class StartBarrier {
     return this.gate.epoch;
   }
 
-  /** This bank's status. Its run is 0 until the bank has selected one, even if it announces one in advance. */
+  /**
+   * This bank's status. Its run is 0 until the bank has selected one, even if it announces one in advance.
+   */
   get status(): BarrierStatus {
     const { epoch, wish, stage, run } = this.gate;
     const { served, pending, hasStopped, handshake } = this;
@@ -139,7 +148,9 @@ export class StartBarrier {
     return this.gate.begun;
   }
 
-  /** The wall clock time at which the read for the next run began, or null if no such read is running or held. */
+  /**
+   * The wall clock time at which the read for the next run began, or null if no such read is running or held.
+   */
   get readAt(): number | null {
     const { read } = this.gate;
     if (read.name === 'held') return read.readAt;
@@ -243,7 +254,8 @@ export class StartBarrier {
     const isEarly = now.wall <= schedule.closedUntil;
     const mayEnter =
       tick.mayEnter && !isEarly && !this.isStopped && !this.forwarder.hasSuccessor && !this.isCatchingUp;
-    // Rule 6 of the linear start: a bank that read again while the others begin would be left out, so it asks them first.
+    // Rule 6 of the linear start: a bank that read again while the others begin would be left out, so it asks
+    // them first.
     const keepsRecords = tick.isExportChanged && this.relay.mayOthersHaveBegun(gate.epoch, now);
     if (keepsRecords) this.relay.onTrouble();
     const isExportChanged = tick.isExportChanged && !keepsRecords;
@@ -256,7 +268,8 @@ export class StartBarrier {
     board.isRelayed = tick.relay ? this.#report(tick.relay, now) : false;
     if (!board.isRelayed) this.#announce(tick.linked, now);
     this.#persist();
-    // A bank that may not enter announces no wish, although its schedule, its operator or its peers call for one.
+    // A bank that may not enter announces no wish, although its schedule, its operator or its peers call for
+    // one.
     const isDue = due > 0 || tick.isRequested || gate.wish > 0 || board.wishedRun(gate.epoch) > 0;
     const isUnderWay = gate.isAgreed || (gate.isOffering && !tick.isStartHeld);
     if (isDue) this.stalls.onWaiting(gate.epoch, isUnderWay, outbox, now);
@@ -265,9 +278,10 @@ export class StartBarrier {
   }
 
   /**
-   * Asks for missed seals once a bank has been ahead for Δ, in which a seal may arrive by itself. One bank's claim
-   * suffices, because the only bank with the seal may have crashed before it sent it. In a started epoch, the bank
-   * waits `lingerMs` longer unless an honest bank is ahead, so that a false claim does not disturb that epoch.
+   * Asks for missed seals once a bank has been ahead for Δ, in which a seal may arrive by itself. One bank's
+   * claim suffices, because the only bank with the seal may have crashed before it sent it. In a started
+   * epoch, the bank waits `lingerMs` longer unless an honest bank is ahead, so that a false claim does not
+   * disturb that epoch.
    */
   #catchUp(now: number): void {
     const { delta, thresholds, lingerMs } = this.options;
@@ -301,7 +315,8 @@ export class StartBarrier {
     if (begun) this.neededUntil = now.elapsed + this.options.lingerMs;
     if (run > 0) this.served = run;
     this.outbox.output({ type: 'served', run: this.served, since });
-    // A restored bank may pass an earlier epoch than its saved one. That epoch's records replace the stored ones.
+    // A restored bank may pass an earlier epoch than its saved one. That epoch's records replace the stored
+    // ones.
     if (lastGo > 0) this.options = { ...this.options, stored: undefined };
     this.stalls.clear();
     this.#enter(next);
@@ -338,7 +353,8 @@ export class StartBarrier {
     const soon = { ...now, elapsed: now.elapsed + 2 * this.options.delta };
     if (!gate.isStarted && (stalls.isBehind || stalls.current(soon))) this.relay.onTrouble();
     const route = this.relay.advance(this.#statusToAnnounce(), relay, now);
-    // Rule 1: the wish is persisted before its signature is sent, even if the bank broadcasts in the same tick.
+    // Rule 1: the wish is persisted before its signature is sent, even if the bank broadcasts in the same
+    // tick.
     gate.signedWish = this.relay.signedWish(gate.epoch) || gate.signedWish;
     if (route === 'broadcast') return false;
     this.announced = null;
@@ -357,7 +373,10 @@ export class StartBarrier {
     for (const to of linked) this.outbox.send(to, bytes);
   }
 
-  /** Returns the status for the other banks. A bank usually goes on to select its wish, and saves a status by saying so now. */
+  /**
+   * Returns the status for the other banks. A bank usually goes on to select its wish, and saves a status by
+   * saying so now.
+   */
   #statusToAnnounce(): BarrierStatus {
     const { status } = this;
     const isUnselected = status.stage === 'waiting' && status.run === 0;

@@ -42,14 +42,17 @@ export type BarrierStage = (typeof BARRIER_STAGES)[number];
 
 /**
  * The things that a bank has lost, and that no other bank can supply:
- * - `log`: its write-ahead log. The value counts the epochs in which the bank abstains, beginning with the epoch of the
- *   status. It is 0 without such a loss, and 2⁵³ − 1 while the end of the abstention is unknown.
+ * - `log`: its write-ahead log. The value counts the epochs in which the bank abstains, beginning with the
+ *   epoch of the status. It is 0 without such a loss, and 2⁵³ − 1 while the end of the abstention is unknown.
  * - `result`: the result that it signed before a restart. It now computes another one, which it may not sign.
  * - `share`: its share of the OPRF key.
  */
 export type Losses = Readonly<{ log: number; result: boolean; share: boolean }>;
 
-/** A bank's offer to sign for a successor manifest from the epoch of the enclosing status on, before which it has stopped. */
+/**
+ * A bank's offer to sign for a successor manifest from the epoch of the enclosing status on, before which it
+ * has stopped.
+ */
 export interface ReconfigurationConsent {
   /** The consortium id of the successor manifest. */
   readonly successor: Uint8Array;
@@ -76,7 +79,10 @@ export interface BarrierStatus {
   readonly run: number;
   /** The run in which the previous epoch was sealed, or 0 if the bank does not know it. */
   readonly served: number;
-  /** The id of the successor manifest to which the operator consents, if the bank could sign for it. It binds nobody. */
+  /**
+   * The id of the successor manifest to which the operator consents, if the bank could sign for it. It binds
+   * nobody.
+   */
   readonly pending: Uint8Array | null;
   /** Whether the bank knows that consensus has decided to stop before this epoch. */
   readonly hasStopped: boolean;
@@ -110,7 +116,10 @@ const requiredCodecs = {
   sentAt: varint,
 };
 
-/** The number of positive runs. Differences are taken modulo this, so every run has one code and every code one run. */
+/**
+ * The number of positive runs. Differences are taken modulo this, so every run has one code and every code
+ * one run.
+ */
 const RUNS = Number.MAX_SAFE_INTEGER;
 
 /** Reduces a safe integer to its residue of least magnitude. */
@@ -126,7 +135,10 @@ function toCode(run: number, base: number): number {
 const fromCode = (code: number, base: number) =>
   code && wrap(base - 2 ** 52 + (code % 2 ? 1 - code : code) / 2) + 2 ** 52;
 
-/** Converts the runs of a status to or from their codes. The selected run is usually the wish, so that is its base. */
+/**
+ * Converts the runs of a status to or from their codes. The selected run is usually the wish, so that is its
+ * base.
+ */
 const convertRuns = (status: StatusMessage, convert: typeof toCode, wish: number): StatusMessage => ({
   ...status,
   wish: convert(status.wish, status.sentAt),
@@ -174,7 +186,9 @@ export function encodeBarrierStatus(status: BarrierStatus, wall: number): Uint8A
   return encode(statusCodec, { ...status, losses, sentAt: Math.max(0, Math.floor(wall)) });
 }
 
-/** The statuses by their bytes. All simulated receivers get the same array, so they share one decoded status. */
+/**
+ * The statuses by their bytes. All simulated receivers get the same array, so they share one decoded status.
+ */
 const decoded = new WeakMap<Uint8Array, StatusMessage | null>();
 
 /** Decodes a status from bytes that do not change afterwards. Returns null if it is malformed. */
@@ -212,8 +226,8 @@ export class StatusBoard {
   }
 
   /**
-   * Sets the present banks, and forgets the losses of the others. A bank may repair a loss while its link is down,
-   * and the link is up again before its next status arrives.
+   * Sets the present banks, and forgets the losses of the others. A bank may repair a loss while its link is
+   * down, and the link is up again before its next status arrives.
    */
   setPresent(banks: readonly number[]): void {
     this.#present = banks;
@@ -275,8 +289,8 @@ export class StatusBoard {
   }
 
   /**
-   * Returns the runs that f + 1 banks ask for or have selected, latest first. An honest bank has asked for each
-   * of them.
+   * Returns the runs that f + 1 banks ask for or have selected, latest first. An honest bank has asked for
+   * each of them.
    */
   namedRuns(epoch: number): number[] {
     const counts = new Map<number, number>();
@@ -295,7 +309,10 @@ export class StatusBoard {
     return this.#honestLowerBound((status) => (status.epoch === epoch ? status.wish : 0), this.present);
   }
 
-  /** Returns the (f + 1)-th highest value among these banks' statuses. An honest bank has a value at least that high. */
+  /**
+   * Returns the (f + 1)-th highest value among these banks' statuses. An honest bank has a value at least
+   * that high.
+   */
   #honestLowerBound(
     of: (status: BarrierStatus) => number,
     banks: Iterable<number> = this.statuses.keys(),

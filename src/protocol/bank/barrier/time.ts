@@ -11,16 +11,16 @@ export interface Instant {
 }
 
 /**
- * Returns the time between two instants, by the clock that has advanced more. The monotonic clock stands still
- * while a machine is suspended, and the wall clock may be set back.
+ * Returns the time between two instants, by the clock that has advanced more. The monotonic clock stands
+ * still while a machine is suspended, and the wall clock may be set back.
  */
 export const timeSince = (then: Instant, now: Instant): number =>
   Math.max(now.elapsed - then.elapsed, now.wall - then.wall);
 
 /**
- * Returns the earliest time for repeating work that lasted from `start` to `end`. The interval is at least ten
- * times the work's duration, so repeated work takes at most a tenth of the time, however expensive a peer or
- * a file makes it.
+ * Returns the earliest time for repeating work that lasted from `start` to `end`. The interval is at least
+ * ten times the work's duration, so repeated work takes at most a tenth of the time, however expensive a peer
+ * or a file makes it.
  */
 export const retryTime = (start: number, end: number, minIntervalMs = 1000): number =>
   start + Math.max(minIntervalMs, 10 * (end - start));
@@ -127,8 +127,8 @@ export class StragglerTimeout {
  */
 export class CutSchedule extends Schedule {
   /**
-   * @param closedUntil the cut. Before it, a Byzantine bank and an honest one with a fast clock could make the others
-   * fall back to a requested run, which has no cut.
+   * @param closedUntil the cut. Before it, a Byzantine bank and an honest one with a fast clock could make
+   * the others fall back to a requested run, which has no cut.
    */
   constructor(override readonly closedUntil: number) {
     super(() => closedUntil, 0);

@@ -32,14 +32,21 @@ export interface MachineParts {
   /** The OPRF client and server, or null unless the profile is `private`. */
   readonly oprf: OprfParticipant | null;
   /**
-   * The start barrier. Without one, the machine reads nothing by itself, and begins a run as soon as the host has passed
-   * its records and they are ready. Campaigns use that to try more orders of events than a barrier would produce.
+   * The start barrier. Without one, the machine reads nothing by itself, and begins a run as soon as the host
+   * has passed its records and they are ready. Campaigns use that to try more orders of events than a barrier
+   * would produce.
    */
   readonly barrier: {
     readonly core: StartBarrier;
-    /** The pause between an event and the decision that it causes, in milliseconds. It bounds the work of a flood. */
+    /**
+     * The pause between an event and the decision that it causes, in milliseconds. It bounds the work of a
+     * flood.
+     */
     readonly pauseMs: number;
-    /** Returns the host's facts about an epoch, or null if it has none yet. It then passes `decide` when it has. */
+    /**
+     * Returns the host's facts about an epoch, or null if it has none yet. It then passes `decide` when it
+     * has.
+     */
     facts(epoch: number): HostFacts | null;
   } | null;
   /** Steps the bank in the machine's place, so that a simulated adversary can come between. */
@@ -77,7 +84,10 @@ export type MachineInput =
   | { readonly type: 'decide' }
   /** The answer to `read`. The snapshot is null if the export is missing, invalid or too old. */
   | ({ readonly type: 'records'; readonly snapshot: ExportSnapshot | null } & EpochRun)
-  /** Claims whose OPRF outputs are to be requested ahead of their epoch. They are ignored unless the machine is idle. */
+  /**
+   * Claims whose OPRF outputs are to be requested ahead of their epoch. They are ignored unless the machine
+   * is idle.
+   */
   | { readonly type: 'prefetch'; readonly claims: Claims };
 
 /** A task or a report that concerns the start of an epoch. */
@@ -106,7 +116,10 @@ export type StartOutput =
       readonly reason: 'its run is superseded' | 'its epoch is sealed';
       readonly isLate: boolean;
     }
-  /** Store these claims durably, together with the step's `persist`. Of the epoch's other runs, keep the `needed`, or all. */
+  /**
+   * Store these claims durably, together with the step's `persist`. Of the epoch's other runs, keep the
+   * `needed`, or all.
+   */
   | ({
       readonly type: 'store';
       readonly claims: Claims;
@@ -118,7 +131,9 @@ export type StartOutput =
   | ({ readonly type: 'begun'; readonly claims: Claims; readonly isLate: boolean } & EpochRun)
   /** The claims of a run that the bank was to begin are lost. */
   | ({ readonly type: 'run-lost' } & EpochRun)
-  /** The bank's write-ahead log forbids it to begin a run or to sign a successor, or the successor is unfit. */
+  /**
+   * The bank's write-ahead log forbids it to begin a run or to sign a successor, or the successor is unfit.
+   */
   | {
       readonly type: 'declined';
       readonly task: 'start' | 'reconfigure';
@@ -134,8 +149,8 @@ export type StartOutput =
     };
 
 /**
- * The effects of one part of the machine. Its messages travel on `channel`, and `persist` goes to that part's store. The
- * host makes steps durable in their order, and all of them before it carries out any other effect.
+ * The effects of one part of the machine. Its messages travel on `channel`, and `persist` goes to that part's
+ * store. The host makes steps durable in their order, and all of them before it carries out any other effect.
  */
 export type MachineStep =
   /** `persist` extends the write-ahead log, and `chain` is the bank's chain state after the step. */

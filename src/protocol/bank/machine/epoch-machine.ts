@@ -1,10 +1,11 @@
 /**
- * The state machine that takes one bank through its epochs under one manifest. It joins three parts: the start barrier
- * decides when a run begins, the OPRF client and server blind the records under the `private` profile, and the `Bank`
- * agrees on them with the others. docs/explanation/architecture.md draws its states.
+ * The state machine that takes one bank through its epochs under one manifest. It joins three parts: the
+ * start barrier decides when a run begins, the OPRF client and server blind the records under the `private`
+ * profile, and the `Bank` agrees on them with the others. docs/explanation/architecture.md draws its states.
  *
- * Like its parts, the machine is synchronous and has no clock, network or disk. Slow work, such as reading an export or
- * proving, leaves as an output and comes back as an input. The node, the simulator and the dry run all step it.
+ * Like its parts, the machine is synchronous and has no clock, network or disk. Slow work, such as reading an
+ * export or proving, leaves as an output and comes back as an input. The node, the simulator and the dry run
+ * all step it.
  */
 
 import { Outbox, type StepEffects } from '../../../consortium/machine/effects.js';
@@ -50,7 +51,9 @@ export type RecordsState =
 /** The state of the bank's part in the epoch. */
 export type RunState =
   | { readonly name: 'none' }
-  /** A run is `waiting` while the bank may not start it, and `running` from then until the epoch is sealed. */
+  /**
+   * A run is `waiting` while the bank may not start it, and `running` from then until the epoch is sealed.
+   */
   | { readonly name: 'waiting' | 'running'; readonly run: number; readonly isLate: boolean };
 
 /** All that the machine knows about its epoch, beyond what its parts know. A seal replaces it as a whole. */
@@ -72,7 +75,9 @@ const initialState = (epoch: number): EpochState => ({
   stored: null,
 });
 
-/** Claims against a base without rows are the bank's whole table, which the bank can compare with any base. */
+/**
+ * Claims against a base without rows are the bank's whole table, which the bank can compare with any base.
+ */
 const recordsOf = (claims: Claims) =>
   claims.base.summary.rows === 0 ? { dataset: claims.records } : { claims };
 
@@ -88,7 +93,10 @@ export class EpochMachine {
   #isDecisionDue = false;
   #now!: Instant;
 
-  /** Takes parts that are all at the bank's first unsealed epoch. The machine does nothing until its first input. */
+  /**
+   * Takes parts that are all at the bank's first unsealed epoch. The machine does nothing until its first
+   * input.
+   */
   constructor(readonly parts: MachineParts) {
     this.#state = initialState(parts.bank.next.epoch);
   }
@@ -105,8 +113,8 @@ export class EpochMachine {
   }
 
   /**
-   * The reason why the bank announces no consent now, or null (stop rule 1). Without its log or its base it could not
-   * vote to stop, and the others would wait for that vote instead of running the epoch.
+   * The reason why the bank announces no consent now, or null (stop rule 1). Without its log or its base it
+   * could not vote to stop, and the others would wait for that vote instead of running the epoch.
    */
   get obstacleToChange(): 'log-lost' | 'base-missing' | null {
     const { bank } = this.parts;
@@ -116,7 +124,8 @@ export class EpochMachine {
 
   /**
    * Handles one input, and returns the steps that its parts took. Nothing that a peer sends makes it throw.
-   * @throws the failure of a hardware token or of the store of bases, or an error of `Bank.step` about invalid records
+   * @throws the failure of a hardware token or of the store of bases, or an error of `Bank.step` about
+   * invalid records
    */
   step(input: MachineInput, now: Instant): MachineStep[] {
     this.#now = now;
@@ -316,8 +325,8 @@ export class EpochMachine {
   }
 
   /**
-   * Whether a run must wait: the bank has lost its log and does not know yet which epoch the others are in, or lacks
-   * the base of the stored claims.
+   * Whether a run must wait: the bank has lost its log and does not know yet which epoch the others are in,
+   * or lacks the base of the stored claims.
    */
   get #isStartHeld(): boolean {
     const { bank, barrier } = this.parts;
@@ -343,7 +352,10 @@ export class EpochMachine {
     if (!this.#tryBank({ type: 'start', run, ...recordsOf(claims) })) state.run = { name: 'none' };
   }
 
-  /** Passes a message to the barrier. A bank with a reconcile function must know at once if the others have overtaken it. */
+  /**
+   * Passes a message to the barrier. A bank with a reconcile function must know at once if the others have
+   * overtaken it.
+   */
   #onBarrierMessage(input: Extract<BarrierInput, { type: 'message' }>): void {
     const { barrier, manifest } = this.parts;
     this.#tellBarrier(input);
@@ -358,7 +370,9 @@ export class EpochMachine {
     this.#decideSoon();
   }
 
-  /** Asks for an early decision. A pending one is not put off, or a flooding peer could postpone it forever. */
+  /**
+   * Asks for an early decision. A pending one is not put off, or a flooding peer could postpone it forever.
+   */
   #decideSoon(): void {
     const { barrier } = this.parts;
     if (barrier && !this.#isDecisionDue) this.#outbox.timer(DECIDE_TIMER, barrier.pauseMs);
@@ -405,7 +419,9 @@ export class EpochMachine {
     if (isWanted || bank.wantsStop) this.#stepBank({ type: 'want-stop', epoch: state.epoch, isWanted });
   }
 
-  /** Gives up a read for a run that the bank has left, so that a read that hangs does not block the next run. */
+  /**
+   * Gives up a read for a run that the bank has left, so that a read that hangs does not block the next run.
+   */
   #cancelSupersededRead(run: number): void {
     const state = this.#state;
     if (state.records.name !== 'reading' || state.records.run === run) return;
@@ -464,7 +480,10 @@ export class EpochMachine {
     }
   }
 
-  /** Signs or assembles a reconfiguration. A bank whose operator has withdrawn after it signed gets it from the others. */
+  /**
+   * Signs or assembles a reconfiguration. A bank whose operator has withdrawn after it signed gets it from
+   * the others.
+   */
   #reconfigure(task: Extract<BarrierOutput, { type: 'sign' | 'assemble' }>): void {
     const { epoch } = task;
     const successor =

@@ -1,6 +1,6 @@
 /**
- * The budgets of an OPRF server: a token bucket for each client, which holds four daily allowances and refills evenly.
- * `test/model/oprf-budget` models the rules.
+ * The budgets of an OPRF server: a token bucket for each client, which holds four daily allowances and
+ * refills evenly. `test/model/oprf-budget` models the rules.
  */
 
 import { MAX_BANKS } from '../../../consortium/manifest/manifest.js';
@@ -87,8 +87,8 @@ export class BudgetCounts {
   readonly #startedAt: number;
 
   /**
-   * Restores the buckets, and credits the time since they were stored. No bucket starts above its capacity, so a
-   * backup cannot repeat a top-up.
+   * Restores the buckets, and credits the time since they were stored. No bucket starts above its capacity,
+   * so a backup cannot repeat a top-up.
    * @param stored the last result of {@link encode}, or null for full buckets
    */
   constructor({ manifest, now }: Pick<OprfParty, 'manifest' | 'now'>, stored: Uint8Array | null) {
@@ -120,7 +120,9 @@ export class BudgetCounts {
     this.advance(0);
   }
 
-  /** Refills the buckets up to `elapsedMs` of monotonic time after the start. An earlier time changes nothing. */
+  /**
+   * Refills the buckets up to `elapsedMs` of monotonic time after the start. An earlier time changes nothing.
+   */
   advance(elapsedMs: number): void {
     const passedMs = this.#startedAt + expectTime(elapsedMs) - this.#saved.refilledAt;
     if (passedMs <= 0) return;

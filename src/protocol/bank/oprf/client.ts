@@ -31,29 +31,32 @@ export interface OprfClientOptions extends OprfParty {
 /** The progress of an OPRF client. Servers are given by index. */
 export interface OprfClientStatus {
   /**
-   * The overall state. `exhausted` means that the client saves tokens, because too few servers can pay for its
-   * requests. At least one honest server has said so.
+   * The overall state. `exhausted` means that the client saves tokens, because too few servers can pay for
+   * its requests. At least one honest server has said so.
    */
   readonly state: 'done' | 'asking' | 'exhausted';
   /** The number of requested inputs that have no OPRF output yet. */
   readonly lacking: number;
   /**
-   * The servers whose reply to the inquiry, or to the first unfinished batch, has been outstanding since before the
-   * last tick. This is a suspicion, not evidence.
+   * The servers whose reply to the inquiry, or to the first unfinished batch, has been outstanding since
+   * before the last tick. This is a suspicion, not evidence.
    */
   readonly silent: readonly number[];
   /** The servers that have too few tokens for all requests. */
   readonly short: readonly number[];
   /**
-   * The top-up with which each of the `short` servers could pay for all requests, or 0 if there is none. A Byzantine
-   * server can raise it only to the cost of the requests.
+   * The top-up with which each of the `short` servers could pay for all requests, or 0 if there is none. A
+   * Byzantine server can raise it only to the cost of the requests.
    */
   readonly shortfall: number;
   /** The servers that have signed a wrong answer. */
   readonly faulty: readonly number[];
 }
 
-/** The daily allowances that a prefetch leaves in the bucket, so that the epoch can pay even if every row changes. */
+/**
+ * The daily allowances that a prefetch leaves in the bucket, so that the epoch can pay even if every row
+ * changes.
+ */
 const PREFETCH_RESERVE = 1.5;
 
 /** The state of one batch, from blinding until all its outputs are delivered. */
@@ -103,7 +106,10 @@ class PendingBatch {
  */
 const MAX_CORRECTIONS = 2 * MAX_JOBS;
 
-/** The milliseconds that each element in flight adds to the pause before a repetition: a minute for a full window. */
+/**
+ * The milliseconds that each element in flight adds to the pause before a repetition: a minute for a full
+ * window.
+ */
 const ELEMENT_MS = 30;
 /** The pause before unanswered requests are repeated doubles at most this often. */
 const MAX_DOUBLINGS = 4;
@@ -119,11 +125,18 @@ class ServerState {
   isResponsive = true;
   /** The ids of the batches with an unanswered request. */
   readonly awaited = new Set<string>();
-  /** The tokens that the server has reported, less the batches finished since. Null if it has reported none. */
+  /**
+   * The tokens that the server has reported, less the batches finished since. Null if it has reported none.
+   */
   available: number | null = null;
-  /** The time for which requests have been awaited, since the server last granted one or they were repeated. */
+  /**
+   * The time for which requests have been awaited, since the server last granted one or they were repeated.
+   */
   quietMs = 0;
-  /** The number of times that the pause has doubled. It lasts until the client is idle, because a link stays slow. */
+  /**
+   * The number of times that the pause has doubled. It lasts until the client is idle, because a link stays
+   * slow.
+   */
   doublings = 0;
   /** True if the link may have lost an awaited request or its reply. */
   mayHaveMissed = false;
@@ -164,14 +177,15 @@ class ServerState {
 
 /**
  * The client of the threshold OPRF. It obtains OPRF outputs from any 2f + 1 servers, which learn only the
- * number of inputs. It asks only that many, and others after a refusal or a timeout. A server that is not asked gets a
- * progress report, so all servers charge for the same batches in the same order, and any of them can step in.
+ * number of inputs. It asks only that many, and others after a refusal or a timeout. A server that is not
+ * asked gets a progress report, so all servers charge for the same batches in the same order, and any of them
+ * can step in.
  *
- * It spends nothing until 2f + 1 servers report tokens for all requested inputs, or a full bucket. A bank that is short
- * would otherwise spend each refill on a part of an export, which the next export replaces.
+ * It spends nothing until 2f + 1 servers report tokens for all requested inputs, or a full bucket. A bank
+ * that is short would otherwise spend each refill on a part of an export, which the next export replaces.
  *
- * It is a state machine without IO or a clock. Nothing is persisted, because the same inputs give the same requests,
- * which servers answer again free of charge.
+ * It is a state machine without IO or a clock. Nothing is persisted, because the same inputs give the same
+ * requests, which servers answer again free of charge.
  *
  * The client can stay in the state `asking` forever if an honest server has no budget left and others are
  * silent. The host decides how long to wait.
@@ -241,7 +255,9 @@ export class OprfClient {
     return [...costs, ...this.#unfinished.map(({ cost }) => cost)].reduce((sum, cost) => sum + cost, 0);
   }
 
-  /** The tokens that the client saves before it spends any. A full bucket is enough, because it gains no more. */
+  /**
+   * The tokens that the client saves before it spends any. A full bucket is enough, because it gains no more.
+   */
   get #target(): number {
     return Math.min(this.#cost, bucketCapacity(this.#allowance)) + this.#reserve;
   }
@@ -263,7 +279,8 @@ export class OprfClient {
   /**
    * Requests the OPRF outputs of these inputs, after all earlier requests. A batch never spans two calls.
    * @param inputs concatenated digests of 32 bytes each; they are copied
-   * @param isPrefetch whether no epoch needs the outputs yet. The client is then `exhausted` unless it can spare the tokens.
+   * @param isPrefetch whether no epoch needs the outputs yet. The client is then `exhausted` unless it can
+   * spare the tokens.
    * @throws {@link OprfProtocolError} `OPRF_MISUSED` if the length is not a multiple of 32
    */
   request(inputs: Uint8Array, isPrefetch = false): OprfEffect[] {
@@ -294,16 +311,18 @@ export class OprfClient {
     return this.tick();
   }
 
-  /** Makes the next tick repeat the requests that a server has not answered, because its link was interrupted. */
+  /**
+   * Makes the next tick repeat the requests that a server has not answered, because its link was interrupted.
+   */
   onReconnected(server: number): void {
     const state = this.#servers[server]!;
     state.mayHaveMissed = state.awaited.size > 0;
   }
 
   /**
-   * Retries after a timeout, at no further charge: repeats the inquiry and the refused requests, and turns to the
-   * servers that were not chosen. An unanswered request is repeated only after a pause that doubles, because on a slow
-   * link the copy would queue behind the original and delay every later batch.
+   * Retries after a timeout, at no further charge: repeats the inquiry and the refused requests, and turns to
+   * the servers that were not chosen. An unanswered request is repeated only after a pause that doubles,
+   * because on a slow link the copy would queue behind the original and delay every later batch.
    * @param waitedMs the length of the timeout. Without it, every unanswered request counts as lost.
    */
   tick(waitedMs = Number.POSITIVE_INFINITY): OprfEffect[] {
@@ -460,7 +479,10 @@ export class OprfClient {
     this.#effects.push({ type: 'funded', left, isLow: left < this.#allowance });
   }
 
-  /** Asks every server for its balance. The inquiry names the first batches, which may have been paid before a crash. */
+  /**
+   * Asks every server for its balance. The inquiry names the first batches, which may have been paid before a
+   * crash.
+   */
   #inquire(): void {
     const requests = this.#unfinished.map(({ request }) => request);
     if (requests.includes(null)) return;
@@ -518,8 +540,8 @@ export class OprfClient {
   }
 
   /**
-   * Chooses servers for a batch until 2f + 1 of them can be expected to evaluate it. It chooses all if there are not
-   * that many, and after a timeout, so that f silent servers cannot cost a batch one timeout each.
+   * Chooses servers for a batch until 2f + 1 of them can be expected to evaluate it. It chooses all if there
+   * are not that many, and after a timeout, so that f silent servers cannot cost a batch one timeout each.
    */
   #chooseServers(pending: PendingBatch, id: string): void {
     const { chosen, declined } = pending;
@@ -540,8 +562,9 @@ export class OprfClient {
   }
 
   /**
-   * Orders the servers for a batch. The bank's own comes first, because it costs no bytes. The batch's id rotates the
-   * others, which spreads the load, and leads a restarted client to the servers that have its answers.
+   * Orders the servers for a batch. The bank's own comes first, because it costs no bytes. The batch's id
+   * rotates the others, which spreads the load, and leads a restarted client to the servers that have its
+   * answers.
    */
   #preferenceFor(id: string): number[] {
     const { bank } = this.#party;

@@ -32,8 +32,8 @@ export type OprfEffect =
    */
   | { readonly type: 'send'; readonly to: number; readonly bytes: Uint8Array }
   /**
-   * Enough servers can pay for the requested inputs, so the client starts to spend. About `left` tokens will remain.
-   * `isLow` warns that this is less than one daily allowance.
+   * Enough servers can pay for the requested inputs, so the client starts to spend. About `left` tokens will
+   * remain. `isLow` warns that this is less than one daily allowance.
    */
   | { readonly type: 'funded'; readonly left: number; readonly isLow: boolean }
   /**
@@ -52,7 +52,10 @@ export type OprfEffect =
     }
   /** The result of `requestTranscript`, in the form that `verifyOprfTranscript` takes. */
   | { readonly type: 'transcript'; readonly input: Uint8Array; readonly transcript: Uint8Array }
-  /** A server has signed a wrong answer, and is not asked again. The client is certain of this, but has no evidence. */
+  /**
+   * A server has signed a wrong answer, and is not asked again. The client is certain of this, but has no
+   * evidence.
+   */
   | { readonly type: 'wrong-answer'; readonly server: number }
   /**
    * A server refused a request. The reason and the number of evaluations left are its own unverified claims.

@@ -30,8 +30,8 @@ import type { OprfParty } from '../../model/oprf/oprf.js';
 export const OPRF_BATCH_SIZE = 511;
 
 /**
- * The maximum number of batches that a client has in flight. Servers remember more batches than this, so all can be
- * repeated free of charge after a crash.
+ * The maximum number of batches that a client has in flight. Servers remember more batches than this, so all
+ * can be repeated free of charge after a crash.
  */
 export const OPRF_WINDOW = 4;
 
@@ -43,9 +43,8 @@ export const oprfCost = (inputs: number, batchSize: number = OPRF_BATCH_SIZE): n
   Math.floor(inputs / batchSize) * blindedCount(batchSize) + blindedCount(inputs % batchSize);
 
 /**
- * The reasons why a server refuses a request: the `budget` does not cover it, the request is for another `key`,
- * its sequence number is `stale`, the server is `busy` with this client, or an element is
- * `malformed`.
+ * The reasons why a server refuses a request: the `budget` does not cover it, the request is for another
+ * `key`, its sequence number is `stale`, the server is `busy` with this client, or an element is `malformed`.
  */
 export const OPRF_REFUSALS = ['budget', 'key', 'stale', 'busy', 'malformed'] as const;
 
@@ -67,8 +66,9 @@ export interface OprfRequest extends MessageHeader {
 }
 
 /**
- * A progress report, which a server gets in place of a request if others evaluate the batch. It is charged like the
- * request, because the start barrier waits only for work that a bank has paid for. The request is then free.
+ * A progress report, which a server gets in place of a request if others evaluate the batch. It is charged
+ * like the request, because the start barrier waits only for work that a bank has paid for. The request is
+ * then free.
  */
 export interface OprfProgress extends Omit<OprfRequest, 'blinded'> {
   /** The {@link batchId} of the elements. */

@@ -1,6 +1,6 @@
 /**
- * One bank's whole part in the threshold OPRF: its server, and its client with one task at a time. It adds the timers,
- * and keeps the elements that the client obtains. The `EpochMachine` steps it.
+ * One bank's whole part in the threshold OPRF: its server, and its client with one task at a time. It adds
+ * the timers, and keeps the elements that the client obtains. The `EpochMachine` steps it.
  */
 
 import { Outbox, type StepEffects } from '../../../consortium/machine/effects.js';
@@ -30,13 +30,21 @@ export interface OprfParticipantOptions extends Omit<OprfClientOptions, 'now'> {
   readonly share: Uint8Array | null;
   /** The last entry that the participant persisted, or null for full buckets. */
   readonly counts: Uint8Array | null;
-  /** The bank's elements, to which the participant adds. The host may add and remove some between two steps. */
+  /**
+   * The bank's elements, to which the participant adds. The host may add and remove some between two steps.
+   */
   readonly cache: OprfElementCache;
   /** Returns the inputs of the latest `begun` outputs. */
   begun(): readonly Uint8Array[];
-  /** The milliseconds without a reply after which a server is reported as silent. The default is 10Δ, but at least 30 s. */
+  /**
+   * The milliseconds without a reply after which a server is reported as silent. The default is 10Δ, but at
+   * least 30 s.
+   */
   readonly patienceMs?: number | undefined;
-  /** The milliseconds that another bank may take for each evaluation. The default grows with n, since servers serve all. */
+  /**
+   * The milliseconds that another bank may take for each evaluation. The default grows with n, since servers
+   * serve all.
+   */
   readonly evaluationMs?: number | undefined;
 }
 
@@ -46,9 +54,14 @@ export interface OprfWait {
   readonly lacking: number;
   /** The names of the banks whose servers report too few tokens. */
   readonly refusedBy: readonly string[];
-  /** The tokens that each of these servers would have to add. It is 0 if they refuse without reporting too few. */
+  /**
+   * The tokens that each of these servers would have to add. It is 0 if they refuse without reporting too
+   * few.
+   */
   readonly shortfall: number;
-  /** Whether the epoch has been sealed without these records. The bank asks again for those of the next epoch. */
+  /**
+   * Whether the epoch has been sealed without these records. The bank asks again for those of the next epoch.
+   */
   readonly isOver: boolean;
 }
 
@@ -85,12 +98,18 @@ export type OprfOutput =
 /** A local event. */
 export type OprfInput =
   | { readonly type: 'job-done'; readonly id: JobId; readonly result: OprfJobResult }
-  /** Asks for the transcript of one key digest. It waits for the client's other tasks, for at most `patienceMs`. */
+  /**
+   * Asks for the transcript of one key digest. It waits for the client's other tasks, for at most
+   * `patienceMs`.
+   */
   | { readonly type: 'transcript-request'; readonly id: number; readonly digest: Uint8Array }
   /** The operator adds tokens to the bucket of a client at this bank's server. */
   | { readonly type: 'top-up'; readonly client: number; readonly tokens: number };
 
-/** The request for the outputs that a bank's records lack. A prefetch gives up where another request would wait. */
+/**
+ * The request for the outputs that a bank's records lack. A prefetch gives up where another request would
+ * wait.
+ */
 interface RecordsTask {
   readonly type: 'records';
   records: Dataset;
@@ -103,7 +122,9 @@ interface RecordsTask {
   isOver: boolean;
 }
 
-/** A bank's OPRF client and server. Each method adds to the effects that {@link OprfParticipant.take} returns. */
+/**
+ * A bank's OPRF client and server. Each method adds to the effects that {@link OprfParticipant.take} returns.
+ */
 export class OprfParticipant {
   readonly #outbox = new Outbox<OprfOutput>();
   readonly #client: OprfClient;
@@ -145,7 +166,10 @@ export class OprfParticipant {
     return this.#server?.usage() ?? [];
   }
 
-  /** The wait of the bank's records for evaluations, or null. Other banks should not wait for this one meanwhile. */
+  /**
+   * The wait of the bank's records for evaluations, or null. Other banks should not wait for this one
+   * meanwhile.
+   */
   get wait(): OprfWait | null {
     return (this.#task?.type === 'records' && this.#task.wait) || this.#lastWait;
   }
@@ -168,9 +192,9 @@ export class OprfParticipant {
   }
 
   /**
-   * Returns how long to wait for banks that claim to be requesting evaluations: the time for one batch, and for the most
-   * evaluations that this server has granted any of them since the last seal. A bank without its share cannot check the
-   * claim, so it waits until f + 1 others end the wait.
+   * Returns how long to wait for banks that claim to be requesting evaluations: the time for one batch, and
+   * for the most evaluations that this server has granted any of them since the last seal. A bank without its
+   * share cannot check the claim, so it waits until f + 1 others end the wait.
    */
   allowedWaitMs(banks: readonly number[]): number {
     if (banks.length === 0) return 0;
@@ -182,8 +206,9 @@ export class OprfParticipant {
   }
 
   /**
-   * Notes the evaluations granted so far, so that they do not lengthen `allowedWaitMs` in the next epoch. A request goes on
-   * only while it is paid for. Otherwise a refill would be spent on an export that may have been corrected since.
+   * Notes the evaluations granted so far, so that they do not lengthen `allowedWaitMs` in the next epoch. A
+   * request goes on only while it is paid for. Otherwise a refill would be spent on an export that may have
+   * been corrected since.
    */
   onEpochSealed(): void {
     this.#grantedBefore = this.usage.map(({ total }) => total);
@@ -192,7 +217,9 @@ export class OprfParticipant {
     if (this.#task.wait) this.#giveUp(this.#task.wait);
   }
 
-  /** Returns plain records with their OPRF outputs. While some are missing, it requests them and returns null. */
+  /**
+   * Returns plain records with their OPRF outputs. While some are missing, it requests them and returns null.
+   */
   withOutputs(records: Dataset): Dataset | null {
     const task = this.#task;
     if (task?.type === 'records' && !task.isPrefetch && areEqual(task.records, records)) {
@@ -405,9 +432,9 @@ const silenceTimer = (server: number): string => `${OPRF_TIMER_PREFIX}silence/${
 const transcriptTimer = (id: number): string => `${OPRF_TIMER_PREFIX}transcript/${id}`;
 
 /**
- * Groups the missing inputs into requests. Servers answer a batch that they have already charged for free, but only if it
- * is repeated exactly. Unfinished batches therefore go first and unchanged, unless the records no longer need most of
- * the inputs that they still lack.
+ * Groups the missing inputs into requests. Servers answer a batch that they have already charged for free,
+ * but only if it is repeated exactly. Unfinished batches therefore go first and unchanged, unless the records
+ * no longer need most of the inputs that they still lack.
  */
 function planRequests(lacking: Uint8Array, { cache, begun }: OprfParticipantOptions): Uint8Array[] {
   const unfinished = begun()
@@ -425,7 +452,10 @@ function planRequests(lacking: Uint8Array, { cache, begun }: OprfParticipantOpti
   return [...again, joinBytes([...rest.values()])];
 }
 
-/** Returns whether two datasets have the same records, so that the evaluation of the first need not start over. */
+/**
+ * Returns whether two datasets have the same records, so that the evaluation of the first need not start
+ * over.
+ */
 function areEqual(a: Dataset, b: Dataset): boolean {
   const bytesAt = ({ store, rows }: Dataset, i: number) => store.bytes(rows[i]!);
   return a === b || (a.size === b.size && a.rows.every((_, i) => equalBytes(bytesAt(a, i), bytesAt(b, i))));

@@ -24,8 +24,8 @@ export interface OprfServerOptions extends OprfParty {
   /** The bank's share of the OPRF key, 32 bytes little-endian. It is copied. */
   readonly share: Uint8Array;
   /**
-   * The counts that the server last persisted, under this manifest or an earlier one. With null, or with the counts of
-   * an earlier OPRF key, every bucket starts full.
+   * The counts that the server last persisted, under this manifest or an earlier one. With null, or with the
+   * counts of an earlier OPRF key, every bucket starts full.
    */
   readonly counts: Uint8Array | null;
 }
@@ -55,11 +55,11 @@ export const MAX_TOP_UP: number = bucketCapacity(MAX_ALLOWANCE);
  * client's budget.
  *
  * It is a state machine without IO or a clock. A batch is charged whole before it is evaluated, or refused. A
- * budget is a token bucket that refills by monotonic time. It never refills by seals, because banks that all lack
- * OPRF outputs could not seal anything.
+ * budget is a token bucket that refills by monotonic time. It never refills by seals, because banks that all
+ * lack OPRF outputs could not seal anything.
  *
- * A start with lost or outdated counts, or after the wall clock was set forward, can refill each bucket once. The
- * budgets bound nothing if the host runs several servers with one share.
+ * A start with lost or outdated counts, or after the wall clock was set forward, can refill each bucket once.
+ * The budgets bound nothing if the host runs several servers with one share.
  */
 export class OprfServer {
   readonly #party: OprfParty;
@@ -107,8 +107,9 @@ export class OprfServer {
   }
 
   /**
-   * Sets the time, in whole milliseconds of a monotonic clock since the server was created. The host calls this before
-   * each other input. A refill needs no write of its own, because it becomes durable with the next charge.
+   * Sets the time, in whole milliseconds of a monotonic clock since the server was created. The host calls
+   * this before each other input. A refill needs no write of its own, because it becomes durable with the
+   * next charge.
    * @throws {@link OprfProtocolError} `OPRF_MISUSED` if `elapsedMs` is not a valid time
    */
   advance(elapsedMs: number): void {
@@ -116,9 +117,10 @@ export class OprfServer {
   }
 
   /**
-   * Adds tokens to one bank's bucket, on the operator's order. Tokens beyond the bucket's capacity last until they are
-   * spent or the server restarts.
-   * @throws {@link OprfProtocolError} `OPRF_MISUSED` if there is no such bank, or `tokens` is not from 1 to 4 × 10^9
+   * Adds tokens to one bank's bucket, on the operator's order. Tokens beyond the bucket's capacity last until
+   * they are spent or the server restarts.
+   * @throws {@link OprfProtocolError} `OPRF_MISUSED` if there is no such bank, or `tokens` is not from 1 to
+   * 4 × 10^9
    */
   topUp(bank: number, tokens: number): OprfEffect[] {
     if (!this.#party.manifest.banks[bank]) throwOprfProtocolError('OPRF_MISUSED', `there is no bank ${bank}`);
@@ -173,7 +175,8 @@ export class OprfServer {
     const known = this.#counts.find(client, batch);
     const { floor, tokens } = this.#counts.accounts[client]!;
     if (!known && sequence <= floor) return refuse('stale');
-    // A client could otherwise pay for one element in a progress report, and then have the whole batch evaluated.
+    // A client could otherwise pay for one element in a progress report, and then have the whole batch
+    // evaluated.
     if (known && count !== known.paid) return refuse('malformed');
     if (!known && count > tokens) return refuse('budget');
 
@@ -198,7 +201,8 @@ export class OprfServer {
       type: 'evaluate',
       share: this.#share,
       blinded: copyBytes(body.blinded),
-      // A single element comes without a check element, and a receipt may have to prove its evaluation to others.
+      // A single element comes without a check element, and a receipt may have to prove its evaluation to
+      // others.
       needsProof: count === 1,
     } as const;
     return [...writes, { type: 'job', id, job }];

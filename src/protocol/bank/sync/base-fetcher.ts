@@ -1,10 +1,10 @@
 /**
- * Fetches a base that this bank lacks. It compares Merkle trees from the top down, like the anti-entropy of Dynamo
- * (DeCandia et al., SOSP 2007), but trusts only the root, which a seal or q − f executors have stated.
+ * Fetches a base that this bank lacks. It compares Merkle trees from the top down, like the anti-entropy of
+ * Dynamo (DeCandia et al., SOSP 2007), but trusts only the root, which a seal or q − f executors have stated.
  *
- * The bank asks for the children of subtrees whose hash it has verified, and descends into those that differ from
- * the latest base in its own store. A bank that missed one epoch thus fetches that epoch's changes, and one with an
- * empty disk fetches everything. `BaseServer` answers the requests.
+ * The bank asks for the children of subtrees whose hash it has verified, and descends into those that differ
+ * from the latest base in its own store. A bank that missed one epoch thus fetches that epoch's changes, and
+ * one with an empty disk fetches everything. `BaseServer` answers the requests.
  */
 
 import { equalBytes, joinBytes } from '../../../crypto/encoding/bytes.js';
@@ -31,9 +31,15 @@ export const BASE_FETCH_TIMER = 'base-fetch';
 const TIMEOUT_DELTAS = 4;
 /** The pause after a round in which no peer helped doubles at most this often: from 4Δ to 32Δ. */
 const MAX_DOUBLINGS = 3;
-/** The time for an answer doubles at most this often in one transfer: from 4Δ to 32Δ, which each lost part then costs. */
+/**
+ * The time for an answer doubles at most this often in one transfer: from 4Δ to 32Δ, which each lost part
+ * then costs.
+ */
 const MAX_EXTENSIONS = 3;
-/** After this many parts, peers that failed get another chance. Otherwise a slow peer could be left as the only one. */
+/**
+ * After this many parts, peers that failed get another chance. Otherwise a slow peer could be left as the
+ * only one.
+ */
 const PARTS_PER_ROUND = 64;
 
 /** A subtree that differs from the local base, with its verified hash. */
@@ -49,8 +55,8 @@ interface Level {
 }
 
 /**
- * The descent through the tree of one base. It finishes the children of a part before it asks for the next part
- * of the same height, so it holds at most {@link FAN_OUT} · {@link MAX_SUBTREES} hashes for each height.
+ * The descent through the tree of one base. It finishes the children of a part before it asks for the next
+ * part of the same height, so it holds at most {@link FAN_OUT} · {@link MAX_SUBTREES} hashes for each height.
  */
 class Descent {
   readonly #local: Base;
@@ -73,8 +79,8 @@ class Descent {
   }
 
   /**
-   * Takes the children of the leading subtrees of {@link Descent.next}. Returns false, and takes nothing, if any are
-   * wrong or if they are too few. A server could otherwise draw out the transfer with tiny parts.
+   * Takes the children of the leading subtrees of {@link Descent.next}. Returns false, and takes nothing, if
+   * any are wrong or if they are too few. A server could otherwise draw out the transfer with tiny parts.
    */
   add(children: BasePartMessage['children']): boolean {
     const { height, subtrees } = this.next!;
@@ -133,11 +139,12 @@ class Descent {
 }
 
 /**
- * Decides which base to fetch, and from whom. Each part is requested from the next peer in turn, so a slow peer
- * delays only its share. A peer that lacks the base, lies or is late is skipped for the rest of the round.
+ * Decides which base to fetch, and from whom. Each part is requested from the next peer in turn, so a slow
+ * peer delays only its share. A peer that lacks the base, lies or is late is skipped for the rest of the
+ * round.
  *
- * A transfer goes on although a later base is sealed meanwhile, because starting again might never end. The next
- * transfer then needs only the changes since.
+ * A transfer goes on although a later base is sealed meanwhile, because starting again might never end. The
+ * next transfer then needs only the changes since.
  */
 export class BaseFetcher {
   #descent: Descent | null = null;
@@ -185,7 +192,8 @@ export class BaseFetcher {
     if (!this.#descent) return;
     if (this.#isPaused) this.#request();
     else {
-      // An honest peer is late too, so the link is probably slow, and each further copy of the part would slow it more.
+      // An honest peer is late too, so the link is probably slow, and each further copy of the part would
+      // slow it more.
       if (this.#hasProgress && this.#asked.size > this.context.manifest.faults) {
         this.#extensions = Math.min(this.#extensions + 1, MAX_EXTENSIONS);
       }

@@ -19,7 +19,10 @@ export const BASE_SERVE_TIMER = 'base-serve';
 /** The timer that renews the allowances in an epoch that is due and does not get sealed. */
 export const BASE_RENEW_TIMER = 'base-renew';
 
-/** A peer's allowance in an epoch, as a multiple of the bytes of the base's leaves. Hashes are charged to it too. */
+/**
+ * A peer's allowance in an epoch, as a multiple of the bytes of the base's leaves. Hashes are charged to it
+ * too.
+ */
 const TABLES_PER_EPOCH = 3;
 /** The first wait for a renewal in Δ, for each of the f + 1 views that an epoch may need. */
 const RENEWAL_DELTAS = 32;
@@ -33,16 +36,18 @@ const MAX_INTERVAL_MS = 1000;
 export const MAX_POSTPONEMENTS = 256;
 
 /**
- * Serves the bases in this bank's store to a peer's `BaseFetcher`. A base holds only rows of results, to which every
- * bank of the manifest is entitled. Of the bases of earlier manifests it serves only the inherited one, because a
- * bank that has joined is not entitled to the table's past.
+ * Serves the bases in this bank's store to a peer's `BaseFetcher`. A base holds only rows of results, to
+ * which every bank of the manifest is entitled. Of the bases of earlier manifests it serves only the
+ * inherited one, because a bank that has joined is not entitled to the table's past.
  *
- * Two limits protect against amplification. Each peer gets at most {@link TABLES_PER_EPOCH} whole tables between two
- * seals. They are paced at {@link BYTES_PER_INTERVAL}, so that serving a large table does not hold up the epoch.
+ * Two limits protect against amplification. Each peer gets at most {@link TABLES_PER_EPOCH} whole tables
+ * between two seals. They are paced at {@link BYTES_PER_INTERVAL}, so that serving a large table does not
+ * hold up the epoch.
  *
- * An honest peer can use up its allowance too, through lost replies or restarts, and the next seal may depend on that
- * peer. The allowances are therefore also renewed if a request is refused while the epoch is due, and the epoch is
- * still unsealed 32(f + 1)Δ later. That wait doubles with each renewal. Neither time nor requests alone renew anything.
+ * An honest peer can use up its allowance too, through lost replies or restarts, and the next seal may depend
+ * on that peer. The allowances are therefore also renewed if a request is refused while the epoch is due, and
+ * the epoch is still unsealed 32(f + 1)Δ later. That wait doubles with each renewal. Neither time nor
+ * requests alone renew anything.
  */
 export class BaseServer {
   #epoch = -1;
@@ -93,8 +98,8 @@ export class BaseServer {
   }
 
   /**
-   * Answers a request now or within Δ, unless the peer's allowance is used up. Refuses a request that names no
-   * subtree, or one that the base cannot have.
+   * Answers a request now or within Δ, unless the peer's allowance is used up. Refuses a request that names
+   * no subtree, or one that the base cannot have.
    */
   onRequest(from: number, request: BaseRequestMessage): RefusalCode | null {
     const { root, height, subtrees } = request;
@@ -124,8 +129,8 @@ export class BaseServer {
   }
 
   /**
-   * Returns whether the store may be pruned now; the bank asks once in an epoch. It may not if a peer has fetched
-   * parts since the last call, because a large table takes more epochs to fetch than a host keeps.
+   * Returns whether the store may be pruned now; the bank asks once in an epoch. It may not if a peer has
+   * fetched parts since the last call, because a large table takes more epochs to fetch than a host keeps.
    */
   permitsPruning(): boolean {
     const isPostponed = this.#hasServed && this.#postponements < MAX_POSTPONEMENTS;
@@ -145,7 +150,8 @@ export class BaseServer {
       children.push(childrenOf(base, height, index));
       size += bytesOfChildren(children.at(-1)!);
     }
-    // A part that does not fit is charged all the same, so that a peer cannot have the table read again and again.
+    // A part that does not fit is charged all the same, so that a peer cannot have the table read again and
+    // again.
     this.#charged.set(to, charged + size);
     if (size > left) {
       this.meter?.onExceeded(to);

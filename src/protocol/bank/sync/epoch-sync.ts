@@ -55,7 +55,9 @@ interface EpochSyncHost {
   readonly runningEpoch: () => number | null;
   /** Returns whether all data of the running epoch is here and the host is computing the result. */
   readonly isComputing: () => boolean;
-  /** Returns whether the running epoch is sealed, and waits for a certified output of the reconcile function. */
+  /**
+   * Returns whether the running epoch is sealed, and waits for a certified output of the reconcile function.
+   */
   readonly isResolving: () => boolean;
   /** Passes the seal that other banks made to the running epoch. */
   readonly deliverSeal: (seal: Seal) => void;
@@ -147,7 +149,8 @@ export class EpochSync {
     }
     if (!this.#waiting) return;
     this.#waiting = false;
-    // Any bank has the seal while the function runs, so a Byzantine one could otherwise make this bank skip the resolution.
+    // Any bank has the seal while the function runs, so a Byzantine one could otherwise make this bank skip
+    // the resolution.
     if (this.host.isResolving()) {
       this.onPeerAhead();
       this.requestHistory();
@@ -161,7 +164,8 @@ export class EpochSync {
     // If no epoch is running, the host has no data for the next one, or it would have started it by now.
     const sealed = this.#sealedAheadOf(this.host.runningEpoch() ?? this.host.nextChain().epoch);
     if (sealed && this.#adopt(sealed)) return; // The recovery from amnesia has queried all peers.
-    // A Byzantine bank may have left out an epoch while the other answers were lost. Peers that are only one epoch ahead trigger no query, so ask again.
+    // A Byzantine bank may have left out an epoch while the other answers were lost. Peers that are only one
+    // epoch ahead trigger no query, so ask again.
     this.requestHistory();
   }
 

@@ -31,7 +31,10 @@ export class HistoryRequestQueue {
   }
 }
 
-/** Returns the input that answers a request with a page of sealed epochs or, if those were pruned, with an offer. */
+/**
+ * Returns the input that answers a request with a page of sealed epochs or, if those were pruned, with an
+ * offer.
+ */
 export function historyResponse(
   request: HistoryRequest,
   epochs: Uint8Array[] | null,

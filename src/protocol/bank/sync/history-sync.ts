@@ -135,7 +135,8 @@ export class HistorySync {
   onHistory(from: number, message: MessageOf<'history-response'>): SyncedEpochs | null {
     const { manifest, suite } = this.deps;
     let chain = this.deps.chain();
-    // On a slow link every answer is late, so a late one counts if it has the epochs that this bank needs next.
+    // On a slow link every answer is late, so a late one counts if it has the epochs that this bank needs
+    // next.
     const isNeeded = !this.#hasAmnesia && message.epoch === chain.epoch && message.epochs.length > 0;
     if (!this.#matchResponse(from, message) && !isNeeded) return null;
     const codec = sealedEpochCodec(manifest.size);
@@ -284,8 +285,8 @@ export function historyPageOf(epochs: Iterable<Uint8Array>): Uint8Array[] {
 const PAGE_BYTES = 1 << 22;
 
 /**
- * Encodes a `sealed` output for the host to store. The host returns these bytes in a `history-response` input when
- * another bank has missed the epoch. They hold only the seal, which is public.
+ * Encodes a `sealed` output for the host to store. The host returns these bytes in a `history-response` input
+ * when another bank has missed the epoch. They hold only the seal, which is public.
  *
  * @category Hosting a bank
  * @experimental

@@ -40,8 +40,8 @@ export interface SignedCommitment extends Commitment {
 }
 
 /**
- * An input's commitment as a draft lists it: signed, or shortened to its Pedersen commitment, which is all that
- * checking the totals takes. A shortened one is the leader's word until it passes `listsCommitment`.
+ * An input's commitment as a draft lists it: signed, or shortened to its Pedersen commitment, which is all
+ * that checking the totals takes. A shortened one is the leader's word until it passes `listsCommitment`.
  */
 export type ListedCommitment = SignedCommitment | Pick<Commitment, 'statistics'>;
 
@@ -66,7 +66,10 @@ export const signedCommitmentCodec: Codec<SignedCommitment> = withRun<SignedComm
 const countCodec = /* @__PURE__ */ restricted(varint, 'commitments', (count) => count <= MAX_BANKS);
 const shortenedCodec = struct<Pick<Commitment, 'statistics'>>({ statistics: fields.statistics });
 
-/** The strict codec of a draft's commitments: their number, a bitmap of the signed ones, and then each in turn. */
+/**
+ * The strict codec of a draft's commitments: their number, a bitmap of the signed ones, and then each in
+ * turn.
+ */
 export const listedCommitmentsCodec: Codec<readonly ListedCommitment[]> = {
   write: (writer, commitments) => {
     const signed = commitments.flatMap((each, place) => (isSignedCommitment(each) ? [place] : []));
@@ -103,7 +106,7 @@ export interface StatisticsOpening {
 }
 
 /**
- * A {@link StatisticsOpening} as it is sent and added: the values, and then the blinding. It is empty unless totals
- * go through the leader.
+ * A {@link StatisticsOpening} as it is sent and added: the values, and then the blinding. It is empty unless
+ * totals go through the leader.
  */
 export type OpeningScalars = readonly bigint[];

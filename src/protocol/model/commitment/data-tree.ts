@@ -30,15 +30,16 @@ interface Buckets {
 }
 
 /**
- * The Merkle tree (RFC 6962) over all claims that a bank makes under a sketch key. A sketch alone does not bind
- * them: the leader knows the sketch key, and could choose false versions whose sums equal the true ones in every
- * symbol. The bank therefore signs its data root with its sketch, or in an inclusion request.
+ * The Merkle tree (RFC 6962) over all claims that a bank makes under a sketch key. A sketch alone does not
+ * bind them: the leader knows the sketch key, and could choose false versions whose sums equal the true ones
+ * in every symbol. The bank therefore signs its data root with its sketch, or in an inclusion request.
  *
- * The data root is the tree's root, hashed with the number of claims and the run, so that it cannot be presented
- * beside the bank's commitment of another run. It resists collisions only as well as the version digests do.
+ * The data root is the tree's root, hashed with the number of claims and the run, so that it cannot be
+ * presented beside the bank's commitment of another run. It resists collisions only as well as the version
+ * digests do.
  *
- * Each leaf is a bucket of key ids with their version digests. The leader recomputes the data root of every bank,
- * and rehashes only the buckets in which that bank differs from it.
+ * Each leaf is a bucket of key ids with their version digests. The leader recomputes the data root of every
+ * bank, and rehashes only the buckets in which that bank differs from it.
  */
 export class DataTree {
   readonly #bucketsByBits = new Map<number, Buckets>();
@@ -136,8 +137,14 @@ export class DataTree {
   }
 }
 
-/** Returns ⌈log₂(records / BUCKET_SIZE)⌉, at least 0. `Math.log2` is avoided because runtimes may round it differently. */
+/**
+ * Returns ⌈log₂(records / BUCKET_SIZE)⌉, at least 0. `Math.log2` is avoided because runtimes may round it
+ * differently.
+ */
 const bucketBits = (records: number): number => 32 - Math.clz32(Math.max(0, records - 1) / BUCKET_SIZE);
 
-/** Picks a bucket by the first bits of a key id. Only the leader can bias ids, and it gains nothing from a full bucket. */
+/**
+ * Picks a bucket by the first bits of a key id. Only the leader can bias ids, and it gains nothing from a
+ * full bucket.
+ */
 const bucketOf = (prefix: number, bits: number): number => (bits === 0 ? 0 : prefix >>> (32 - bits));

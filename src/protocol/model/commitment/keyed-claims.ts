@@ -1,4 +1,7 @@
-/** A bank's claims under the sketch key of one view: indexed by key id, sketched, and split by a conflict table. */
+/**
+ * A bank's claims under the sketch key of one view: indexed by key id, sketched, and split by a conflict
+ * table.
+ */
 
 import { fromHex } from '../../../crypto/encoding/bytes.js';
 import type { Entry } from '../../../data/records/dataset.js';
@@ -36,10 +39,10 @@ export interface HeldRecord {
 /**
  * A bank's claims indexed under the sketch key of one view, with at most one claim for each key id.
  *
- * The id of a new key has 63 bits and a leader knows its sketch key in advance, so with 2^32 evaluations it can find
- * two keys with the same id, and both may end up in an honest bank's dataset. Only the first such record in
- * key-digest order is indexed. The others are {@link KeyedClaims.colliding}: in this view's sketches, drafts
- * and inclusion requests, the bank acts as if it lacked them.
+ * The id of a new key has 63 bits and a leader knows its sketch key in advance, so with 2^32 evaluations it
+ * can find two keys with the same id, and both may end up in an honest bank's dataset. Only the first such
+ * record in key-digest order is indexed. The others are {@link KeyedClaims.colliding}: in this view's
+ * sketches, drafts and inclusion requests, the bank acts as if it lacked them.
  */
 export class KeyedClaims {
   /**
@@ -83,7 +86,10 @@ export class KeyedClaims {
     return claimCount(this.claims);
   }
 
-  /** The key ids of the indexed claims in hex: those of the records in key-digest order, then those of the removals. */
+  /**
+   * The key ids of the indexed claims in hex: those of the records in key-digest order, then those of the
+   * removals.
+   */
   get ids(): readonly string[] {
     return Array.from({ length: this.size }, (_, position) => this.#keyIds.at(position));
   }
@@ -98,11 +104,15 @@ export class KeyedClaims {
     };
   }
 
-  /** Returns the indexed claims except those with these key ids (hex), whose records it loads into the store's cache. */
+  /**
+   * Returns the indexed claims except those with these key ids (hex), whose records it loads into the store's
+   * cache.
+   */
   without(excluded: Iterable<string>): NumberedClaims {
     const positions = new Set(Array.from(excluded, (id) => this.#keyIds.find(id)));
     positions.delete(-1);
-    // Later steps ask for these records in the order of their ids, which would read two pages from disk for each.
+    // Later steps ask for these records in the order of their ids, which would read two pages from disk for
+    // each.
     const { store, rows } = this.claims.records;
     for (const position of Uint32Array.from(positions).sort()) {
       if (position < rows.length) store.entry(rows[position]!);
@@ -110,7 +120,10 @@ export class KeyedClaims {
     return claimsWithout(this.claims, positions);
   }
 
-  /** Returns the version digest that this bank claims under a key id (bytes or hex), the reserved one for a removal, or null. */
+  /**
+   * Returns the version digest that this bank claims under a key id (bytes or hex), the reserved one for a
+   * removal, or null.
+   */
   claim(id: string | Uint8Array): Uint8Array | null {
     const position = this.#keyIds.find(id);
     return position < 0 ? null : this.#versionAt(position);
@@ -141,7 +154,9 @@ export class KeyedClaims {
     return lanesToBytes(lanes, ITEM_LANES * position + KEY_ID_LENGTH / 4, VERSION_DIGEST_LENGTH);
   }
 
-  /** Returns the record that this bank holds under a key id: the claimed one, or without a claim the base's. */
+  /**
+   * Returns the record that this bank holds under a key id: the claimed one, or without a claim the base's.
+   */
   heldRecord(id: Uint8Array): Entry | null {
     const { base, records } = this.claims;
     const position = this.#keyIds.find(id);
@@ -189,7 +204,9 @@ export class CommonClaims {
   }
 }
 
-/** Returns the claims except those at these positions, which count the records first and then the removals. */
+/**
+ * Returns the claims except those at these positions, which count the records first and then the removals.
+ */
 function claimsWithout(claims: NumberedClaims, positions: ReadonlySet<number>): NumberedClaims {
   const { base, records, replaced, removed } = claims;
   const dropped = Uint32Array.from(positions).sort();

@@ -76,9 +76,9 @@ export function ownDataScope({ consortiumId }: Manifest, bank: number, epoch: nu
  * derived from them.
  *
  * Blinding factors and the randomness for dispersal come from one secret, which depends on the vault
- * key, the scope, the base and the claims. Two Pedersen commitments with the same blinding reveal the difference of
- * their values, which can be guessed. So no secret may repeat if anything differs, and every secret must
- * repeat if nothing does, as after a restart.
+ * key, the scope, the base and the claims. Two Pedersen commitments with the same blinding reveal the
+ * difference of their values, which can be guessed. So no secret may repeat if anything differs, and every
+ * secret must repeat if nothing does, as after a restart.
  */
 export class OwnData implements Erasable {
   /** The run that the records are for. */
@@ -142,9 +142,9 @@ export class OwnData implements Erasable {
   }
 
   /**
-   * Returns the secret opening of {@link OwnData.statisticsCommitment}. It has no values in mode `none`, but the
-   * commitment is needed even then. The blinding derives from all claims, and nothing else in a signed commitment
-   * does, so only the blinding makes the write-ahead log refuse a restart with other records.
+   * Returns the secret opening of {@link OwnData.statisticsCommitment}. It has no values in mode `none`, but
+   * the commitment is needed even then. The blinding derives from all claims, and nothing else in a signed
+   * commitment does, so only the blinding makes the write-ahead log refuse a restart with other records.
    */
   statistics(mode: StatisticsMode): StatisticsOpening {
     const half = (part: number) => this.#derive('blinding', utf8(mode), Uint8Array.of(part));

@@ -1,8 +1,8 @@
 /**
  * Abridged conflict tables, the compact form in which a table is sent to one bank. An abridged table is
- * bit-packed, and omits the digests that its recipient can compute from its own records. It names the recipient's
- * claims by their rank, which is their position among its key ids in ascending order. The encoding is not
- * canonical: only the restored table and its digest count.
+ * bit-packed, and omits the digests that its recipient can compute from its own records. It names the
+ * recipient's claims by their rank, which is their position among its key ids in ascending order. The
+ * encoding is not canonical: only the restored table and its digest count.
  */
 
 import { compareBytes, concatBytes } from '../../../crypto/encoding/bytes.js';
@@ -33,10 +33,12 @@ export interface SortedIds {
 
 /**
  * Returns a function that abridges the table for one recipient, given by its index among the inputs. With ten
- * inputs and a row for one key in a hundred, a row in which one input differs takes 3 bytes, or 9 if the recipient
- * has no claim on it. That input alone is sent 16 bytes more: the digest of the version that it lacks.
+ * inputs and a row for one key in a hundred, a row in which one input differs takes 3 bytes, or 9 if the
+ * recipient has no claim on it. That input alone is sent 16 bytes more: the digest of the version that it
+ * lacks.
  *
- * @param sender any input. Its claims outside the table are those of all inputs, and so determine their ranks.
+ * @param sender any input. Its claims outside the table are those of all inputs, and so determine their
+ * ranks.
  */
 export function abridgeTable(
   { inputs, rows }: ConflictTable,
@@ -79,7 +81,10 @@ export function abridgeTable(
   };
 }
 
-/** Returns the number of ids that come before `id`. The search gallops from `from`, a lower bound that is close in a long table. */
+/**
+ * Returns the number of ids that come before `id`. The search gallops from `from`, a lower bound that is
+ * close in a long table.
+ */
 function countBelow(ids: SortedIds, id: Uint8Array, from: number): number {
   const isBelow = (offset: number) =>
     from + offset < ids.length && compareBytes(ids.at(from + offset)!, id) < 0;
@@ -90,7 +95,8 @@ function countBelow(ids: SortedIds, id: Uint8Array, from: number): number {
 
 /**
  * Writes the rows' ids for one recipient.
- * @param commonBefore for each row on which it has a claim, the number of its smaller ids that are not in the table
+ * @param commonBefore for each row on which it has a claim, the number of its smaller ids that are not in the
+ * table
  * @param others the remaining rows
  */
 function writeIds(out: BitWriter, commonBefore: readonly number[], others: readonly ConflictRow[]): void {
@@ -175,7 +181,8 @@ export interface TableRecipient {
  * and decode it strictly.
  *
  * @param maxRows the row limit, which is checked before any row is read
- * @throws `EncodingError` for malformed bytes, or if the recipient lacks a rank, or a record whose digest was omitted
+ * @throws `EncodingError` for malformed bytes, or if the recipient lacks a rank, or a record whose digest was
+ * omitted
  */
 export function restoreTable(
   bytes: Uint8Array,

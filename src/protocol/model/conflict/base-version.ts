@@ -1,7 +1,7 @@
 /**
- * The translation between claims and the conflict table. Sketches, signed digests and inclusion requests describe
- * a bank by its claims against the base. The table describes it by the versions that it holds, as if there were no
- * base. The two differ only for the keys of the base:
+ * The translation between claims and the conflict table. Sketches, signed digests and inclusion requests
+ * describe a bank by its claims against the base. The table describes it by the versions that it holds, as if
+ * there were no base. The two differ only for the keys of the base:
  *
  * | the bank             | its claim                | its holding              |
  * |----------------------|--------------------------|--------------------------|
@@ -16,10 +16,16 @@ import type { ConflictRow } from './conflict-row.js';
 /** The version digest that no record has. It is a removal in a claim, and the base's version in a holding. */
 export const RESERVED_DIGEST: Uint8Array = new Uint8Array(VERSION_DIGEST_LENGTH);
 
-/** Returns whether a key id, or the sketch item that begins with it, names a row of the base and not a new key. */
+/**
+ * Returns whether a key id, or the sketch item that begins with it, names a row of the base and not a new
+ * key.
+ */
 export const isBaseRowId = (id: Uint8Array): boolean => id[KEY_ID_LENGTH - 1]! >= 0x80;
 
-/** Returns whether a digest under this key id is {@link RESERVED_DIGEST}. Under a new key's id, none is reserved. */
+/**
+ * Returns whether a digest under this key id is {@link RESERVED_DIGEST}. Under a new key's id, none is
+ * reserved.
+ */
 export const isReserved = (id: Uint8Array, digest: Uint8Array): boolean =>
   isBaseRowId(id) && digest.every((byte) => byte === 0);
 
@@ -29,13 +35,16 @@ export function holdingOf(id: Uint8Array, claim: Uint8Array | null): Uint8Array 
   return isReserved(id, claim) ? null : claim;
 }
 
-/** Returns whether the inputs that have this version of a row (0 for absence) claim it, because the base differs. */
+/**
+ * Returns whether the inputs that have this version of a row (0 for absence) claim it, because the base
+ * differs.
+ */
 export const isClaimed = (version: number, isInBase: boolean, baseVersion: number | undefined): boolean =>
   version === 0 ? isInBase : version !== baseVersion;
 
 /**
- * Returns the claim of the inputs that have this version of a row (0 for absence): a version digest, null for no
- * claim, or `hidden` if the table withholds the digest.
+ * Returns the claim of the inputs that have this version of a row (0 for absence): a version digest, null for
+ * no claim, or `hidden` if the table withholds the digest.
  */
 export function claimIn(row: ConflictRow, version: number): Uint8Array | null | 'hidden' {
   if (!isClaimed(version, isBaseRowId(row.id), row.baseVersion)) return null;

@@ -3,8 +3,8 @@ import type { KeyClassification } from './key-class.js';
 /** A row of the conflict table: one key on which the inputs are not unanimous. */
 export interface ConflictRow {
   /**
-   * The key id under the view's sketch key, 8 bytes: the permuted number of the base's row with this key, or a hash
-   * of the key if the base lacks it.
+   * The key id under the view's sketch key, 8 bytes: the permuted number of the base's row with this key, or
+   * a hash of the key if the base lacks it.
    */
   readonly id: Uint8Array;
   /**
@@ -13,8 +13,8 @@ export interface ConflictRow {
    */
   readonly column: readonly number[];
   /**
-   * The number of the version that the base has, if any input holds it. Every bank has that record, so it has no
-   * digest here, and is never dealt or fetched.
+   * The number of the version that the base has, if any input holds it. Every bank has that record, so it has
+   * no digest here, and is never dealt or fetched.
    */
   readonly baseVersion?: number;
   /**

@@ -42,8 +42,8 @@ export interface TableRule extends ClassRule {
 }
 
 /**
- * The version digest that each input holds under one key id, or null for an input that lacks the key. The base's
- * version is given as `RESERVED_DIGEST`.
+ * The version digest that each input holds under one key id, or null for an input that lacks the key. The
+ * base's version is given as `RESERVED_DIGEST`.
  */
 export type Holdings = readonly (Uint8Array | null)[];
 
@@ -123,11 +123,11 @@ const digest = fixed(VERSION_DIGEST_LENGTH, 'version digest');
 
 /**
  * Returns the strict codec for a table with `inputs` columns. All rows come first, then their digests. A row
- * consists of its id, the number of versions, the base's version if the id names a row of the base (0 if no input
- * holds it), the version of the largest group, and the inputs that differ
- * from that group. Most rows have one to three such exceptions, so a row with its digest takes about 30 bytes
- * for any number of banks. The columns of the whole table determine which digests and prefixes are present.
- * Decoded ids and digests are views of the input, which must not change afterwards.
+ * consists of its id, the number of versions, the base's version if the id names a row of the base (0 if no
+ * input holds it), the version of the largest group, and the inputs that differ from that group. Most rows
+ * have one to three such exceptions, so a row with its digest takes about 30 bytes for any number of banks.
+ * The columns of the whole table determine which digests and prefixes are present. Decoded ids and digests
+ * are views of the input, which must not change afterwards.
  *
  * @param rule determines the classes and the closed rows, and thereby the digests of each row
  * @param maxRows the row limit, which is checked before any row is read
@@ -147,7 +147,10 @@ export function conflictTableCodec(inputs: number, rule: TableRule, maxRows: num
     });
   };
 
-  /** @param patterns the columns that were read so far. Most rows repeat a few, and share their arrays and classifications. */
+  /**
+   * @param patterns the columns that were read so far. Most rows repeat a few, and share their arrays and
+   * classifications.
+   */
   const readRow = (reader: Reader, patterns: Map<string, RowPattern>): ConflictRow => {
     const offset = reader.offset;
     const refuse = (): never =>
@@ -278,8 +281,8 @@ export type ColumnRefusal = 'equal-digests' | 'column-wrong' | 'digest-outside-c
  * null. In every row:
  * - the input must be listed as a holder exactly if it holds the key;
  * - it must be listed with the base's version exactly if it holds that;
- * - any other digest of its own must match the digest or prefix that is shown for its version, and no other version's
- * digest;
+ * - any other digest of its own must match the digest or prefix that is shown for its version, and no other
+ *   version's digest;
  * - no two versions may show the same digest.
  *
  * @param input the index of the checking bank among the inputs

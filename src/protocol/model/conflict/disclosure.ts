@@ -4,7 +4,8 @@ import { isOpened, type KeyClassification } from './key-class.js';
 /**
  * The reason why a row that would otherwise be disclosed stays closed.
  * - `too-few-holders`: fewer inputs hold its key than {@link DisclosureLimits.minHolders} demands.
- * - `rate-limit`: too many of its holders have reached their {@link DisclosureLimits.rateLimit} in this epoch.
+ * - `rate-limit`: too many of its holders have reached their {@link DisclosureLimits.rateLimit} in this
+ *   epoch.
  */
 export type ClosedReason = 'too-few-holders' | 'rate-limit';
 
@@ -38,8 +39,8 @@ export interface DisclosureLimits {
    */
   readonly minHolders?: number;
   /**
-   * The number of banks outside the inputs that count towards the threshold if all holders of a key have the base's
-   * version. The default is 0.
+   * The number of banks outside the inputs that count towards the threshold if all holders of a key have the
+   * base's version. The default is 0.
    */
   readonly presumedBaseHolders?: number;
   /**
@@ -69,21 +70,24 @@ export interface DealtVersion {
 }
 
 /**
- * Decides which records are disclosed. The candidates are the versions of disputed keys that are agreed to exist, and the
- * winners of settled keys. Two rules can close such a row.
+ * Decides which records are disclosed. The candidates are the versions of disputed keys that are agreed to
+ * exist, and the winners of settled keys. Two rules can close such a row.
  *
- * **The holder threshold** is the privacy rule. Among 2f + 1 holders at least f + 1 are honest, whatever Byzantine banks claim
- * and whenever they claim it. A row that has only the base's version discloses nothing, so absent banks may count as its holders,
- * and an outage does not close it. It is not exempt, because f Byzantine and f late banks could then keep a deleted row alive.
+ * **The holder threshold** is the privacy rule. Among 2f + 1 holders at least f + 1 are honest, whatever
+ * Byzantine banks claim and whenever they claim it. A row that has only the base's version discloses nothing,
+ * so absent banks may count as its holders, and an outage does not close it. It is not exempt, because f
+ * Byzantine and f late banks could then keep a deleted row alive.
  *
- * **The rate limit** bounds the work that Byzantine banks can cause. Rows are charged in order of key id. A disputed row charges
- * the dealers of its versions, one record each. A settled row charges the holders of its winner only if they are fewer than
- * 2f + 1, because false claims may then have settled it. A bank that has reached its limit is passed over. The row is disclosed
- * only if more than f holders remain, so that one is honest, and the versions that nobody remains to open have at most f holders.
+ * **The rate limit** bounds the work that Byzantine banks can cause. Rows are charged in order of key id. A
+ * disputed row charges the dealers of its versions, one record each. A settled row charges the holders of its
+ * winner only if they are fewer than 2f + 1, because false claims may then have settled it. A bank that has
+ * reached its limit is passed over. The row is disclosed only if more than f holders remain, so that one is
+ * honest, and the versions that nobody remains to open have at most f holders.
  *
  * Every bank has the base's version, so its holders disclose nothing: they are never charged or passed over.
  *
- * Not guaranteed: the rate limit is renewed in every epoch, so it keeps no record secret. Honest disputes are not served first.
+ * Not guaranteed: the rate limit is renewed in every epoch, so it keeps no record secret. Honest disputes are
+ * not served first.
  */
 export function planDisclosures(table: ConflictTable, rule: DisclosureRule): DisclosurePlan {
   const { faults, minHolders = 0, presumedBaseHolders = 0, rateLimit, penalties = [] } = rule;
@@ -140,7 +144,9 @@ export function planDisclosures(table: ConflictTable, rule: DisclosureRule): Dis
 const hasWinner = (classification: KeyClassification): boolean =>
   classification.class === 'settled' && classification.winner! > 0;
 
-/** Returns whether the base's version of a row is opened or wins, so that the result may depend on its record. */
+/**
+ * Returns whether the base's version of a row is opened or wins, so that the result may depend on its record.
+ */
 export function usesBaseVersion(row: ConflictRow, plan: DisclosurePlan): boolean {
   if (row.baseVersion === undefined || plan.closed.has(row)) return false;
   return isOpened(row.classification) || row.classification.winner === row.baseVersion;

@@ -16,15 +16,15 @@ export interface ClassRule {
    */
   readonly abstains?: boolean;
   /**
-   * Lists of inputs, from {@link authoritiesOf}. A version settles a key only if the first holder in each list has it,
-   * because the schema's rules run only on disputed keys.
+   * Lists of inputs, from {@link authoritiesOf}. A version settles a key only if the first holder in each
+   * list has it, because the schema's rules run only on disputed keys.
    */
   readonly authorities?: readonly (readonly number[])[];
 }
 
 /**
- * Returns the inputs that each field trusts, in order of precedence. If a field's empty value abstains, any of them
- * may be the first with a value, so each gets a list of its own.
+ * Returns the inputs that each field trusts, in order of precedence. If a field's empty value abstains, any
+ * of them may be the first with a value, so each gets a list of its own.
  * @param inputs the names of the inputs
  */
 export function authoritiesOf({ fields }: Schema, inputs: readonly string[]): number[][] {
@@ -39,8 +39,8 @@ export function authoritiesOf({ fields }: Schema, inputs: readonly string[]): nu
 
 /**
  * The class of a key on which the inputs differ.
- * - `settled`: more than half of the honest voters have the same version, whichever banks are Byzantine, and no
- * field's authority holds another.
+ * - `settled`: more than half of the honest voters have the same version, whichever banks are Byzantine, and
+ *   no field's authority holds another.
  * - `unvouched`: at most f banks hold the key, so possibly no honest bank does.
  * - `disputed`: any other key.
  */
@@ -102,7 +102,10 @@ function existence(held: number, inputs: number, { faults, absence }: ClassRule)
   return inputs - held >= bound ? false : null;
 }
 
-/** Returns whether an authority holds another record than `winner`. Existence is a vote, also for an authority. */
+/**
+ * Returns whether an authority holds another record than `winner`. Existence is a vote, also for an
+ * authority.
+ */
 function outvotesAuthority(column: readonly number[], winner: number, { authorities }: ClassRule): boolean {
   if (winner === 0 || !authorities) return false;
   return authorities.some((trusted) => {

@@ -9,8 +9,9 @@ import { type ClassRule, classify, isOpened, type KeyClassification } from './ke
 const DIGEST_BITS = 8 * VERSION_DIGEST_LENGTH;
 
 /**
- * Returns which versions of a row are identified. These are the base's version, and those that show their digest:
- * the opened versions of a disputed key, or the winner of a settled key. A closed row shows no digest.
+ * Returns which versions of a row are identified. These are the base's version, and those that show their
+ * digest: the opened versions of a disputed key, or the winner of a settled key. A closed row shows no
+ * digest.
  *
  * @param plan the disclosure plan, or null if no row is closed
  */
@@ -94,9 +95,9 @@ export function areMinimalPrefixes(
 }
 
 /**
- * Returns whether a record's digest is consistent with what the row shows of a version. It must equal the version's
- * digest if that is shown. Otherwise it must match the version's prefix and differ from all shown digests.
- * The base's version has no digest, and the reserved digest is no record's.
+ * Returns whether a record's digest is consistent with what the row shows of a version. It must equal the
+ * version's digest if that is shown. Otherwise it must match the version's prefix and differ from all shown
+ * digests. The base's version has no digest, and the reserved digest is no record's.
  */
 export function mayBeVersion(
   { id, baseVersion, digests, prefixes }: ConflictRow,

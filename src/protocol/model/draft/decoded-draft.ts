@@ -36,7 +36,10 @@ export interface DecodedDraft {
   /** The base's row for each row of the table whose key the base has. */
   readonly baseRows: ReadonlyMap<ConflictRow, BaseRow>;
   readonly plan: DisclosurePlan;
-  /** The indices of the banks that deal under the draft, ascending. If statistics are secret-shared, all inputs deal. */
+  /**
+   * The indices of the banks that deal under the draft, ascending. If statistics are secret-shared, all
+   * inputs deal.
+   */
   readonly dealers: readonly number[];
 }
 

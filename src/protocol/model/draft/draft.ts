@@ -186,8 +186,9 @@ export function listsCommitment({ header, commitments }: DraftProposal, commitme
 }
 
 /**
- * Returns the digest of the listed commitments and the sum of their openings for a draft header. A bank that fetches
- * a certified draft checks only this digest. It needs no salt, because the sum includes the blindings.
+ * Returns the digest of the listed commitments and the sum of their openings for a draft header. A bank that
+ * fetches a certified draft checks only this digest. It needs no salt, because the sum includes the
+ * blindings.
  */
 export function commitmentsDigest(
   commitments: readonly ListedCommitment[],
@@ -212,8 +213,8 @@ export function resultSalt(saltProof: Uint8Array): Uint8Array {
 
 /**
  * Derives the salt of the result root under the `private` profile. Leaves commit to plain values, so the salt
- * must depend on the OPRF outputs of all records that the epoch adds. Otherwise a bank with the draft, and with the
- * keys' OPRF outputs from earlier epochs, could test values against the root.
+ * must depend on the OPRF outputs of all records that the epoch adds. Otherwise a bank with the draft, and
+ * with the keys' OPRF outputs from earlier epochs, could test values against the root.
  * @param commonRoot the unsalted root of the common claims
  */
 export function oprfResultSalt(
@@ -272,7 +273,9 @@ export function electorateOf({
   return inputs.filter((bank) => !included.includes(bank));
 }
 
-/** Whether a draft's commitments, sum of openings, conflict table and symbols match the digests in its header. */
+/**
+ * Whether a draft's commitments, sum of openings, conflict table and symbols match the digests in its header.
+ */
 export function matchesHeader(draft: DraftProposal): boolean {
   const { header, commitments, table } = draft;
   const salt = draftSalt(draft.saltProof);
@@ -316,7 +319,10 @@ export function tableRule(
   return { ...classRule(manifest), authorities: authoritiesOf(manifest.schema, names), disclosure };
 }
 
-/** Returns the part of {@link tableRule} that is the same for all drafts. It suffices to encode a table, but not to decode one. */
+/**
+ * Returns the part of {@link tableRule} that is the same for all drafts. It suffices to encode a table, but
+ * not to decode one.
+ */
 export function classRule(manifest: Pick<Manifest, 'schema' | 'faults'>): ClassRule {
   const { faults, schema } = manifest;
   return { faults, absence: schema.absence, abstains: mayAbstain(schema) };

@@ -32,8 +32,8 @@ export function seedVrfInput(
 
 /**
  * Returns the VRF input of a view's second proof, which drafts carry outside their header. Somebody who has
- * only the seal therefore knows neither the sketch key nor the salts. The leader cannot choose the sketch key,
- * which derives from the unique output. It can vary the salts, which derive from the proof's bytes.
+ * only the seal therefore knows neither the sketch key nor the salts. The leader cannot choose the sketch
+ * key, which derives from the unique output. It can vary the salts, which derive from the proof's bytes.
  */
 export function saltVrfInput(
   manifest: Manifest,

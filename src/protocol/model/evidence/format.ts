@@ -50,8 +50,8 @@ export interface Delivery {
 }
 
 /**
- * A proof that a bank is Byzantine, such as two signed votes that contradict each other. `accused` is the bank's
- * index, and `kind` the type of proof. Pass it on with {@link encodeEvidence}.
+ * A proof that a bank is Byzantine, such as two signed votes that contradict each other. `accused` is the
+ * bank's index, and `kind` the type of proof. Pass it on with {@link encodeEvidence}.
  *
  * @category Receipts and evidence
  * @experimental
@@ -76,9 +76,9 @@ export type Evidence =
       readonly delivery: Delivery | null;
     }
   /**
-   * The bank dealt slices that were opened and found wrong. With `bad-slices`, they are not a valid coding and
-   * sharing, do not decrypt, or hold no valid records. With `false-attestation`, their records are not the versions
-   * that it claimed to hold.
+   * The bank dealt slices that were opened and found wrong. With `bad-slices`, they are not a valid coding
+   * and sharing, do not decrypt, or hold no valid records. With `false-attestation`, their records are not
+   * the versions that it claimed to hold.
    */
   | {
       readonly kind: 'bad-slices' | 'false-attestation';
@@ -87,7 +87,9 @@ export type Evidence =
       readonly slices: SignedSlices;
       /** @internal The record versions that the dealer claims to hold. The header has their digest. */
       readonly claims: ClaimedVersions;
-      /** @internal Exactly k = q − f slices (q is the quorum size), the number that reconstructs the payload. */
+      /**
+       * @internal Exactly k = q − f slices (q is the quorum size), the number that reconstructs the payload.
+       */
       readonly opened: readonly Slice[];
     }
   /** The bank signed a new-view message with a VRF proof that is invalid for the seed in the same message. */
@@ -98,9 +100,10 @@ export type Evidence =
       readonly newView: SignedStatement;
     }
   /**
-   * The bank cast two votes in one phase and slot, one of which is known only as part of a certificate. This kind is
-   * needed because, when votes are broadcast, it may be that no bank receives both. It is sound because every BLS key
-   * has a proof of possession, so a valid aggregate includes the signature of each honest bank that it names.
+   * The bank cast two votes in one phase and slot, one of which is known only as part of a certificate. This
+   * kind is needed because, when votes are broadcast, it may be that no bank receives both. It is sound
+   * because every BLS key has a proof of possession, so a valid aggregate includes the signature of each
+   * honest bank that it names.
    */
   | {
       readonly kind: 'contrary-vote';
@@ -111,8 +114,8 @@ export type Evidence =
       readonly vote: SignedStatement;
     }
   /**
-   * The bank signed a Groth16 proof that does not verify. The evidence contains only commitments, and reveals nothing
-   * about records.
+   * The bank signed a Groth16 proof that does not verify. The evidence contains only commitments, and reveals
+   * nothing about records.
    */
   | {
       readonly kind: 'false-proof';

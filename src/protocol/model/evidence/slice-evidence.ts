@@ -34,7 +34,10 @@ import type {
 } from './format.js';
 import { verifySignedStatement } from './signed-statement.js';
 
-/** Builds the evidence for a header that `acceptSlices` rejected or, if `delivery` is given, for a wrong share. */
+/**
+ * Builds the evidence for a header that `acceptSlices` rejected or, if `delivery` is given, for a wrong
+ * share.
+ */
 export function badShares(slices: SignedSlices, delivery: Delivery | null = null): BadShares {
   return { kind: 'bad-shares', accused: slices.header.dealer, slices, delivery };
 }
@@ -95,9 +98,9 @@ export type SliceRefusal =
  * Returns the reason to refuse a proof against a dealer, or null if the proof holds. Never throws on decoded
  * input.
  *
- * An honest bank cannot be accused. It computes the claims, the commitment and the dispersal in a header from the
- * same records. Its header is therefore accepted, and any slices under its fragment root open to what it claims.
- * It signs only correct shares of its statistics.
+ * An honest bank cannot be accused. It computes the claims, the commitment and the dispersal in a header from
+ * the same records. Its header is therefore accepted, and any slices under its fragment root open to what it
+ * claims. It signs only correct shares of its statistics.
  */
 export function sliceRefusal(manifest: Manifest, suite: Suite, evidence: SliceEvidence): SliceRefusal | null {
   const { accused, slices } = evidence;

@@ -16,13 +16,14 @@ export function encodeEvidence(evidence: Evidence): Uint8Array {
 }
 
 /**
- * Verifies evidence that a bank is Byzantine, offline. It cannot be forged against a bank that follows the protocol
- * and keeps its keys and its write-ahead log.
+ * Verifies evidence that a bank is Byzantine, offline. It cannot be forged against a bank that follows the
+ * protocol and keeps its keys and its write-ahead log.
  *
  * @param manifest parsed JSON of any shape, such as that of `manifest.json`
  * @param evidence the result of {@link encodeEvidence}, from any source
  * @returns the name of the faulty bank, and the kind of fault as reports name it, such as `two-commitments`
- * @throws `EVIDENCE_INVALID` or an `ENCODING_…` code if the bytes prove nothing; the errors of {@link loadManifest}
+ * @throws `EVIDENCE_INVALID` or an `ENCODING_…` code if the bytes prove nothing; the errors of
+ * {@link loadManifest}
  * @category Receipts and evidence
  * @experimental
  */

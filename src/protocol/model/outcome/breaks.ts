@@ -51,7 +51,10 @@ export interface Break {
   readonly state: 'unvouched' | 'unresolved' | 'divergent';
   /** A human-readable explanation, which names banks. */
   readonly reason: string;
-  /** @internal Set if the break is unresolved because of the disclosure rate limit, or by the reconcile function's choice. */
+  /**
+   * @internal Set if the break is unresolved because of the disclosure rate limit, or by the reconcile
+   * function's choice.
+   */
   readonly cause?: 'rate-limit' | 'function' | undefined;
   /** The agreed value of the field. It is undefined if none was agreed or the break is not about a field. */
   readonly agreed?: Value | undefined;
@@ -69,8 +72,8 @@ export interface Break {
 }
 
 /**
- * Numbers that differ from the agreed value and from each other by no more than the field's tolerance, and are
- * therefore not a break.
+ * Numbers that differ from the agreed value and from each other by no more than the field's tolerance, and
+ * are therefore not a break.
  */
 export interface ToleratedDifference {
   /** The key's id under the sketch key of the agreed draft. */
@@ -149,7 +152,8 @@ function sidesOf(
 }
 
 /**
- * Returns a break's reason without the words of the reconcile function, which may quote any value that it was given.
+ * Returns a break's reason without the words of the reconcile function, which may quote any value that it was
+ * given.
  * @internal
  */
 export const unquotedReason = ({ cause, reason }: Pick<Break, 'cause' | 'reason'>): string =>
@@ -226,7 +230,9 @@ function absentBreak(request: ContestedRequest, row: ConflictRow): Break {
   };
 }
 
-/** Returns a clause that names the authorities among the banks that have lost the vote on a key's existence. */
+/**
+ * Returns a clause that names the authorities among the banks that have lost the vote on a key's existence.
+ */
 function outvotedAuthorities({ schema }: ContestedRequest, losers: readonly string[]): string {
   const trusted = losers.filter((bank) => schema.fields.some((field) => trustedBanks(field).includes(bank)));
   if (trusted.length === 0) return '';
@@ -243,8 +249,8 @@ class RowComparison {
   readonly tolerated: ToleratedDifference[] = [];
   readonly #common: ReturnType<typeof sharedMembers>;
   /**
-   * The record of each version, by its number, if it is known and has the agreed key. An attacker can make two keys
-   * share an id.
+   * The record of each version, by its number, if it is known and has the agreed key. An attacker can make
+   * two keys share an id.
    */
   readonly #records: (Entry | null)[] = [null];
 
@@ -316,7 +322,8 @@ class RowComparison {
       return;
     }
     const near = named('near');
-    // Numbers on both sides of the agreed one can be twice the tolerance apart, and Byzantine banks can steer a median there.
+    // Numbers on both sides of the agreed one can be twice the tolerance apart, and Byzantine banks can steer
+    // a median there.
     const nearValues = this.#records.flatMap((entry, version) =>
       held[version] === 'near' ? [{ value: entry!.values[f]! }] : [],
     );

@@ -37,7 +37,10 @@ export interface KeyDecision {
   readonly oprfElement?: Uint8Array;
   /** The values in schema order, with `undefined` for an unresolved field. */
   readonly values: readonly (Value | undefined)[];
-  /** Whether the row is composed: at most f banks, which may all be Byzantine, are known to hold all of its decided values. */
+  /**
+   * Whether the row is composed: at most f banks, which may all be Byzantine, are known to hold all of its
+   * decided values.
+   */
   readonly isComposed: boolean;
   /** The decision on each decided field, in schema order. */
   readonly fields: readonly FieldDecision[];
@@ -47,7 +50,10 @@ export interface KeyDecision {
     readonly field: string;
     /** A human-readable reason. */
     readonly reason: string;
-    /** @internal Set if the reconcile function chose to leave the field unresolved, so that `reason` has its words. */
+    /**
+     * @internal Set if the reconcile function chose to leave the field unresolved, so that `reason` has its
+     * words.
+     */
     readonly isLeftByFunction?: true;
   }[];
 }
@@ -60,13 +66,16 @@ export interface KeyAnswer {
   readonly unresolved: string | null;
 }
 
-/** The start of the reason for a field that the reconcile function has left unresolved. The function's own words follow. */
+/**
+ * The start of the reason for a field that the reconcile function has left unresolved. The function's own
+ * words follow.
+ */
 export const LEFT_BY_FUNCTION = 'the reconcile function left it unresolved';
 
 /**
- * Decides a disputed key field by field from its opened versions, using the reconcile function's answer and the schema's
- * rules. If the request `hasFunction`, all fields outside the key stay unresolved until there is an answer.
- * Returns null if no version is opened or if no key is opened for more than f holders.
+ * Decides a disputed key field by field from its opened versions, using the reconcile function's answer and
+ * the schema's rules. If the request `hasFunction`, all fields outside the key stay unresolved until there is
+ * an answer. Returns null if no version is opened or if no key is opened for more than f holders.
  *
  * Every bank has the same versions opened, so all decide alike. Missing versions do not block a decision by
  * themselves, because Byzantine banks could then block a key by withholding theirs. Instead, each rule is
@@ -83,8 +92,8 @@ export function decideFields(
   const open = versionsOfMajorityKey(row, versions);
   const first = open.find((entry) => entry !== null);
   if (!first) return null;
-  // Byzantine banks can open an invented key that has this row's id, through a collision or a forged OPRF output.
-  // A key is known to be true only if an honest bank is among its holders.
+  // Byzantine banks can open an invented key that has this row's id, through a collision or a forged OPRF
+  // output. A key is known to be true only if an honest bank is among its holders.
   if (row.column.filter((version) => open[version - 1]).length <= request.faults) return null;
   const closed = open.filter((entry) => entry === null).length;
   const suffix = closed === 0 ? '' : `; ${closed} of ${open.length} versions were not opened`;
@@ -168,7 +177,10 @@ type Group = readonly [number, ...number[]];
 
 const ties = new WeakMap<readonly Field[], { group: Group; date: number; isDate: boolean }[]>();
 
-/** Returns each field's group, the index of its date, and whether it is a date itself. Finding them takes quadratic time. */
+/**
+ * Returns each field's group, the index of its date, and whether it is a date itself. Finding them takes
+ * quadratic time.
+ */
 const tiesOf = (fields: readonly Field[]) =>
   getOrInsert(ties, fields, () =>
     fields.map((field, f) => ({
@@ -181,8 +193,8 @@ const tiesOf = (fields: readonly Field[]) =>
 /**
  * Resolves field `f` by the function's answer, or else as a part of its group.
  *
- * If the group's rule does not decide, or the function answers only for other fields of the group, the field is still
- * decided if all opened versions agree on it. No mixture of versions can come of that.
+ * If the group's rule does not decide, or the function answers only for other fields of the group, the field
+ * is still decided if all opened versions agree on it. No mixture of versions can come of that.
  */
 function resolve(dispute: Dispute, f: number, answer: KeyAnswer | undefined): Resolution {
   const { fields } = dispute.request.schema;
@@ -207,8 +219,9 @@ function resolve(dispute: Dispute, f: number, answer: KeyAnswer | undefined): Re
 }
 
 /**
- * Resolves a field that dates others under `latest` to the date with which their value won, or the newest such date.
- * Returns null if there is none, or if the schema gives the field a rule other than `majority` or `latest` by itself.
+ * Resolves a field that dates others under `latest` to the date with which their value won, or the newest
+ * such date. Returns null if there is none, or if the schema gives the field a rule other than `majority` or
+ * `latest` by itself.
  */
 function resolveDate(dispute: Dispute, f: number, answer?: KeyAnswer): Resolution | null {
   const { fields } = dispute.request.schema;
@@ -261,8 +274,9 @@ const resolveUnclaimed = (withheld: number, faults: number): Resolution =>
     : unresolved(`no opened version claims a value, and ${withheld} holders are withheld`);
 
 /**
- * Returns the canonical claims about a group, regardless of the inputs' other fields. An input makes no claim if its
- * first field is an abstention. `tied` is the index in `open` of the first version with the same tied values.
+ * Returns the canonical claims about a group, regardless of the inputs' other fields. An input makes no claim
+ * if its first field is an abstention. `tied` is the index in `open` of the first version with the same tied
+ * values.
  */
 function fieldClaims({ request: { schema }, row, open }: Dispute, [f, ...others]: Group): FieldClaim[] {
   const tiedOf = ({ values }: Entry): number =>

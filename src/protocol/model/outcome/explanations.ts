@@ -1,4 +1,6 @@
-/** Explains how the values of a contested key were agreed. The result root does not depend on explanations. */
+/**
+ * Explains how the values of a contested key were agreed. The result root does not depend on explanations.
+ */
 
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import type { Entry } from '../../../data/records/dataset.js';
@@ -20,7 +22,10 @@ export interface KeyExplanation {
   readonly values: readonly (Value | undefined)[];
   /** The class that the key had before it was decided. */
   readonly class: KeyClass;
-  /** The decision on each field that has a value, in schema order. Keys that were decided alike share this list. */
+  /**
+   * The decision on each field that has a value, in schema order. Keys that were decided alike share this
+   * list.
+   */
   readonly fields: readonly FieldDecision[];
   /** Names of the inputs that hold the key in a version that this bank cannot see. */
   readonly hidden: readonly string[];
@@ -36,7 +41,10 @@ export interface FieldExplanation extends FieldDecision {
   readonly hidden: readonly string[];
 }
 
-/** Explains each value of a key. The result takes far more memory than the key's explanation, so do not keep it. */
+/**
+ * Explains each value of a key. The result takes far more memory than the key's explanation, so do not keep
+ * it.
+ */
 export function explainFields(
   schema: Schema,
   { values, fields, hidden }: Pick<KeyExplanation, 'values' | 'fields' | 'hidden'>,
@@ -83,7 +91,9 @@ export function explain(
   return { keyDigest, values, class: 'disputed', fields, hidden, isComposed };
 }
 
-/** Explains a settled key. An input supports a field if it has that value, even if it differs in other fields. */
+/**
+ * Explains a settled key. An input supports a field if it has that value, even if it differs in other fields.
+ */
 function explainSettled(request: ContestedRequest, row: ConflictRow, winner: Entry): KeyExplanation {
   const { schema, faults } = request;
   const { keyDigest, values } = winner;

@@ -1,6 +1,7 @@
 /**
- * Calls a reconcile function for a host. It turns the plain data of a call into the function's argument, and the function's
- * output into the canonical bytes of an answer. The function may be the host's own closure, or run in another process.
+ * Calls a reconcile function for a host. It turns the plain data of a call into the function's argument, and
+ * the function's output into the canonical bytes of an answer. The function may be the host's own closure, or
+ * run in another process.
  */
 
 import { toHex } from '../../../crypto/encoding/bytes.js';
@@ -46,7 +47,10 @@ export interface FunctionCall {
 export const FUNCTION_FAILURES = ['error', 'invalid', 'time-limit', 'restart', 'no-data'] as const;
 export type FunctionFailure = (typeof FUNCTION_FAILURES)[number];
 
-/** The end of a call: an answer in {@link answerCodec} or a failure, and the errors that arose, which stay at this bank. */
+/**
+ * The end of a call: an answer in {@link answerCodec} or a failure, and the errors that arose, which stay at
+ * this bank.
+ */
 export interface CallResult {
   readonly answer: Uint8Array | FunctionFailure;
   readonly errors: readonly unknown[];
@@ -67,7 +71,8 @@ export const answerCodec = (schema: Schema): Codec<KeyAnswer[]> =>
 const firstVersion = ({ versions }: FunctionCall['keys'][number]) => versions.find((each) => each !== null)!;
 
 /**
- * Returns the argument of a reconcile function. It shares no object with the call, so the function may change it.
+ * Returns the argument of a reconcile function. It shares no object with the call, so the function may change
+ * it.
  * @param base the base that the epoch has sealed, in which the disputed keys are suspended
  */
 export function inputOf(call: FunctionCall, base: Base, signal: AbortSignal): ReconcileInput {
@@ -112,7 +117,9 @@ export function inputOf(call: FunctionCall, base: Base, signal: AbortSignal): Re
   return { schema, epoch, faults, datasets, disputes, agreed, signal };
 }
 
-/** Checks and encodes the output of a reconcile function. The order of its items does not affect the answer. */
+/**
+ * Checks and encodes the output of a reconcile function. The order of its items does not affect the answer.
+ */
 export function resultOf(schema: Schema, { keys }: FunctionCall, output: unknown): CallResult {
   const nameOf = (values: readonly Value[]): string => toHex(keyDigest(schema, values));
   const open = new Map(keys.map((key, i) => [nameOf(firstVersion(key)), i]));
@@ -158,7 +165,9 @@ export async function callFunction(
   }
 }
 
-/** The error of a reconcile function that has failed. Its `cause` is the function's error, if it threw one. */
+/**
+ * The error of a reconcile function that has failed. Its `cause` is the function's error, if it threw one.
+ */
 export type FunctionError = {
   /** The reconcile function threw, exceeded its time limit, or returned an invalid output. */
   readonly code: 'FUNCTION_FAILED';

@@ -7,9 +7,9 @@ import { formatDecimal } from '../../../data/schema/value.js';
 export const AS_DECLARED = 'as declared by the banks';
 
 /**
- * The totals of the integer and decimal fields outside the key, as declared by the banks. They sum all banks' copies,
- * and not the agreed table, so a record that four banks hold counts four times. A Byzantine bank can falsify
- * them, as long as some data could have them.
+ * The totals of the integer and decimal fields outside the key, as declared by the banks. They sum all banks'
+ * copies, and not the agreed table, so a record that four banks hold counts four times. A Byzantine bank can
+ * falsify them, as long as some data could have them.
  *
  * @category Reconciling
  * @stable
@@ -25,7 +25,10 @@ export interface ColumnStatistics {
   >;
 }
 
-/** Converts opened statistics, which are positional and in units of a field's last digit, to texts by field name. */
+/**
+ * Converts opened statistics, which are positional and in units of a field's last digit, to texts by field
+ * name.
+ */
 export function statisticsByName(schema: Schema, opened: OpenedStatistics | null): ColumnStatistics | null {
   if (!opened) return null;
   const totals = Object.fromEntries(

@@ -27,8 +27,9 @@ export function wholeRecord(schema: Schema, result: RowDecision): DecidedRecord 
 }
 
 /**
- * Collects what the rows of the conflict table do to the base, and applies that together with the common claims. A
- * row of the base that neither mentions is held by all inputs, so it stays, and is no longer suspended.
+ * Collects what the rows of the conflict table do to the base, and applies that together with the common
+ * claims. A row of the base that neither mentions is held by all inputs, so it stays, and is no longer
+ * suspended.
  */
 export class BaseChanges {
   readonly #written: DecidedRecord[] = [];

@@ -1,7 +1,8 @@
 /**
- * Finds the records that an epoch did not compare. The list follows from the seal, the agreed conflict table and the readers'
- * omissions, and never from events, so it covers every way in which a bank can drop out. A result is clean exactly if it has no
- * break and this list is empty: no verdict, gate or page may keep a doubt of its own.
+ * Finds the records that an epoch did not compare. The list follows from the seal, the agreed conflict table
+ * and the readers' omissions, and never from events, so it covers every way in which a bank can drop out. A
+ * result is clean exactly if it has no break and this list is empty: no verdict, gate or page may keep a
+ * doubt of its own.
  */
 
 import { getOrInsert } from '../../../data/maps.js';
@@ -12,8 +13,9 @@ import { anyRecord, banksWithVersion, type ContestedRequest } from './request.js
 import { findSimilarKeys, type SimilarKeys } from './similar-keys.js';
 
 /**
- * Records of one bank that an epoch did not compare with those of the others. They can differ from the result without having a
- * break. An entry blames nobody: the cause may lie with the network, a limit or another bank.
+ * Records of one bank that an epoch did not compare with those of the others. They can differ from the result
+ * without having a break. An entry blames nobody: the cause may lie with the network, a limit or another
+ * bank.
  *
  * @category Reconciling
  * @stable
@@ -21,22 +23,29 @@ import { findSimilarKeys, type SimilarKeys } from './similar-keys.js';
 export interface NotCompared {
   /** The name of the bank. */
   readonly bank: string;
-  /** The number of keys concerned, or `all` if no record of the bank met that of another. `quiet-account` counts accounts. */
+  /**
+   * The number of keys concerned, or `all` if no record of the bank met that of another. `quiet-account`
+   * counts accounts.
+   */
   readonly keys: 'all' | number;
   /**
-   * - `left-out`: the bank is not among the seal's inputs, for example because it was down, late or too different.
-   * - `withheld`: its versions of these keys stayed closed, because of the disclosure rate limit or because they came too late.
-   * - `no-common-keys`: it shares few keys with most other banks. Under `"absence": "abstain"`, this is also the cause if it has
-   *   no records, and for keys that are accepted although no other bank holds them, which happens if `faults` is 0.
-   * - `key-spelling`: it writes `field` differently from other banks in up to that many keys, such as `ab1` for `AB1`.
+   * - `left-out`: the bank is not among the seal's inputs, for example because it was down, late or too
+   *   different.
+   * - `withheld`: its versions of these keys stayed closed, because of the disclosure rate limit or because
+   *   they came too late.
+   * - `no-common-keys`: it shares few keys with most other banks. Under `"absence": "abstain"`, this is also
+   *   the cause if it has no records, and for keys that are accepted although no other bank holds them, which
+   *   happens if `faults` is 0.
+   * - `key-spelling`: it writes `field` differently from other banks in up to that many keys, such as `ab1`
+   *   for `AB1`.
    * - `skipped`: that many of its rows could not be read, and `skipBadRows` left them out.
    * - `repeated`: it has the rows of these keys more than once, and `skipBadRows` counted them once.
    * - `no-column`: no bank's source supplies `field`.
-   * - `quiet-account`: that many accounts of its bank statements have no entries, and another bank's statements give them
-   *   another balance or, under `"absence": "vote"`, lack them.
+   * - `quiet-account`: that many accounts of its bank statements have no entries, and another bank's
+   *   statements give them another balance or, under `"absence": "vote"`, lack them.
    *
-   * The last four arise only in a dry run. A node refuses such rows, and cannot see the columns or accounts of other
-   * banks. Later versions may add causes.
+   * The last four arise only in a dry run. A node refuses such rows, and cannot see the columns or accounts
+   * of other banks. Later versions may add causes.
    */
   readonly cause:
     | 'left-out'
@@ -51,7 +60,10 @@ export interface NotCompared {
   readonly field?: string | undefined;
 }
 
-/** Returns whether a result is clean. Every `isClean` and the gate `reconcile --max-breaks 0` come from this rule. */
+/**
+ * Returns whether a result is clean. Every `isClean` and the gate `reconcile --max-breaks 0` come from this
+ * rule.
+ */
 export const isCleanResult = (breaks: number, notCompared: readonly NotCompared[]): boolean =>
   breaks === 0 && notCompared.length === 0;
 
@@ -94,8 +106,9 @@ function omittedByReaders(
 }
 
 /**
- * Returns a bank's accounts without entries that another bank's statements contradict. A ledger, or a file without
- * balances, contradicts nothing. If the account has entries at the other bank, those entries show the difference.
+ * Returns a bank's accounts without entries that another bank's statements contradict. A ledger, or a file
+ * without balances, contradicts nothing. If the account has entries at the other bank, those entries show the
+ * difference.
  */
 export function disputedQuietAccounts(own: Dataset, all: readonly Dataset[]): StatedAccount[] {
   const statements = all.flatMap((dataset) => omissionsOf(dataset)?.accounts ?? []);
@@ -120,8 +133,8 @@ export const leftOutOf = (
     .map(({ id }) => ({ bank: id, keys: 'all', cause: 'left-out' }));
 
 /**
- * Returns the entries of the banks that are inputs. Every bank computes the same ones, except that it compares the
- * spellings only of keys that it knows. Any other key is a break.
+ * Returns the entries of the banks that are inputs. Every bank computes the same ones, except that it
+ * compares the spellings only of keys that it knows. Any other key is a break.
  * @param unanimous the number of keys outside the conflict table
  */
 export function uncomparedInputsOf(request: ContestedRequest, unanimous: number): NotCompared[] {
@@ -149,14 +162,20 @@ function writtenDifferently(request: ContestedRequest): NotCompared[] {
 export const spellingEntries = ({ banks, keys, field }: SimilarKeys): NotCompared[] =>
   banks.map((bank) => ({ bank, keys, cause: 'key-spelling', field }));
 
-/** A key that is voted out, of undecided existence or below the holder threshold needs no version, and is a break anyway. */
+/**
+ * A key that is voted out, of undecided existence or below the holder threshold needs no version, and is a
+ * break anyway.
+ */
 function isWithheld({ closed, versions }: ContestedRequest, row: ConflictRow, version: number): boolean {
   if (version === 0 || version === row.baseVersion) return false;
   if (closed.has(row)) return closed.get(row) === 'rate-limit';
   return isOpened(row.classification) && !versions.get(row)?.[version - 1];
 }
 
-/** Counts keys by the banks that hold them. Its memory grows with the different sets of holders, and not with the keys. */
+/**
+ * Counts keys by the banks that hold them. Its memory grows with the different sets of holders, and not with
+ * the keys.
+ */
 export class HolderCounts {
   readonly #countByHolders = new Map<string, { readonly holders: readonly string[]; keys: number }>();
 
@@ -182,8 +201,9 @@ export class HolderCounts {
 const MIN_SHARED = 0.2;
 
 /**
- * Returns the groups of banks between which few keys are shared, whatever the reason, or nothing if all banks are in
- * one group. A bank belongs to a group if it was compared with any of its members. Banks without keys are left out.
+ * Returns the groups of banks between which few keys are shared, whatever the reason, or nothing if all banks
+ * are in one group. A bank belongs to a group if it was compared with any of its members. Banks without keys
+ * are left out.
  * @param unanimous the number of keys that all banks hold alike
  * @param contested the holders of each other key
  */
@@ -211,8 +231,8 @@ function uncomparedGroups(unanimous: number, contested: HolderCounts): string[][
 }
 
 /**
- * Returns the entries with the cause `no-common-keys`. The members of a group with most of the banks were compared with
- * each other, except on the keys that only one holds.
+ * Returns the entries with the cause `no-common-keys`. The members of a group with most of the banks were
+ * compared with each other, except on the keys that only one holds.
  * @param unanimous the number of keys that all banks hold alike
  * @param contested the holders of the other keys
  */

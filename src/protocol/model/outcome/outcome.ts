@@ -2,8 +2,8 @@
  * The result of an epoch, computed from the agreed conflict table and the opened records. This file decides
  * every row, writes the next base (`next-base.ts`) and commits to the result (`result-tree.ts`).
  * `decide.ts` resolves disputed keys field by field
- * with the rules in `data/resolve`, `breaks.ts` describes what differs, and `explanations.ts` how each value was
- * agreed. Every honest bank computes the same root from the same request.
+ * with the rules in `data/resolve`, `breaks.ts` describes what differs, and `explanations.ts` how each value
+ * was agreed. Every honest bank computes the same root from the same request.
  */
 
 import { compareBytes, equalOrAbsent, utf8 } from '../../../crypto/encoding/bytes.js';
@@ -42,8 +42,8 @@ export interface UnopenedVersions {
 }
 
 /**
- * The result of an epoch as one bank computed it. A host gets it from {@link reconcileByRules} and passes it back to
- * its bank. Once it is sealed, {@link sealedTable} gives its rows and breaks as objects.
+ * The result of an epoch as one bank computed it. A host gets it from {@link reconcileByRules} and passes it
+ * back to its bank. Once it is sealed, {@link sealedTable} gives its rows and breaks as objects.
  *
  * @category Hosting a bank
  * @experimental
@@ -65,7 +65,10 @@ export interface Outcome {
   readonly salt: Uint8Array;
   /** The number of keys in each class. */
   readonly totals: Totals;
-  /** @internal The number of keys on which this bank ran the reconcile function. The root does not depend on it. */
+  /**
+   * @internal The number of keys on which this bank ran the reconcile function. The root does not depend on
+   * it.
+   */
   readonly reconcileCalls?: number;
   /**
    * The column totals, or null if there are none. Without proofs they are as declared by the banks.
@@ -73,28 +76,35 @@ export interface Outcome {
    */
   readonly statistics: OpenedStatistics | null;
   /**
-   * @internal The breaks of every key on which inputs differ, decided or not, in the table's order. They contain only
-   * what this bank is allowed to know of other banks' records.
+   * @internal The breaks of every key on which inputs differ, decided or not, in the table's order. They
+   * contain only what this bank is allowed to know of other banks' records.
    */
   readonly breaks: readonly Break[];
-  /** @internal Numbers that differ from the agreed value within their field's tolerance. They are not breaks. */
+  /**
+   * @internal Numbers that differ from the agreed value within their field's tolerance. They are not breaks.
+   */
   readonly tolerated?: readonly ToleratedDifference[];
   /**
-   * @internal The banks whose versions of disputed keys should have been opened but could not be, in input order. Their
-   * rate limit is lowered accordingly in later epochs. This does not prove a fault: on a slow network, an
-   * honest bank's slices can also arrive too late to be listed in the attestations.
+   * @internal The banks whose versions of disputed keys should have been opened but could not be, in input
+   * order. Their rate limit is lowered accordingly in later epochs. This does not prove a fault: on a slow
+   * network, an honest bank's slices can also arrive too late to be listed in the attestations.
    */
   readonly unopened?: readonly UnopenedVersions[];
-  /** @internal The records of inputs that were not compared. `notComparedIn` adds the banks that were left out. */
+  /**
+   * @internal The records of inputs that were not compared. `notComparedIn` adds the banks that were left
+   * out.
+   */
   readonly uncomparedInputs: readonly NotCompared[];
   /**
-   * @internal OPRF elements of other banks' records. If this bank adopts those records, it need not request evaluations
-   * for them.
+   * @internal OPRF elements of other banks' records. If this bank adopts those records, it need not request
+   * evaluations for them.
    */
   readonly learnedElements?: readonly LearnedElement[];
   /** @internal The decision on each row of the conflict table, from which the breaks are derived. */
   readonly decisions?: ReadonlyMap<ConflictRow, RowDecision>;
-  /** @internal One explanation for each settled or disputed key that has a row. Breaks refer to no other rows. */
+  /**
+   * @internal One explanation for each settled or disputed key that has a row. Breaks refer to no other rows.
+   */
   readonly explanations: readonly KeyExplanation[];
 }
 
@@ -102,11 +112,11 @@ export interface Outcome {
 export type OutcomeDescription = Pick<Outcome, 'breaks' | 'tolerated' | 'explanations'>;
 
 /**
- * Computes the result of an epoch, to answer a bank's `reconcile` output. Records on which enough banks agree are kept.
- * Disputed ones are decided field by field, by the schema's rules. All other keys stay undecided.
+ * Computes the result of an epoch, to answer a bank's `reconcile` output. Records on which enough banks agree
+ * are kept. Disputed ones are decided field by field, by the schema's rules. All other keys stay undecided.
  *
- * It is deterministic, and takes time in proportion to what changed since the last epoch. It writes the new table to the
- * bank's store before it returns.
+ * It is deterministic, and takes time in proportion to what changed since the last epoch. It writes the new
+ * table to the bank's store before it returns.
  *
  * @category Hosting a bank
  * @experimental
@@ -117,7 +127,10 @@ export function reconcileByRules(request: ReconcileRequest): Outcome {
 
 type OpenedVersions = readonly (Entry | null)[];
 
-/** @internal The decisions that the banks of a dry run have in common, each with the versions from which it follows. */
+/**
+ * @internal The decisions that the banks of a dry run have in common, each with the versions from which it
+ * follows.
+ */
 export type SharedDecisions = Map<
   ConflictRow,
   { readonly versions: OpenedVersions; readonly result: RowDecision }
@@ -137,7 +150,8 @@ export function* outcomeInSteps(request: ReconcileRequest, shared?: SharedDecisi
   for (const row of table.rows) {
     const keyClass = request.closed.has(row) ? 'disputed' : row.classification.class;
     const result = decideRow(request, row, shared);
-    // The rules run on a key exactly when `decideFields` returns a decision, even one that leaves fields unresolved.
+    // The rules run on a key exactly when `decideFields` returns a decision, even one that leaves fields
+    // unresolved.
     if (result.type === 'decided') reconcileCalls++;
     decisions.set(row, result);
     totals[keyClass]++;

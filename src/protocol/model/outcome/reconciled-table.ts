@@ -1,6 +1,6 @@
 /**
- * The result of an epoch as programs receive it: rows, breaks and explanations by field name. `reconcile`, the
- * simulator and an embedded bank all build it with {@link reconciledTable}.
+ * The result of an epoch as programs receive it: rows, breaks and explanations by field name. `reconcile`,
+ * the simulator and an embedded bank all build it with {@link reconciledTable}.
  */
 
 import { toHex } from '../../../crypto/encoding/bytes.js';
@@ -24,8 +24,8 @@ import { isCleanResult, type NotCompared } from './not-compared.js';
 import type { Break as OutcomeBreak, OutcomeDescription, OutcomeRow } from './outcome.js';
 
 /**
- * A group of banks that hold the same value or the same record in a {@link Break}. `T` is the type of that value
- * or record.
+ * A group of banks that hold the same value or the same record in a {@link Break}. `T` is the type of that
+ * value or record.
  *
  * @category Reconciling
  * @stable
@@ -48,8 +48,8 @@ export interface BreakSide<T> {
 }
 
 /**
- * One variant of {@link Break}: a break about the field `Name` or, if `Name` is null, about a whole record. `Held`
- * is the type of what a bank holds, and `Agreed` the type of what was agreed.
+ * One variant of {@link Break}: a break about the field `Name` or, if `Name` is null, about a whole record.
+ * `Held` is the type of what a bank holds, and `Agreed` the type of what was agreed.
  *
  * @category Reconciling
  * @stable
@@ -58,8 +58,8 @@ export interface BreakAbout<Key, Name, Held, Agreed = Held> {
   /** The key fields, or null if the banks that hold the key did not have to disclose it. */
   readonly key: Key | null;
   /**
-   * An opaque id of the key, valid only within this result. Breaks about the same key share it, even if `key` is null.
-   * It cannot follow a key across epochs, and is not the id of a break in the ledger.
+   * An opaque id of the key, valid only within this result. Breaks about the same key share it, even if `key`
+   * is null. It cannot follow a key across epochs, and is not the id of a break in the ledger.
    */
   readonly keyId: string;
   /** The name of the field, or null if the break is about the whole record or its existence. */
@@ -80,11 +80,12 @@ export interface BreakAbout<Key, Name, Held, Agreed = Held> {
 }
 
 /**
- * A difference between banks about one field or one whole record. Testing `field` narrows the type of `agreed`
- * and of each side's `value`: they are values of that field, or rows if `field` is null.
+ * A difference between banks about one field or one whole record. Testing `field` narrows the type of
+ * `agreed` and of each side's `value`: they are values of that field, or rows if `field` is null.
  *
- * A real bank learns the field and the value of an outvoted record only if it holds that record, or if the key was disputed.
- * Otherwise it gets one break whose `field` is null. By default a dry run shows more: see {@link ReconcileOptions.reportOf}.
+ * A real bank learns the field and the value of an outvoted record only if it holds that record, or if the
+ * key was disputed. Otherwise it gets one break whose `field` is null. By default a dry run shows more: see
+ * {@link ReconcileOptions.reportOf}.
  *
  * Values have the forms of a {@link Row}, in JSON too. The values of sensitive fields are not hidden.
  *
@@ -98,8 +99,8 @@ export type Break<S extends Schema = Schema> = {
 }['name'];
 
 /**
- * The rule and the banks behind one agreed value, in a row on which banks differed. It is one bank's own account,
- * which the seal does not cover.
+ * The rule and the banks behind one agreed value, in a row on which banks differed. It is one bank's own
+ * account, which the seal does not cover.
  *
  * @category Reconciling
  * @stable
@@ -111,7 +112,10 @@ export interface Explanation<S extends Schema = Schema> {
   readonly field: FieldName<S>;
   /** The agreed value. */
   readonly value: { [_ in keyof S]: Row<S>[keyof Row<S>] }['name'];
-  /** The rule that decided: `settled` if enough banks hold the same record, or else the name of the field's rule. */
+  /**
+   * The rule that decided: `settled` if enough banks hold the same record, or else the name of the field's
+   * rule.
+   */
   readonly rule: string;
   /** The names of the banks that support the value. */
   readonly supporters: readonly string[];
@@ -120,38 +124,41 @@ export interface Explanation<S extends Schema = Schema> {
 }
 
 /**
- * The table that the banks agreed on, and their differences from it. Lists of keys are in the order of those keys,
- * and `JSON.stringify` accepts the whole and each part.
+ * The table that the banks agreed on, and their differences from it. Lists of keys are in the order of those
+ * keys, and `JSON.stringify` accepts the whole and each part.
  *
  * @category Reconciling
  * @stable
  */
 export interface ReconciledTable<S extends Schema = Schema> {
   /**
-   * The verdict: whether `breaks` and `notCompared` are both empty. `concordat reconcile --max-breaks 0` passes exactly then. It is
-   * false if a bank was left out, and if all copies are empty, because nothing was compared.
+   * The verdict: whether `breaks` and `notCompared` are both empty. `concordat reconcile --max-breaks 0`
+   * passes exactly then. It is false if a bank was left out, and if all copies are empty, because nothing was
+   * compared.
    *
-   * **It does not mean that the copies are equal.** It allows every difference that the schema allows: numbers within a tolerance,
-   * and keys or values that a bank lacks under `abstain`.
+   * **It does not mean that the copies are equal.** It allows every difference that the schema allows:
+   * numbers within a tolerance, and keys or values that a bank lacks under `abstain`.
    *
-   * The seal does not cover it. Banks can differ on it, because a value within a tolerance is a break for a bank that cannot see
-   * that value.
+   * The seal does not cover it. Banks can differ on it, because a value within a tolerance is a break for a
+   * bank that cannot see that value.
    */
   readonly isClean: boolean;
   /** The rows of which every field was agreed. A key that is missing here may still be in `breaks`. */
   readonly rows: Row<S>[];
-  /** The rows that were agreed to exist, but lack some fields. Each missing field is an `unresolved` break. */
+  /**
+   * The rows that were agreed to exist, but lack some fields. Each missing field is an `unresolved` break.
+   */
   readonly partialRows: PartialRow<S>[];
   /**
-   * The keys of the composed rows, whole or partial. At most f banks are known to hold such a row, so possibly no
-   * honest bank does. The seal does not cover this list.
+   * The keys of the composed rows, whole or partial. At most f banks are known to hold such a row, so
+   * possibly no honest bank does. The seal does not cover this list.
    */
   readonly composedKeys: RowKey<S>[];
   /** The differences between the banks. Those whose key is unknown come last. */
   readonly breaks: Break<S>[];
   /**
-   * The records that were not compared, by cause and bank. A result without breaks shows that the banks agree only if this list is
-   * empty too. The seal proves the entries with the cause `left-out`.
+   * The records that were not compared, by cause and bank. A result without breaks shows that the banks agree
+   * only if this list is empty too. The seal proves the entries with the cause `left-out`.
    */
   readonly notCompared: NotCompared[];
   /** The explanation of each agreed value in the rows on which banks differed. */
@@ -161,7 +168,8 @@ export interface ReconciledTable<S extends Schema = Schema> {
 type Values = readonly (Value | undefined)[];
 
 /**
- * Converts the outcome of an epoch to objects by field name. It reveals nothing that the outcome does not contain.
+ * Converts the outcome of an epoch to objects by field name. It reveals nothing that the outcome does not
+ * contain.
  * @param rows the rows to convert
  * @internal
  */
@@ -201,7 +209,8 @@ function toBreak(schema: Schema, source: OutcomeBreak, agreedRowOf: RowFinder): 
   const f = schema.fields.findIndex(({ name }) => name === source.field);
   const field = schema.fields[f];
   const key = entry && toKey(schema, entry.values);
-  // In V8, an object that begins with a spread and then grows can get a hidden class of its own, of some 300 bytes.
+  // In V8, an object that begins with a spread and then grows can get a hidden class of its own, of some 300
+  // bytes.
   if (field) {
     return withJsonForm({
       key,
@@ -235,7 +244,10 @@ function toBreak(schema: Schema, source: OutcomeBreak, agreedRowOf: RowFinder): 
   };
 }
 
-/** Merges the sides whose records have the same value in field `f`. Undisclosed records may differ, so they stay apart. */
+/**
+ * Merges the sides whose records have the same value in field `f`. Undisclosed records may differ, so they
+ * stay apart.
+ */
 function sidesByValue({ sides, holders }: OutcomeBreak, f: number): BreakSide<Value>[] {
   const merged: { banks: string[]; holds: BreakSide<Value>['holds']; value?: Value }[] = [];
   for (const { banks, holds, entry } of sides) {

@@ -1,4 +1,7 @@
-/** Finds the keys that a result may lack only because banks were silent. The changes call those `undecided`, and not `removed`. */
+/**
+ * Finds the keys that a result may lack only because banks were silent. The changes call those `undecided`,
+ * and not `removed`.
+ */
 
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import type { Schema } from '../../../data/schema/schema.js';
@@ -47,7 +50,8 @@ export function removalDoubtsOf(
     );
     return { tiedIds: tied.map((each) => keyIdOf(outcome, each)) };
   }
-  // A silent input may have supplied rows that it shared with nobody. Only a bank that was left out has surely supplied none.
+  // A silent input may have supplied rows that it shared with nobody. Only a bank that was left out has
+  // surely supplied none.
   const newlySilent = silent.filter(
     ({ bank }) => !silentBefore.some((then) => then.bank === bank && then.isLeftOut),
   );

@@ -9,8 +9,8 @@ import type { ConflictRow, ConflictTable } from '../conflict/conflict.js';
 import type { ClosedReason } from '../conflict/disclosure.js';
 
 /**
- * The agreed inputs of an epoch, from which {@link reconcileByRules} computes the result. It contains records, so it is
- * as confidential as the datasets.
+ * The agreed inputs of an epoch, from which {@link reconcileByRules} computes the result. It contains
+ * records, so it is as confidential as the datasets.
  *
  * @category Hosting a bank
  * @experimental
@@ -22,56 +22,63 @@ export interface ReconcileRequest {
   readonly faults: number;
   /** The names of the banks whose records are reconciled. */
   readonly banks: readonly string[];
-  /** @internal Whether the manifest names a reconcile function, to which the result then leaves its disputed keys. */
+  /**
+   * @internal Whether the manifest names a reconcile function, to which the result then leaves its disputed
+   * keys.
+   */
   readonly hasFunction?: boolean;
   /** @internal The claims that all inputs share. `common.base` is the base of the epoch. */
   readonly common: Claims;
   /**
-   * @internal The base's row for each row of the table whose key the base has. `versions` has the base's record,
-   * without OPRF elements, exactly where an epoch against the empty base would have had that version.
+   * @internal The base's row for each row of the table whose key the base has. `versions` has the base's
+   * record, without OPRF elements, exactly where an epoch against the empty base would have had that version.
    */
   readonly baseRows: ReadonlyMap<ConflictRow, BaseRow>;
   /** @internal The agreed conflict table. */
   readonly table: ConflictTable;
   /**
-   * @internal The rows that stay closed, each with the reason. They are undecided for every bank, even if they are settled.
+   * @internal The rows that stay closed, each with the reason. They are undecided for every bank, even if
+   * they are settled.
    */
   readonly closed: ReadonlyMap<ConflictRow, ClosedReason>;
   /**
-   * @internal The opened versions of each row, at index `version − 1`, with null for a version that was not opened to
-   * all. The winner of every settled row that is not closed is present. Every bank has the same versions.
+   * @internal The opened versions of each row, at index `version − 1`, with null for a version that was not
+   * opened to all. The winner of every settled row that is not closed is present. Every bank has the same
+   * versions.
    */
   readonly versions: ReadonlyMap<ConflictRow, readonly (Entry | null)[]>;
   /**
-   * @internal For each input, the number of its versions that were due to be opened but that no bank could open. Every
-   * bank has the same counts. It is omitted if they were not counted.
+   * @internal For each input, the number of its versions that were due to be opened but that no bank could
+   * open. Every bank has the same counts. It is omitted if they were not counted.
    */
   readonly unopened?: readonly number[];
-  /** @internal The opened column statistics, or null if none were opened. Every bank has the same statistics. */
+  /**
+   * @internal The opened column statistics, or null if none were opened. Every bank has the same statistics.
+   */
   readonly statistics: OpenedStatistics | null;
   /**
-   * @internal This bank's own records for the rows of the table. They identify the keys of its breaks and do not affect
-   * the result.
+   * @internal This bank's own records for the rows of the table. They identify the keys of its breaks and do
+   * not affect the result.
    */
   readonly local: ReadonlyMap<ConflictRow, Entry>;
   /**
-   * @internal This bank's index in `banks`, or null if it is not an input or no longer has the records to which it
-   * committed. It is used to show the bank's own side of a break.
+   * @internal This bank's index in `banks`, or null if it is not an input or no longer has the records to
+   * which it committed. It is used to show the bank's own side of a break.
    */
   readonly self?: number | null;
   /**
-   * @internal The record of each input in each row, or null if it is unknown. Only a dry run has this, because it has
-   * all datasets. The records appear in breaks and do not affect the result.
+   * @internal The record of each input in each row, or null if it is unknown. Only a dry run has this,
+   * because it has all datasets. The records appear in breaks and do not affect the result.
    */
   readonly revealed?: ReadonlyMap<ConflictRow, readonly (Entry | null)[]>;
   /**
-   * @internal The salt of the result root, 32 bytes, which is the same at every bank. It prevents testing guesses
-   * against the root alone.
+   * @internal The salt of the result root, 32 bytes, which is the same at every bank. It prevents testing
+   * guesses against the root alone.
    */
   readonly salt: Uint8Array;
   /**
-   * @internal The SipHash key of the table's key ids, 16 bytes. The result root binds it, so that a receipt can link a
-   * key to its id.
+   * @internal The SipHash key of the table's key ids, 16 bytes. The result root binds it, so that a receipt
+   * can link a key to its id.
    */
   readonly idKey: Uint8Array;
 }
@@ -143,8 +150,8 @@ const MAX_INTERNED = 1024;
 const interned = new WeakMap<readonly string[], Map<string, unknown>>();
 
 /**
- * Returns an earlier value of this request with the same JSON, or else `value` itself. If one column is wrong throughout,
- * all keys have the same votes and reasons, and so share one copy of them.
+ * Returns an earlier value of this request with the same JSON, or else `value` itself. If one column is wrong
+ * throughout, all keys have the same votes and reasons, and so share one copy of them.
  */
 export function intern<T>({ banks }: ContestedRequest, value: T): T {
   const known = getOrInsert(interned, banks, () => new Map());

@@ -1,7 +1,8 @@
 /**
- * The resolution of an epoch: its result after the reconcile function has decided the disputed keys. Under a manifest with
- * such a function, the sealed result lists each of those keys as a row without values. The resolution has the same base, and
- * a list with fresh salts in which those rows have their values. It is an ordinary result with a root of its own.
+ * The resolution of an epoch: its result after the reconcile function has decided the disputed keys. Under a
+ * manifest with such a function, the sealed result lists each of those keys as a row without values. The
+ * resolution has the same base, and a list with fresh salts in which those rows have their values. It is an
+ * ordinary result with a root of its own.
  */
 
 import { equalBytes, utf8 } from '../../../crypto/encoding/bytes.js';
@@ -63,7 +64,8 @@ export function resolveOutcome(computed: Computed, answer: Uint8Array): Outcome 
   const list = {
     ...outcome.list,
     rows: outcome.list.rows.map((row) => ({ ...row, values: valuesOf.get(row.keyDigest) ?? row.values })),
-    // With the sealed list's salts, a receipt for a row without values would confirm guesses of its resolved leaf.
+    // With the sealed list's salts, a receipt for a row without values would confirm guesses of its resolved
+    // leaf.
     secret: hash('resolution', outcome.list.secret, utf8('list'), answer),
   };
   return {

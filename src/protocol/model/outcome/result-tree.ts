@@ -1,8 +1,8 @@
 /**
- * The result tree is the RFC 9162 Merkle tree under the result root. Its left subtree has the leaves of the list,
- * padded with empty leaves to a power of two that is at least the size of the base. Its right subtree is the base.
- * Every leaf of either part therefore has an ordinary audit path to the result root, and computing that root hashes
- * only the list.
+ * The result tree is the RFC 9162 Merkle tree under the result root. Its left subtree has the leaves of the
+ * list, padded with empty leaves to a power of two that is at least the size of the base. Its right subtree
+ * is the base. Every leaf of either part therefore has an ordinary audit path to the result root, and
+ * computing that root hashes only the list.
  */
 
 import { concatBytes, uint64 } from '../../../crypto/encoding/bytes.js';
@@ -25,8 +25,8 @@ export interface ResultOutline {
 export const LEAF = { head: 0, row: 1, undecidedId: 2, undecidedRow: 3, statistics: 4 } as const;
 
 /**
- * The preimage of a leaf hash of the list. It includes its own index and the tree's size, because a Merkle root alone binds
- * neither.
+ * The preimage of a leaf hash of the list. It includes its own index and the tree's size, because a Merkle
+ * root alone binds neither.
  */
 export interface TreeEntry {
   readonly kind: number;
@@ -42,8 +42,8 @@ export interface TreeEntry {
 }
 
 /**
- * The length of an encoded {@link TreeEntry}: 1 + 4 + 4 + 32 + 32 bytes, with big-endian numbers. An entry of the base
- * has another length, so neither can pass for the other.
+ * The length of an encoded {@link TreeEntry}: 1 + 4 + 4 + 32 + 32 bytes, with big-endian numbers. An entry of
+ * the base has another length, so neither can pass for the other.
  */
 export const ENTRY_LENGTH = 73;
 
@@ -114,7 +114,10 @@ interface Leaf {
   readonly content: Uint8Array;
 }
 
-/** Returns the leaves of a list. The content of the head is the size of the base, which its root does not bind. */
+/**
+ * Returns the leaves of a list. The content of the head is the size of the base, which its root does not
+ * bind.
+ */
 function leavesOf({ base, list }: ResultOutline): Leaf[] {
   const head = concatBytes(list.idKey, new Uint8Array(16));
   writeNumber(list.rows.length, head, 16);
@@ -139,7 +142,9 @@ function leavesOf({ base, list }: ResultOutline): Leaf[] {
   ];
 }
 
-/** The result tree of one result. It keeps about 200 bytes for each leaf of the list, and nothing of the base. */
+/**
+ * The result tree of one result. It keeps about 200 bytes for each leaf of the list, and nothing of the base.
+ */
 export class ResultTree {
   /** The result root, 32 bytes. */
   readonly root: Uint8Array;
@@ -151,7 +156,9 @@ export class ResultTree {
   readonly size: number;
   /** The concatenated hashes of the list's leaves, padded to the next power of two. */
   readonly listHashes: Uint8Array;
-  /** The part of the audit path that all of {@link listHashes} share: subtrees of padding, and then the base. */
+  /**
+   * The part of the audit path that all of {@link listHashes} share: subtrees of padding, and then the base.
+   */
   readonly pathAboveList: readonly Uint8Array[];
   readonly #leaves: readonly Leaf[];
   readonly #salts: Uint8Array;
@@ -189,7 +196,9 @@ export class ResultTree {
     this.root = nodeHash(this.listRoot, base.root);
   }
 
-  /** Returns the salt of a leaf of the list, which opens its commitment and reveals nothing about other salts. */
+  /**
+   * Returns the salt of a leaf of the list, which opens its commitment and reveals nothing about other salts.
+   */
   salt(index: number): Uint8Array {
     return hashAt(this.#salts, index);
   }

@@ -1,7 +1,8 @@
 /**
- * A result is the table that an epoch decided, without its breaks. It has two parts. The base (`data/base`) has the
- * whole rows that the rules decided, and is shared with earlier epochs. The list is made anew in every epoch and has
- * everything else, so its size is bounded by the conflict table. The functions here read both as one table.
+ * A result is the table that an epoch decided, without its breaks. It has two parts. The base (`data/base`)
+ * has the whole rows that the rules decided, and is shared with earlier epochs. The list is made anew in
+ * every epoch and has everything else, so its size is bounded by the conflict table. The functions here read
+ * both as one table.
  */
 
 import { compareBytes, equalBytes, toHex } from '../../../crypto/encoding/bytes.js';
@@ -44,8 +45,8 @@ export interface OutcomeRow {
 /** A key of which nothing was decided. */
 export interface UndecidedKey {
   /**
-   * The key digest of a row of the base, 32 bytes. Any other key is named by its id in the conflict table, 8 bytes,
-   * because not all banks know it.
+   * The key digest of a row of the base, 32 bytes. Any other key is named by its id in the conflict table, 8
+   * bytes, because not all banks know it.
    */
   readonly name: Uint8Array;
   /** Whether at most f banks hold the key. Otherwise it is disputed. */
@@ -55,8 +56,8 @@ export interface UndecidedKey {
 /** The part of a result that is not in its base. It is as confidential as the rows. */
 export interface ResultList {
   /**
-   * The rows that the base cannot hold, in key-digest order. Each has an undecided field, or its fields come from
-   * several versions and together exceed the size limit of a record.
+   * The rows that the base cannot hold, in key-digest order. Each has an undecided field, or its fields come
+   * from several versions and together exceed the size limit of a record.
    */
   readonly rows: readonly OutcomeRow[];
   /** The undecided keys that the base lacks, in ascending order of id. */
@@ -64,8 +65,8 @@ export interface ResultList {
   /** The undecided keys whose rows are suspended in the base, in key-digest order. */
   readonly undecidedRows: readonly UndecidedKey[];
   /**
-   * Whether the epoch began with a base that had rows. The conflict table does not name those by their ids, so a
-   * Byzantine bank can add the id of a decided key to `undecidedIds`.
+   * Whether the epoch began with a base that had rows. The conflict table does not name those by their ids,
+   * so a Byzantine bank can add the id of a decided key to `undecidedIds`.
    */
   readonly inheritsRows: boolean;
   /** The secret from which the salt of each leaf of the list is derived, 32 bytes. */
@@ -76,7 +77,9 @@ export interface ResultList {
   readonly statisticsRoot: Uint8Array;
 }
 
-/** The table that an epoch decided. Its rows are the unsuspended rows of the base and the rows of the list. */
+/**
+ * The table that an epoch decided. Its rows are the unsuspended rows of the base and the rows of the list.
+ */
 export interface Result {
   /** The base that the epoch made. */
   readonly base: Base;
@@ -86,9 +89,14 @@ export interface Result {
 
 /** The result from which changes start. */
 export interface EarlierResult extends Result {
-  /** True if an empty start lies between it and the later result. Their schemas must pass {@link isComparable}. */
+  /**
+   * True if an empty start lies between it and the later result. Their schemas must pass
+   * {@link isComparable}.
+   */
   readonly isOtherTable?: boolean;
-  /** The last rows of the keys that earlier changes have called undecided, and that the base does not hold. */
+  /**
+   * The last rows of the keys that earlier changes have called undecided, and that the base does not hold.
+   */
   readonly forgotten?: readonly OutcomeRow[];
 }
 
@@ -105,7 +113,10 @@ export interface RemovalDoubts {
 /** The result at which changes end. */
 type LaterResult = Result & RemovalDoubts;
 
-/** A row in the form in which a result holds it: with its canonical bytes if it is in the base, or else its values. */
+/**
+ * A row in the form in which a result holds it: with its canonical bytes if it is in the base, or else its
+ * values.
+ */
 export type StoredRow = BaseRow | OutcomeRow;
 
 /** A key whose row differs between two results. A side is null if that result has no row for the key. */
@@ -122,7 +133,10 @@ export function countRows(result: Result): number {
   return base.summary.rows - base.suspended.length + list.rows.length;
 }
 
-/** Yields all rows without keeping any: those of the base in the order of their numbers, then those of the list. */
+/**
+ * Yields all rows without keeping any: those of the base in the order of their numbers, then those of the
+ * list.
+ */
 export function* storedRows(result: Result): Generator<StoredRow> {
   const { base, list } = result;
   for (const row of base.rows()) if (!row.isSuspended) yield row;
@@ -134,7 +148,10 @@ export function* resultRows(result: Result): Generator<OutcomeRow> {
   for (const row of storedRows(result)) yield decodeRow(result, row);
 }
 
-/** Returns all rows in key-digest order. It makes an object for each, so use {@link resultRows} for large tables. */
+/**
+ * Returns all rows in key-digest order. It makes an object for each, so use {@link resultRows} for large
+ * tables.
+ */
 export const sortedRows = (result: Result): OutcomeRow[] =>
   [...resultRows(result)].sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
 
@@ -146,8 +163,9 @@ export function findRow(result: Result, plainKeyDigest: Uint8Array): OutcomeRow 
 }
 
 /**
- * Yields the keys whose row differs between two results, and the removals of keys that were undecided, in no particular order.
- * If both bases descend from one table, the time is proportional to the changes and the lists.
+ * Yields the keys whose row differs between two results, and the removals of keys that were undecided, in no
+ * particular order. If both bases descend from one table, the time is proportional to the changes and the
+ * lists.
  * @param earlier null for the empty table
  * @param forgotten receives the {@link EarlierResult.forgotten} rows of `later`
  */
@@ -227,9 +245,10 @@ export function* resultChanges(
 }
 
 /**
- * Returns whether every row under one schema is also a row of a later one, up to the limits on its values. The key
- * fields must be the same. Other fields must keep their names and types, and may gain decimals. New ones are optional.
- * No field may become required or lose a value of its enum, because a change's earlier row has the type of the later schema.
+ * Returns whether every row under one schema is also a row of a later one, up to the limits on its values.
+ * The key fields must be the same. Other fields must keep their names and types, and may gain decimals. New
+ * ones are optional. No field may become required or lose a value of its enum, because a change's earlier row
+ * has the type of the later schema.
  */
 export function isComparable(before: Schema, after: Schema): boolean {
   const keyOf = ({ keyIndexes, fields }: Schema) =>
@@ -254,8 +273,8 @@ function holdsValuesOf(field: Field, old: Field): boolean {
 }
 
 /**
- * Returns a function that converts a row of an earlier table to the later schema, so that neither an empty new field nor a further
- * decimal of zero is a change. The row loses its OPRF element.
+ * Returns a function that converts a row of an earlier table to the later schema, so that neither an empty
+ * new field nor a further decimal of zero is a change. The row loses its OPRF element.
  */
 function converterBetween(earlier: Result, later: Result): (row: OutcomeRow) => OutcomeRow {
   const from = earlier.base.format.schema;
@@ -337,8 +356,8 @@ export function rowsCodec(schema: Schema, limit = MAX_LISTED) {
 }
 
 /**
- * Returns the codec with which a list is stored. It does not check the order of the items, so compare `resultRoot`
- * with the seal after decoding. Decoding can also throw `ValueError`.
+ * Returns the codec with which a list is stored. It does not check the order of the items, so compare
+ * `resultRoot` with the seal after decoding. Decoding can also throw `ValueError`.
  * @param limit the most items of each kind
  */
 export function resultListCodec(schema: Schema, limit = MAX_LISTED): Codec<ResultList> {

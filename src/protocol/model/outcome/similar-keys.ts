@@ -22,7 +22,9 @@ export interface HeldKeys {
   at(index: number): HeldKey | undefined;
 }
 
-/** The ways in which two spellings of a key may differ, each with the function that removes the difference. */
+/**
+ * The ways in which two spellings of a key may differ, each with the function that removes the difference.
+ */
 const FOLDS = {
   spacing: (text: string) => text.replace(/\s+/g, ''),
   case: (text: string) => text.toUpperCase(),
@@ -50,9 +52,9 @@ export interface SimilarKeys {
 }
 
 /**
- * Finds keys that differ only by leading zeros, case, white space or a BIC's XXX, and returns a total for each key field
- * concerned. Two spellings count only if no bank holds both, so keys that all banks hold need not be given.
- * A match does not prove that the records are the same.
+ * Finds keys that differ only by leading zeros, case, white space or a BIC's XXX, and returns a total for
+ * each key field concerned. Two spellings count only if no bank holds both, so keys that all banks hold need
+ * not be given. A match does not prove that the records are the same.
  *
  * It keeps two 32-bit numbers for each key, and reads a key a second time only if its hash is not unique.
  */

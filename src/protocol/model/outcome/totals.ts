@@ -1,4 +1,5 @@
-// The totals are apart from `outcome.ts`, so that reading a seal does not load the rules that compute an outcome.
+// The totals are apart from `outcome.ts`, so that reading a seal does not load the rules that compute an
+// outcome.
 import { type Codec, struct, u53 } from '../../../crypto/encoding/encoding.js';
 
 /**

@@ -37,8 +37,8 @@ function successorChain(chain: ChainState, inForce: Manifest, successor: Manifes
 }
 
 /**
- * Verifies a consortium's seals and reconfigurations in order, each under the manifest that was in force in its epoch.
- * Afterwards, `manifest` and `chain` are the options with which a bank joins or continues.
+ * Verifies a consortium's seals and reconfigurations in order, each under the manifest that was in force in
+ * its epoch. Afterwards, `manifest` and `chain` are the options with which a bank joins or continues.
  *
  * @category Replacing a manifest
  * @experimental
@@ -76,7 +76,8 @@ export class ConfigurationHistory {
 
   /**
    * Verifies and appends the next epoch.
-   * @throws `SEALED_EPOCH_INVALID` if it is not the next one, or a `SEAL_…` code, leaving the history unchanged
+   * @throws `SEALED_EPOCH_INVALID` if it is not the next one, or a `SEAL_…` code, leaving the history
+   * unchanged
    */
   addEpoch(epoch: SealedEpoch): void {
     const chain = this.#chain;
@@ -105,7 +106,10 @@ export class ConfigurationHistory {
     this.#firstEpoch = epoch;
   }
 
-  /** Returns the parent from which a recovery continues. The history may have later seals, which the confirmers had not seen. */
+  /**
+   * Returns the parent from which a recovery continues. The history may have later seals, which the
+   * confirmers had not seen.
+   */
   #parentAfter(recovery: Recovery, epoch: number): Uint8Array {
     const { lastSeal } = recovery;
     const skipped = firstSkippedEpoch(recovery, this.#firstEpoch);

@@ -18,8 +18,8 @@ import {
 } from './seal.js';
 
 /**
- * A seal as JSON, as in `seal.json`. `canonical` is the seal itself, and every other member is a summary for people,
- * which `verifySeal` compares with it.
+ * A seal as JSON, as in `seal.json`. `canonical` is the seal itself, and every other member is a summary for
+ * people, which `verifySeal` compares with it.
  *
  * @category Seals
  * @stable
@@ -33,13 +33,18 @@ export interface SealDocument {
   readonly consortiumId: string;
   /** The epoch's number, from 0. */
   readonly epoch: number;
-  /** The run that the records of all inputs are for, usually a time in Unix milliseconds. Omitted for run 0. */
+  /**
+   * The run that the records of all inputs are for, usually a time in Unix milliseconds. Omitted for run 0.
+   */
   readonly run?: number;
   /** The agreed value, as 64 hexadecimal digits. */
   readonly value: string;
   /** The Merkle root of the result with any certified resolution, as 64 hexadecimal digits. */
   readonly resultRoot: string;
-  /** The state of the reconcile function's output. Omitted unless the manifest names such a function and a key is disputed. */
+  /**
+   * The state of the reconcile function's output. Omitted unless the manifest names such a function and a key
+   * is disputed.
+   */
   readonly resolution?: ResolutionSummary;
   /** The number of keys in each class, under the names that `Totals` uses. */
   readonly totals: Readonly<Record<string, number>>;
@@ -54,7 +59,8 @@ export interface SealDocument {
 }
 
 /**
- * Returns the JSON document of a seal that was made under this manifest. Anybody can check it with `verifySeal`.
+ * Returns the JSON document of a seal that was made under this manifest. Anybody can check it with
+ * `verifySeal`.
  *
  * @category Manifests and seals
  * @experimental
@@ -80,8 +86,8 @@ export function sealDocument(manifest: Manifest, seal: Seal): SealDocument {
 }
 
 /**
- * Reads a seal from its JSON document. It checks the form and no signature: verify the seal with `verifySeal`, or as
- * part of a chain with {@link ConfigurationHistory}.
+ * Reads a seal from its JSON document. It checks the form and no signature: verify the seal with
+ * `verifySeal`, or as part of a chain with {@link ConfigurationHistory}.
  *
  * @param document parsed JSON of any shape, such as that of `seal.json`
  * @throws `SEAL_WRONG_CONSORTIUM`, or a `DOCUMENT_…` or `ENCODING_…` code

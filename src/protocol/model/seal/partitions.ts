@@ -27,7 +27,9 @@ export type PartitionsError =
   | { readonly code: 'PARTITION_FOREIGN'; readonly partition: number }
   /** This partition's seal is of another epoch than that of partition 0. */
   | { readonly code: 'PARTITION_EPOCH'; readonly partition: number; readonly epoch: number }
-  /** This partition's seal has no cut, or another one than partition 0, so the table may never have existed. */
+  /**
+   * This partition's seal has no cut, or another one than partition 0, so the table may never have existed.
+   */
   | { readonly code: 'PARTITION_CUT'; readonly partition: number; readonly cut: number | null };
 
 /**
@@ -71,8 +73,9 @@ export interface VerifiedPartitions extends Pick<PartitionsDocument, 'epoch' | '
   /** True if the manifests are those of a dry run, which proves nothing to others. */
   readonly dryRun: boolean;
   /**
-   * True if a recovery among the given `successors` skipped this epoch, and otherwise omitted. The document may be honest, but
-   * nothing later confirms it, and retired keys could have made it. Without `allowSkipped`, verification throws instead.
+   * True if a recovery among the given `successors` skipped this epoch, and otherwise omitted. The document
+   * may be honest, but nothing later confirms it, and retired keys could have made it. Without
+   * `allowSkipped`, verification throws instead.
    */
   readonly skipped?: true;
   /** The names of the banks whose data is in every partition. They may be fewer than a quorum. */
@@ -140,7 +143,10 @@ export function checkPartitionSeals(trusted: Manifest, parts: unknown, suite: Su
 
 const cutText = (cut: number): string => formatTimestamp(BigInt(cut));
 
-/** Returns the scheduled time that all seals share. A requested run has none, because banks read whenever it begins. */
+/**
+ * Returns the scheduled time that all seals share. A requested run has none, because banks read whenever it
+ * begins.
+ */
 function commonCut(seals: readonly VerifiedSeal[]): number {
   const cuts = seals.map((seal) => scheduledTimeOf(runOf(seal)) || null);
   for (const [partition, cut] of cuts.entries()) {
@@ -172,9 +178,9 @@ export const partitionsSummary = ({
 });
 
 /**
- * Verifies a seal over seals offline. Every partition must have one valid seal, all of the same epoch and cut, so
- * that every key is covered exactly once. It does not show that the same banks are inputs of all partitions,
- * or that a bank's exports at the cut came from one snapshot of its books.
+ * Verifies a seal over seals offline. Every partition must have one valid seal, all of the same epoch and
+ * cut, so that every key is covered exactly once. It does not show that the same banks are inputs of all
+ * partitions, or that a bank's exports at the cut came from one snapshot of its books.
  *
  * @param trusted the manifest of any one partition, from which the others are derived
  * @param document parsed JSON of any shape

@@ -74,7 +74,8 @@ export function readReconfiguration(
 }
 
 /**
- * Refuses the members that a reconfiguration document has beyond its format's. Nobody signed them, but a reader might believe them.
+ * Refuses the members that a reconfiguration document has beyond its format's. Nobody signed them, but a
+ * reader might believe them.
  * @throws `DOCUMENT_MALFORMED`
  */
 export function expectNoOtherMembers(others: object): void {
@@ -89,8 +90,8 @@ function refuseMalformed(reason: string): never {
 }
 
 /**
- * Verifies a reconfiguration document, and returns the configuration that follows the given one. The document has a quorum's
- * signatures and the last seal before the change, so it may come from anybody.
+ * Verifies a reconfiguration document, and returns the configuration that follows the given one. The document
+ * has a quorum's signatures and the last seal before the change, so it may come from anybody.
  * @param document parsed JSON of any shape
  * @throws `DocumentError`, `ReconfigurationError`, or the error of an invalid seal or successor manifest
  */
@@ -102,7 +103,10 @@ export function followReconfiguration(previous: Configuration, document: unknown
   return { manifest: history.manifest, chain: history.chain, link };
 }
 
-/** Verifies that seal documents form one chain across the configurations that {@link followReconfiguration} returned. */
+/**
+ * Verifies that seal documents form one chain across the configurations that {@link followReconfiguration}
+ * returned.
+ */
 export class SealChainVerifier {
   #history: ConfigurationHistory;
   /** The configurations that are not yet in force, oldest first. */
@@ -119,8 +123,8 @@ export class SealChainVerifier {
   }
 
   /**
-   * Enters every configuration that begins in or before an epoch, and returns the epoch whose seal must come next. Call it
-   * before each seal, and with `Infinity` after the last.
+   * Enters every configuration that begins in or before an epoch, and returns the epoch whose seal must come
+   * next. Call it before each seal, and with `Infinity` after the last.
    * @throws `ReconfigurationError`
    */
   advanceTo(epoch: number): number {
@@ -129,7 +133,8 @@ export class SealChainVerifier {
       if (link) this.#history.reconfigure(link);
       // A manifest without a table passes on no parent, so its successor begins a new chain.
       else this.#history = new ConfigurationHistory(manifest, this.suite, chain);
-      // The seals must end in the link's own, because retired keys could otherwise replace every seal before the link.
+      // The seals must end in the link's own, because retired keys could otherwise replace every seal before
+      // the link.
       if (!equalBytes(this.#history.chain.parent, chain.parent)) {
         refuseReconfiguration(
           { code: 'RECONFIGURATION_OTHER_PREDECESSOR' },
@@ -149,7 +154,10 @@ export class SealChainVerifier {
   }
 }
 
-/** Verifies a seal's document, and returns the epoch, the parent and the base after it. A successor inherits nothing else. */
+/**
+ * Verifies a seal's document, and returns the epoch, the parent and the base after it. A successor inherits
+ * nothing else.
+ */
 function endOfChain({ manifest, chain }: Configuration, document: unknown, suite: Suite): ChainState {
   const seal = readSeal(document, manifest);
   checkSeal(manifest, seal, suite);
@@ -169,9 +177,9 @@ function endOfChain({ manifest, chain }: Configuration, document: unknown, suite
 }
 
 /**
- * Extends a history by the next reconfiguration document in the order of epochs. A second link from one manifest is a fork,
- * unless it is a recovery that voids the first, and nothing was shown under the void successor. A recovery is never preferred
- * otherwise, because stolen retired keys could then cancel history.
+ * Extends a history by the next reconfiguration document in the order of epochs. A second link from one
+ * manifest is a fork, unless it is a recovery that voids the first, and nothing was shown under the void
+ * successor. A recovery is never preferred otherwise, because stolen retired keys could then cancel history.
  * @param follow verifies the document under the configuration that it replaces
  * @param shown the seal or receipt that is being verified, if any
  * @throws `RECONFIGURATION_FORK`, or the errors of `follow`
@@ -202,7 +210,8 @@ export function extendHistory<C extends Configuration>(
 }
 
 /**
- * Verifies reconfiguration documents, given in any order, and then selects the configuration of a seal or receipt.
+ * Verifies reconfiguration documents, given in any order, and then selects the configuration of a seal or
+ * receipt.
  * @throws the errors of {@link followReconfiguration} and {@link extendHistory}
  */
 export function configurationInForce(
@@ -231,8 +240,8 @@ interface Selection<C> {
 }
 
 /**
- * Selects the configuration by the epoch that a seal or receipt claims. The manifest that it names is ignored, because retired keys
- * must not sign for later epochs.
+ * Selects the configuration by the epoch that a seal or receipt claims. The manifest that it names is
+ * ignored, because retired keys must not sign for later epochs.
  */
 export function selectConfiguration<C extends Configuration>(latest: C, shown: unknown): Selection<C> {
   const epoch = claimedEpoch(shown);
@@ -242,7 +251,10 @@ export function selectConfiguration<C extends Configuration>(latest: C, shown: u
   };
 }
 
-/** Returns whether a recovery has skipped an epoch. Such an epoch has no seal, or one on which the chain does not build. */
+/**
+ * Returns whether a recovery has skipped an epoch. Such an epoch has no seal, or one on which the chain does
+ * not build.
+ */
 export function isSkipped({ chain, link, previous }: Configuration, epoch: number): boolean {
   if (!previous || epoch >= chain.epoch) return false;
   if (link?.recovery && epoch >= firstSkippedEpoch(link.recovery, previous.chain.epoch)) return true;

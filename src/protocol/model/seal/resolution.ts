@@ -1,4 +1,7 @@
-/** The certificate of a resolution, which is the output of the reconcile function for one seal. It travels inside that seal. */
+/**
+ * The certificate of a resolution, which is the output of the reconcile function for one seal. It travels
+ * inside that seal.
+ */
 
 import type { Statement } from '../../../consortium/signing/statement.js';
 import { bitmapCodec } from '../../../crypto/encoding/bitmap.js';
@@ -36,7 +39,10 @@ export const resolutionCertificateCodec = (banks: number): Codec<ResolutionCerti
     signature: fixed(96, 'signature'),
   });
 
-/** Returns the statement of a vote for the resolution of the seal with this root. An executor may sign one in an epoch. */
+/**
+ * Returns the statement of a vote for the resolution of the seal with this root. An executor may sign one in
+ * an epoch.
+ */
 export const resolutionStatement = (
   epoch: number,
   sealedRoot: Uint8Array,

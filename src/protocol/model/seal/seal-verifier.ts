@@ -1,4 +1,5 @@
-// The body of `verifySeal`. It is only imported dynamically: a static import would make Vite warn in every user's build.
+// The body of `verifySeal`. It is only imported dynamically: a static import would make Vite warn in every
+// user's build.
 
 import { readSeal } from './documents.js';
 import { checkSeal, type VerifiedSeal } from './seal.js';

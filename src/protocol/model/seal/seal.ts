@@ -53,7 +53,10 @@ export type SealError =
   | { readonly code: 'SEAL_COMMIT_INVALID' }
   /** The result has too few signers or an invalid signature. */
   | { readonly code: 'SEAL_RESULT_INVALID'; readonly reason: string }
-  /** The certificate of the reconcile function's output has too few signers or an invalid signature, or the seal leaves no key to a function. */
+  /**
+   * The certificate of the reconcile function's output has too few signers or an invalid signature, or the
+   * seal leaves no key to a function.
+   */
   | { readonly code: 'SEAL_RESOLUTION_INVALID'; readonly reason: string };
 
 /** The wire encoding of the number of keys in each class. */
@@ -83,8 +86,8 @@ export interface ResultClaim {
 export const unopenedCodec = list(varint, MAX_BANKS, 'unopened');
 
 /**
- * The signed result of an epoch, which anybody with the manifest can verify offline. It commits to the rows by their
- * Merkle root, and does not contain them. {@link sealDocument} turns it into JSON.
+ * The signed result of an epoch, which anybody with the manifest can verify offline. It commits to the rows
+ * by their Merkle root, and does not contain them. {@link sealDocument} turns it into JSON.
  *
  * @category Manifests and seals
  * @experimental
@@ -98,7 +101,10 @@ export interface Seal {
   readonly agreed: AgreedSlices;
   /** @internal The certificate that a quorum decided the value. */
   readonly commit: QuorumCertificate;
-  /** The Merkle root of the result before any reconcile function has run, 32 bytes. The next epoch links to it. */
+  /**
+   * The Merkle root of the result before any reconcile function has run, 32 bytes. The next epoch links to
+   * it.
+   */
   readonly root: Uint8Array;
   /**
    * The table of whole rows that the epoch leaves. The executors' signature covers it, and an honest executor
@@ -108,20 +114,26 @@ export interface Seal {
   /** The number of keys in each class. The executors' signature covers it. */
   readonly totals: Totals;
   /**
-   * @internal For each input bank, in header order, the number of record versions that it was due to disclose and that
-   * nobody disclosed. The executors' signature covers these counts, and each lowers its bank's disclosure
-   * rate limit in the following epochs.
+   * @internal For each input bank, in header order, the number of record versions that it was due to disclose
+   * and that nobody disclosed. The executors' signature covers these counts, and each lowers its bank's
+   * disclosure rate limit in the following epochs.
    */
   readonly unopened: readonly number[];
   /** The indices of the banks that signed the result, ascending. They are at least a quorum. */
   readonly executors: readonly number[];
   /** @internal The executors' aggregate BLS signature over the result, 96 bytes. */
   readonly signature: Uint8Array;
-  /** @internal The certificate of the reconcile function's output, which is added after the seal. The seal is valid without it. */
+  /**
+   * @internal The certificate of the reconcile function's output, which is added after the seal. The seal is
+   * valid without it.
+   */
   readonly resolution?: ResolutionCertificate;
 }
 
-/** @internal Returns the root of the result that users see: that of the seal's resolution if it has one, and otherwise its own. */
+/**
+ * @internal Returns the root of the result that users see: that of the seal's resolution if it has one, and
+ * otherwise its own.
+ */
 export const resultRootOf = ({ root, resolution }: Pick<Seal, 'root' | 'resolution'>): Uint8Array =>
   resolution?.claim.root ?? root;
 
@@ -147,15 +159,18 @@ export interface ResolutionSummary {
   /** The version of the function. */
   readonly version: number;
   /**
-   * Whether the seal comes with the certificate of an output. If not, its disputed keys are unresolved. Anybody can remove a
-   * certificate from a seal, so this does not prove that there is none.
+   * Whether the seal comes with the certificate of an output. If not, its disputed keys are unresolved.
+   * Anybody can remove a certificate from a seal, so this does not prove that there is none.
    */
   readonly isCertified: boolean;
   /** The names of the banks that signed the output: at least a quorum, or none. */
   readonly signers: readonly string[];
 }
 
-/** Returns the member `resolution` of a seal's summary, which it has only if it leaves keys to a reconcile function. */
+/**
+ * Returns the member `resolution` of a seal's summary, which it has only if it leaves keys to a reconcile
+ * function.
+ */
 export function resolutionOf(
   manifest: Pick<Manifest, 'parameters' | 'banks'>,
   seal: Seal,
@@ -237,8 +252,9 @@ export interface VerifiedSeal {
   /** The epoch's number, from 0. */
   readonly epoch: number;
   /**
-   * True if a recovery among the given `successors` skipped this epoch, and otherwise omitted. The seal may be honest, but
-   * nothing later confirms it, and retired keys could have made it. Without `allowSkipped`, verification throws instead.
+   * True if a recovery among the given `successors` skipped this epoch, and otherwise omitted. The seal may
+   * be honest, but nothing later confirms it, and retired keys could have made it. Without `allowSkipped`,
+   * verification throws instead.
    */
   readonly skipped?: true;
   /**
@@ -248,9 +264,15 @@ export interface VerifiedSeal {
   readonly run?: number;
   /** The digest of the inputs that the banks agreed on. */
   readonly value: string;
-  /** The Merkle root of the result that the executors signed, with any certified resolution. Receipts name the same root. */
+  /**
+   * The Merkle root of the result that the executors signed, with any certified resolution. Receipts name the
+   * same root.
+   */
   readonly resultRoot: string;
-  /** The state of the reconcile function's output. Omitted unless the manifest names such a function and a key is disputed. */
+  /**
+   * The state of the reconcile function's output. Omitted unless the manifest names such a function and a key
+   * is disputed.
+   */
   readonly resolution?: ResolutionSummary;
   /** The number of keys in each class, over the union of all inputs. */
   readonly totals: Totals;

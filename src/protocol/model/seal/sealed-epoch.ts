@@ -18,8 +18,8 @@ export type SealedEpochError = {
 };
 
 /**
- * The data that extends a chain by one epoch. Every `sealed` output is one. It can be verified, so its source need
- * not be trusted.
+ * The data that extends a chain by one epoch. Every `sealed` output is one. It can be verified, so its source
+ * need not be trusted.
  *
  * @category Manifests and seals
  * @experimental
@@ -50,9 +50,9 @@ export function chainMismatch(chain: ChainState, { header }: Seal): 'epoch' | 'p
 }
 
 /**
- * Returns the base of the epoch after a seal, or null for the empty one. If absence is an abstention, a bank's
- * table need not resemble the result, so every epoch starts from the empty base. So does an epoch whose base would
- * have more tombstones than rows, which keeps the tree within twice the size of the table.
+ * Returns the base of the epoch after a seal, or null for the empty one. If absence is an abstention, a
+ * bank's table need not resemble the result, so every epoch starts from the empty base. So does an epoch
+ * whose base would have more tombstones than rows, which keeps the tree within twice the size of the table.
  */
 export function baseAfter(
   { schema }: Pick<Manifest, 'schema'>,

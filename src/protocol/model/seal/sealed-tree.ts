@@ -1,10 +1,10 @@
 /**
- * The format of tree.bin, which opens a sealed result: its list, and every leaf of its base with record and salts. The
- * result root is salted, so rows can be checked against a seal only with these bytes. `verifyTable` and the commands
- * `verify` and `receipt` all read them with {@link TreeReader}.
+ * The format of tree.bin, which opens a sealed result: its list, and every leaf of its base with record and
+ * salts. The result root is salted, so rows can be checked against a seal only with these bytes.
+ * `verifyTable` and the commands `verify` and `receipt` all read them with {@link TreeReader}.
  *
- * tree.bin is a line that names the format, followed by frames, each a length of 4 bytes and a value in the binary
- * codec. The first frame has the list, and each further one has the next {@link FRAME_LEAVES} leaves.
+ * tree.bin is a line that names the format, followed by frames, each a length of 4 bytes and a value in the
+ * binary codec. The first frame has the list, and each further one has the next {@link FRAME_LEAVES} leaves.
  */
 
 import { copyBytes, equalBytes, joinBytes, utf8 } from '../../../crypto/encoding/bytes.js';
@@ -20,7 +20,10 @@ import { resultRootOf, type Seal } from './seal.js';
 
 const TREE_VERSION = 2;
 const FORMAT_LINE = utf8(`concordat-tree ${TREE_VERSION}\n`);
-/** The number of leaves in every frame but the last. It is a power of two, so that a frame is a subtree of the base. */
+/**
+ * The number of leaves in every frame but the last. It is a power of two, so that a frame is a subtree of the
+ * base.
+ */
 const FRAME_LEAVES = 4096;
 /** The maximum length of a frame, which is enough for leaves of the greatest length. */
 const MAX_FRAME_BYTES = 2 ** 29;
@@ -64,7 +67,10 @@ export function readFormatLine(input: TreeInput): boolean {
   return equalBytes(line, FORMAT_LINE);
 }
 
-/** Reads a tree from after its first line to its end, and checks it against a seal. Every method calls `refuse` if it differs. */
+/**
+ * Reads a tree from after its first line to its end, and checks it against a seal. Every method calls
+ * `refuse` if it differs.
+ */
 export class TreeReader {
   readonly list: ResultList;
 
@@ -74,8 +80,8 @@ export class TreeReader {
     private readonly input: TreeInput,
     readonly refuse: () => never,
   ) {
-    // A forged list of millions of short rows would exhaust the heap before any root is compared. Each item of an honest
-    // list is one of the keys that the seal counts.
+    // A forged list of millions of short rows would exhaust the heap before any root is compared. Each item
+    // of an honest list is one of the keys that the seal counts.
     const { unanimous, settled, disputed, unvouched } = seal.totals;
     const keys = unanimous + settled + disputed + unvouched;
     this.list = this.#frame(resultListCodec(format.schema, keys));
@@ -89,7 +95,10 @@ export class TreeReader {
     return this.list.undecidedIds.length + this.list.undecidedRows.length;
   }
 
-  /** Yields the leaves of the base. They are well formed, but known to be the sealed ones only once the generator ends. */
+  /**
+   * Yields the leaves of the base. They are well formed, but known to be the sealed ones only once the
+   * generator ends.
+   */
   *leaves(): Generator<{ readonly from: number; readonly leaves: Uint8Array[] }> {
     const { root, leaves: count } = this.seal.base;
     const subtrees: Uint8Array[] = [];
@@ -102,7 +111,10 @@ export class TreeReader {
     if (this.input.remaining > 0 || !equalBytes(rootOfLeaves(joinBytes(subtrees)), root)) this.refuse();
   }
 
-  /** Yields the rows that `storedRows` would, without a store. They too are the sealed ones only once the generator ends. */
+  /**
+   * Yields the rows that `storedRows` would, without a store. They too are the sealed ones only once the
+   * generator ends.
+   */
   *rows(): Generator<StoredRow> {
     for (const { from, leaves } of this.leaves()) {
       for (const [i, leaf] of leaves.entries()) {

@@ -1,4 +1,5 @@
-// The body of `verifyTable`, which is imported on demand so that verifying a seal or a receipt does not load it.
+// The body of `verifyTable`, which is imported on demand so that verifying a seal or a receipt does not load
+// it.
 
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
 import { copyBytes, joinBytes } from '../../../crypto/encoding/bytes.js';
@@ -14,8 +15,9 @@ import type { Seal } from './seal.js';
 import { readFormatLine, type TreeInput, TreeReader } from './sealed-tree.js';
 
 /**
- * The rows that {@link verifyTable} checks, with the tree that links them to a seal. Each value must be exactly as the library
- * returns it, or as `JSON.stringify` writes that. An integer is therefore a bigint or text, and never a number.
+ * The rows that {@link verifyTable} checks, with the tree that links them to a seal. Each value must be
+ * exactly as the library returns it, or as `JSON.stringify` writes that. An integer is therefore a bigint or
+ * text, and never a number.
  *
  * @category Seals
  * @stable
@@ -25,27 +27,40 @@ export interface TableWithTree {
   readonly rows: Iterable<unknown> | AsyncIterable<unknown>;
   /** The rows that lack an undecided field, in any order. */
   readonly partialRows: Iterable<unknown> | AsyncIterable<unknown>;
-  /** The `tree` of the result, or the bytes of `tree.bin`. It has the salts without which the seal confirms no row. */
+  /**
+   * The `tree` of the result, or the bytes of `tree.bin`. It has the salts without which the seal confirms no
+   * row.
+   */
   readonly tree: Uint8Array | AsyncIterable<Uint8Array>;
 }
 
-/** The seal and its tree are valid, but the given rows are not the sealed ones. Only the first difference is named. */
+/**
+ * The seal and its tree are valid, but the given rows are not the sealed ones. Only the first difference is
+ * named.
+ */
 export type TableError = {
   readonly code: 'TABLE_DIFFERS';
   /**
-   * - `altered`: a row differs from the sealed row of its key, or is in the wrong one of `rows` and `partialRows`.
+   * - `altered`: a row differs from the sealed row of its key, or is in the wrong one of `rows` and
+   *   `partialRows`.
    * - `added`: no row with this key is sealed, or the key is given twice.
    * - `missing`: a sealed row is not given.
    */
   readonly difference: 'altered' | 'added' | 'missing';
-  /** The key fields of that row, in the forms that JSON has. The message leaves them out, because they may be sensitive. */
+  /**
+   * The key fields of that row, in the forms that JSON has. The message leaves them out, because they may be
+   * sensitive.
+   */
   readonly key: Readonly<Record<string, unknown>>;
   /** The property that differs, if there is one. */
   readonly field?: string;
 };
 
 type Values = readonly (Value | undefined)[];
-/** The values of a row in their JSON forms, by name. It is a map, because a field may have a name such as `constructor`. */
+/**
+ * The values of a row in their JSON forms, by name. It is a map, because a field may have a name such as
+ * `constructor`.
+ */
 type JsonRow = ReadonlyMap<string, unknown>;
 type RowList = 'rows' | 'partialRows';
 
@@ -81,7 +96,8 @@ export async function checkTable(manifest: Manifest, seal: Seal, table: TableWit
   const input = await treeInput(tree);
   if (!readFormatLine(input)) refuse();
   const reader = new TreeReader(manifest, seal, input, refuse);
-  // No record is decoded before the whole tree is read, because only its end shows that the records are the sealed ones.
+  // No record is decoded before the whole tree is read, because only its end shows that the records are the
+  // sealed ones.
   const stored = [...reader.rows()];
 
   const unseenByKey = new Map<string, Values>();
@@ -141,7 +157,10 @@ function takeRow(schema: Schema, unseenByKey: Map<string, Values>, given: JsonRo
   }
 }
 
-/** Stands for an object or an invalid date. It equals no sealed value, and is safe to serialise however deep the object was. */
+/**
+ * Stands for an object or an invalid date. It equals no sealed value, and is safe to serialise however deep
+ * the object was.
+ */
 const NO_VALUE = Number.NaN;
 
 /** Returns a value as a row's JSON has it. */

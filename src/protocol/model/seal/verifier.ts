@@ -1,6 +1,7 @@
 /**
- * The steps that the functions of `concordat/verify` share. An ordinary seal or receipt needs only signatures, so everything else
- * is imported on demand. test/package/bundles.slow.test.ts limits the size of what this file imports.
+ * The steps that the functions of `concordat/verify` share. An ordinary seal or receipt needs only
+ * signatures, so everything else is imported on demand. test/package/bundles.slow.test.ts limits the size of
+ * what this file imports.
  */
 
 import { readManifest } from '../../../consortium/manifest/documents.js';
@@ -19,21 +20,25 @@ import { ConcordatError } from '../../../errors/error.js';
  */
 export interface VerifyOptions {
   /**
-   * The parsed JSON of the files `EPOCH.succession.json` that followed the given manifest, in any order. Each is verified, so they
-   * may come from anybody. The document must then be signed under the manifest that was in force in its epoch. A missing last
-   * reconfiguration cannot be detected, and leaves the keys that it retired in force. Recoveries are followed too. Two
-   * reconfigurations of one manifest fail with `RECONFIGURATION_FORK`, unless one is a recovery that declares the other void.
+   * The parsed JSON of the files `EPOCH.succession.json` that followed the given manifest, in any order. Each
+   * is verified, so they may come from anybody. The document must then be signed under the manifest that was
+   * in force in its epoch. A missing last reconfiguration cannot be detected, and leaves the keys that it
+   * retired in force. Recoveries are followed too. Two reconfigurations of one manifest fail with
+   * `RECONFIGURATION_FORK`, unless one is a recovery that declares the other void.
    */
   readonly successors?: readonly unknown[];
   /**
-   * Whether to accept a well-signed document of an epoch that a recovery among the `successors` skipped. By default it fails with
-   * `EPOCH_SKIPPED`, because retired keys could have made it. Pass true only if you have held the document since before that
-   * recovery, or if you test `skipped` in the result.
+   * Whether to accept a well-signed document of an epoch that a recovery among the `successors` skipped. By
+   * default it fails with `EPOCH_SKIPPED`, because retired keys could have made it. Pass true only if you
+   * have held the document since before that recovery, or if you test `skipped` in the result.
    */
   readonly allowSkipped?: boolean;
 }
 
-/** The signatures are valid, but a recovery skipped this `epoch`. Nothing later confirms the document, and retired keys could have made it. */
+/**
+ * The signatures are valid, but a recovery skipped this `epoch`. Nothing later confirms the document, and
+ * retired keys could have made it.
+ */
 type SkippedEpochError = { readonly code: 'EPOCH_SKIPPED'; readonly epoch: number };
 
 /** The manifest and the suite with which a document is verified. */
@@ -50,9 +55,9 @@ export async function loadFullVerifier() {
 }
 
 /**
- * Verifies the trusted manifest, and runs `check` under the one that was in force in the epoch that a seal or receipt claims.
- * That check confirms the epoch. The manifest that the document names is ignored, because retired keys must not sign for
- * later epochs.
+ * Verifies the trusted manifest, and runs `check` under the one that was in force in the epoch that a seal or
+ * receipt claims. That check confirms the epoch. The manifest that the document names is ignored, because
+ * retired keys must not sign for later epochs.
  * @param ownOption the name of a further option, which the caller has taken out of `options`
  * @throws `EPOCH_SKIPPED`, but only after `check` has passed, so that a forgery never gets this milder code
  */

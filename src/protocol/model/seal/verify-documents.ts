@@ -1,4 +1,5 @@
-// The functions of `concordat/verify` other than `verifySeal`, which has its own file because the root entry exports it too.
+// The functions of `concordat/verify` other than `verifySeal`, which has its own file because the root entry
+// exports it too.
 
 import { readManifest } from '../../../consortium/manifest/documents.js';
 import { findSignedSchema } from '../../../consortium/manifest/manifest.js';
@@ -13,18 +14,21 @@ import type { TableWithTree } from './table-verifier.js';
 import { loadFullVerifier, type Verifier, type VerifyOptions, verifyInForce } from './verifier.js';
 
 /**
- * Verifies a receipt against a manifest, offline. A receipt proves what a sealed result says about one key. It has Merkle proofs
- * (RFC 9162) and the seal of their root.
+ * Verifies a receipt against a manifest, offline. A receipt proves what a sealed result says about one key.
+ * It has Merkle proofs (RFC 9162) and the seal of their root.
  *
- * A valid receipt may say that its key is absent, undecided or only partly decided, and may be of any epoch. Check `key`,
- * `epoch`, `claim.state` and `dryRun` yourself. An undecided key is identified by only 63 bits.
+ * A valid receipt may say that its key is absent, undecided or only partly decided, and may be of any epoch.
+ * Check `key`, `epoch`, `claim.state` and `dryRun` yourself. An undecided key is identified by only 63 bits.
  *
  * @param manifest the parsed JSON of `manifest.json`, from a source that you trust
- * @param receipt the parsed JSON that `concordat receipt` wrote, or what the `receipt` method of a result or a bank returned
- * @param options `schema` types the key and the row. It must be the schema that the banks signed for the receipt's epoch.
- * @throws a `ConcordatError` with a code: `SCHEMA_MISMATCH` for another schema, `RECEIPT_…` or `MERKLE_…` for an invalid receipt,
- * `VALUE_…` for an invalid value in it, `OPRF_…` or `ENCODING_…` for an invalid transcript, and
- * the codes of `verifySeal` for an invalid seal, manifest or reconfiguration, a skipped epoch or an unknown version
+ * @param receipt the parsed JSON that `concordat receipt` wrote, or what the `receipt` method of a result or
+ * a bank returned
+ * @param options `schema` types the key and the row. It must be the schema that the banks signed for the
+ * receipt's epoch.
+ * @throws a `ConcordatError` with a code: `SCHEMA_MISMATCH` for another schema, `RECEIPT_…` or `MERKLE_…` for
+ * an invalid receipt, `VALUE_…` for an invalid value in it, `OPRF_…` or `ENCODING_…` for an invalid
+ * transcript, and the codes of `verifySeal` for an invalid seal, manifest or reconfiguration, a skipped epoch
+ * or an unknown version
  * @example
  * ```ts
  * import { readFileSync } from 'node:fs';
@@ -86,29 +90,37 @@ export interface VerifiedTable extends VerifiedSeal {
   readonly rowCount: number;
   /** The number of those rows that lack an undecided field. */
   readonly partialRowCount: number;
-  /** The number of keys that have no row although some bank holds them, because nothing about them was decided. */
+  /**
+   * The number of keys that have no row although some bank holds them, because nothing about them was
+   * decided.
+   */
   readonly undecidedKeyCount: number;
 }
 
 /**
- * Verifies a seal like {@link verifySeal}, and that a table has exactly the sealed rows, in any order. It holds the table in
- * memory, whereas `concordat verify --result` checks a `reconciled.csv` of any size.
+ * Verifies a seal like {@link verifySeal}, and that a table has exactly the sealed rows, in any order. It
+ * holds the table in memory, whereas `concordat verify --result` checks a `reconciled.csv` of any size.
  *
- * **It checks only `rows` and `partialRows`.** The seal does not cover a result's `isClean`, `breaks` or other lists, and does not show
- * that the banks' data is true. A valid table may be old or incomplete, so check `dryRun`, `epoch`, `inputs`, `partialRowCount` and
- * `undecidedKeyCount` in the answer yourself. It sets no limit on the bytes of the tree, so limit what you accept from others.
+ * **It checks only `rows` and `partialRows`.** The seal does not cover a result's `isClean`, `breaks` or
+ * other lists, and does not show that the banks' data is true. A valid table may be old or incomplete, so
+ * check `dryRun`, `epoch`, `inputs`, `partialRowCount` and `undecidedKeyCount` in the answer yourself. It
+ * sets no limit on the bytes of the tree, so limit what you accept from others.
  *
- * @param manifest the parsed JSON of `manifest.json`, from a source that you trust, and never from whoever gave you the table
+ * @param manifest the parsed JSON of `manifest.json`, from a source that you trust, and never from whoever
+ * gave you the table
  * @param seal the parsed JSON of `seal.json`
- * @param table the members `rows`, `partialRows` and `tree` of a result of `reconcile`, or of a bank's complete epoch. Each value
- * must be exactly as the library returns it, or as JSON has it, so convert a database's numbers and days to text. JSON leaves out
- * `tree`, and so does a copy such as `{ ...result }` of a result of `reconcile`.
- * @param options `successors` lead from `manifest` to the one in force, if it has changed. `allowUncertified` accepts the table
- * from before the reconcile function, which is the final one only if the function failed. It is refused by default, because anybody
- * can remove the function's certificate from a seal, and so make the fields that it decided look undecided.
+ * @param table the members `rows`, `partialRows` and `tree` of a result of `reconcile`, or of a bank's
+ * complete epoch. Each value must be exactly as the library returns it, or as JSON has it, so convert a
+ * database's numbers and days to text. JSON leaves out `tree`, and so does a copy such as `{ ...result }` of
+ * a result of `reconcile`.
+ * @param options `successors` lead from `manifest` to the one in force, if it has changed. `allowUncertified`
+ * accepts the table from before the reconcile function, which is the final one only if the function failed.
+ * It is refused by default, because anybody can remove the function's certificate from a seal, and so make
+ * the fields that it decided look undecided.
  * @throws a `ConcordatError` with a code:
- * - `TABLE_DIFFERS` for the first row that is wrong. Its `detail` has the row's `key`, any `field` that differs, and the `difference`:
- *   `altered`, `added` or `missing`. A repeated key is `added`. An extra property, or a row in the wrong list, is `altered`.
+ * - `TABLE_DIFFERS` for the first row that is wrong. Its `detail` has the row's `key`, any `field` that
+ *   differs, and the `difference`: `altered`, `added` or `missing`. A repeated key is `added`. An extra
+ *   property, or a row in the wrong list, is `altered`.
  * - `RESULT_NOT_SEALED` if the tree is damaged, or is not that of the seal.
  * - `RESOLUTION_UNCERTIFIED` for the table from before the reconcile function.
  * - `ARGUMENT_WRONG_TYPE`, and the codes of `verifySeal`.
@@ -165,14 +177,17 @@ export async function verifyTable(
   return verified;
 }
 
-/** A Node.js stream that fails before it is read would end the process. With a listener, it throws its error once it is read. */
+/**
+ * A Node.js stream that fails before it is read would end the process. With a listener, it throws its error
+ * once it is read.
+ */
 function deferErrorsOf(stream: unknown): void {
   if (isObject(stream) && typeof stream.on === 'function') stream.on('error', () => {});
 }
 
 /**
- * Verifies the seals of all partitions of a table, and combines them into one document, a seal over seals. It trusts the first
- * manifest; {@link verifyPartitions} verifies the result against a manifest that you trust.
+ * Verifies the seals of all partitions of a table, and combines them into one document, a seal over seals. It
+ * trusts the first manifest; {@link verifyPartitions} verifies the result against a manifest that you trust.
  *
  * @param parts the parsed JSON documents of each partition, by index
  * @throws the errors of {@link verifyPartitions}
@@ -191,15 +206,17 @@ export async function sealOverSeals(
 }
 
 /**
- * Verifies a seal over seals, offline. Every partition must have one valid seal, all of the same epoch and cut, so that each key is
- * covered exactly once. It does not show that the same banks are inputs of all partitions, or that a bank read them all from one
- * state of its dataset. A valid document may be of any epoch or of a dry run, so check `epoch` and `dryRun` yourself.
+ * Verifies a seal over seals, offline. Every partition must have one valid seal, all of the same epoch and
+ * cut, so that each key is covered exactly once. It does not show that the same banks are inputs of all
+ * partitions, or that a bank read them all from one state of its dataset. A valid document may be of any
+ * epoch or of a dry run, so check `epoch` and `dryRun` yourself.
  *
  * @param manifest the parsed JSON manifest of any one partition, from a source that you trust
- * @param document the parsed JSON of a seal over seals, such as the `file` that `runEpoch` of `concordat/temporal` names
+ * @param document the parsed JSON of a seal over seals, such as the `file` that `runEpoch` of
+ * `concordat/temporal` names
  * @param options `successors` are those of the partition whose manifest is given
- * @throws a `ConcordatError` with a code: `PARTITIONS_…`, `PARTITION_…`, or a code of `verifySeal` with the index of the partition
- * as `partition`; `EPOCH_SKIPPED` unless `allowSkipped` is set
+ * @throws a `ConcordatError` with a code: `PARTITIONS_…`, `PARTITION_…`, or a code of `verifySeal` with the
+ * index of the partition as `partition`; `EPOCH_SKIPPED` unless `allowSkipped` is set
  * @example
  * ```ts
  * import { readFileSync } from 'node:fs';

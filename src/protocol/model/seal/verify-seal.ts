@@ -2,20 +2,21 @@ import type { VerifiedSeal } from './seal.js';
 import type { VerifyOptions } from './verifier.js';
 
 /**
- * Verifies a seal against a manifest, offline: the manifest's keys and signatures, and the seal's certificates.
- * With at most f Byzantine banks, a valid seal shows that a quorum agreed on the inputs, that an honest bank computed the result
- * root from them, and that no other root is sealed for that epoch.
+ * Verifies a seal against a manifest, offline: the manifest's keys and signatures, and the seal's
+ * certificates. With at most f Byzantine banks, a valid seal shows that a quorum agreed on the inputs, that
+ * an honest bank computed the result root from them, and that no other root is sealed for that epoch.
  *
- * The manifest must come from a source that you trust, because anybody can create a consortium with the same names. Check
- * `epoch` and `dryRun` yourself. A seal does not show that earlier epochs were sealed; for that, compare its `parent`
- * with the `next` of the previous one.
+ * The manifest must come from a source that you trust, because anybody can create a consortium with the same
+ * names. Check `epoch` and `dryRun` yourself. A seal does not show that earlier epochs were sealed; for that,
+ * compare its `parent` with the `next` of the previous one.
  *
  * @param manifest the parsed JSON of `manifest.json`
  * @param seal the parsed JSON of `seal.json`
- * @throws a `ConcordatError` with a code: `DOCUMENT_…` or `ENCODING_…` for a malformed document, `MANIFEST_…` or `BLS_…` for an
- * invalid manifest, `RECONFIGURATION_…` for an invalid reconfiguration, and `SEAL_…` for an invalid seal. Two codes leave the
- * document unverified without calling it invalid: `VERSION_UNSUPPORTED` if this release cannot check its version, and
- * `EPOCH_SKIPPED` if a recovery among the `successors` skipped its epoch and `allowSkipped` is not set.
+ * @throws a `ConcordatError` with a code: `DOCUMENT_…` or `ENCODING_…` for a malformed document, `MANIFEST_…`
+ * or `BLS_…` for an invalid manifest, `RECONFIGURATION_…` for an invalid reconfiguration, and `SEAL_…` for an
+ * invalid seal. Two codes leave the document unverified without calling it invalid: `VERSION_UNSUPPORTED` if
+ * this release cannot check its version, and `EPOCH_SKIPPED` if a recovery among the `successors` skipped its
+ * epoch and `allowSkipped` is not set.
  * @example
  * ```ts
  * import { defineSchema, reconcile } from 'concordat';

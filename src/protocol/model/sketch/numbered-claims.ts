@@ -14,8 +14,8 @@ import { lanesToBytes, type SketchKey } from './sketch-key.js';
 /** Claims whose records have been looked up in the base. */
 export interface NumberedClaims extends Claims {
   /**
-   * The number of the row that each record replaces, or 0 for a new key, in the order of the records. It is null if
-   * the base has no rows.
+   * The number of the row that each record replaces, or 0 for a new key, in the order of the records. It is
+   * null if the base has no rows.
    */
   readonly replaced: Uint32Array | null;
 }
@@ -33,8 +33,8 @@ export function numberClaims({ base, records, removed }: Claims): NumberedClaims
 export const claimCount = ({ records, removed }: Claims): number => records.size + removed.length;
 
 /**
- * @internal Returns a digest (32 bytes) of the base and the claims, which thus identifies a whole table. Whoever has the base
- * can test guesses against it, so it is shown only with a salt.
+ * @internal Returns a digest (32 bytes) of the base and the claims, which thus identifies a whole table.
+ * Whoever has the base can test guesses against it, so it is shown only with a salt.
  */
 export function claimsRoot({ base, records, removed }: Claims): Uint8Array {
   const numbers = lanesToBytes(removed, 0, removed.byteLength);
@@ -56,8 +56,9 @@ export const rowDigests = (schema: Schema, row: BaseRow): RowDigests => ({
 });
 
 /**
- * @internal Returns the unsalted root of the common set. The conflict table names rows of the base only by number, so this
- * root also binds their digests. A reader without the base can then check which keys the table is about.
+ * @internal Returns the unsalted root of the common set. The conflict table names rows of the base only by
+ * number, so this root also binds their digests. A reader without the base can then check which keys the
+ * table is about.
  *
  * @param root the {@link claimsRoot} of the common claims
  * @param contested the base's rows that the conflict table names, in any order
@@ -88,8 +89,9 @@ export function baseRowOf(base: Base, key: SketchKey, id: Uint8Array): BaseRow |
 }
 
 /**
- * @internal Decodes the record of a base's row, without OPRF elements. Under the `private` profile the base stores no OPRF
- * output for a record. A digest under the key's element takes its place, so that it confirms no outsider's guess.
+ * @internal Decodes the record of a base's row, without OPRF elements. Under the `private` profile the base
+ * stores no OPRF output for a record. A digest under the key's element takes its place, so that it confirms
+ * no outsider's guess.
  */
 export function baseEntry(schema: Schema, { bytes, keyDigest, oprfElement }: BaseRow): Entry {
   const plain = entryOf(schema, bytes);
@@ -99,8 +101,8 @@ export function baseEntry(schema: Schema, { bytes, keyDigest, oprfElement }: Bas
 }
 
 /**
- * @internal Returns whether an honest bank could claim this record under a key id. On a row of the base, it must be another
- * record with that row's key. Under a new key's id, it must have a key that the base lacks.
+ * @internal Returns whether an honest bank could claim this record under a key id. On a row of the base, it
+ * must be another record with that row's key. Under a new key's id, it must have a key that the base lacks.
  *
  * @param row the row that the id names, or undefined for a new key's id
  */

@@ -229,8 +229,8 @@ export class SketchDecoder {
   }
 
   /**
-   * Adds an item, whose hash is in `#hash`, to the found items, which are subtracted from every symbol. Returns false if it is already
-   * there.
+   * Adds an item, whose hash is in `#hash`, to the found items, which are subtracted from every symbol.
+   * Returns false if it is already there.
    */
   #remember(lanes: Uint32Array, from: number, side: 1 | -1): boolean {
     if (!this.#found.add(lanes, from, this.#hash)) return false;

@@ -63,7 +63,8 @@ const OVERESTIMATE_SIGMAS = 6;
  *
  * @param estimate the decoder's estimate
  * @param received the number of symbols on which the estimate is based
- * @param margin the standard errors by which the estimate may be too low. The figures above are for the default, 3.
+ * @param margin the standard errors by which the estimate may be too low. The figures above are for the
+ * default, 3.
  * @returns a number from `received` to {@link MAX_SKETCH_SYMBOLS}
  */
 export function symbolsFor(

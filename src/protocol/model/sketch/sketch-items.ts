@@ -12,8 +12,8 @@ import {
 } from './sketch-key.js';
 
 /**
- * A growable set of sketch items, indexed by content and stored in a flat array of 32-bit words (lanes). Their
- * hashes are not stored, because they would take two thirds as much memory again.
+ * A growable set of sketch items, indexed by content and stored in a flat array of 32-bit words (lanes).
+ * Their hashes are not stored, because they would take two thirds as much memory again.
  *
  * The index is an open-addressing hash table with double hashing. Finding an item with a chosen probe
  * sequence takes about m² tries for a table of m slots, so even a holder of the sketch key cannot make
@@ -56,7 +56,10 @@ export class ItemTable {
     return true;
   }
 
-  /** Adds an item within the capacity, without a lookup. Only a bank that decodes sketches then builds the index. */
+  /**
+   * Adds an item within the capacity, without a lookup. Only a bank that decodes sketches then builds the
+   * index.
+   */
   append(lanes: Uint32Array, from: number): void {
     const position = this.size++;
     for (let i = 0; i < ITEM_LANES; i++) this.lanes[position * ITEM_LANES + i] = lanes[from + i]!;
@@ -148,7 +151,8 @@ export class SketchItems {
 
   /**
    * Computes the items of claims: those of the records in their order, and then those of the removals, whose
-   * version digest is the reserved one. Equal items are not refused here, because `KeyIds` finds their equal ids.
+   * version digest is the reserved one. Equal items are not refused here, because `KeyIds` finds their equal
+   * ids.
    * @internal
    */
   static fromClaims(

@@ -32,11 +32,13 @@ export const HASH_LANES = 4;
 const KEYLESS_BITS = 0xffff;
 
 /**
- * The mask of an id's second lane without its top bit. That bit is set in the ids of the base's rows, and clear in
- * those of new keys.
+ * The mask of an id's second lane without its top bit. That bit is set in the ids of the base's rows, and
+ * clear in those of new keys.
  */
 const ID_BITS = 0x7fffffff;
-/** The rounds of the Feistel network that permutes row numbers. Four make a strong pseudo-random permutation. */
+/**
+ * The rounds of the Feistel network that permutes row numbers. Four make a strong pseudo-random permutation.
+ */
 const FEISTEL_ROUNDS = 4;
 
 /** The reason why a sketch or its decoder rejected its input. */
@@ -68,10 +70,10 @@ export function throwSketchError(detail: SketchError): never {
  *
  * Each function is SipHash-2-4 with 128 bits of output, under its own subkey.
  *
- * Records that were chosen without the sketch key collide, or have an XOR that vanishes, only by chance. SipHash gives no
- * protection against a holder of its key: the leader, and any bank while a slow bank has yet to fix its records. Once the
- * key is public, a version digest relies on the underlying 256-bit record digest being a SHA-256 output
- * rather than a free choice.
+ * Records that were chosen without the sketch key collide, or have an XOR that vanishes, only by chance.
+ * SipHash gives no protection against a holder of its key: the leader, and any bank while a slow bank has yet
+ * to fix its records. Once the key is public, a version digest relies on the underlying 256-bit record digest
+ * being a SHA-256 output rather than a free choice.
  */
 export class SketchKey {
   readonly #id: Uint32Array;
@@ -103,9 +105,9 @@ export class SketchKey {
   }
 
   /**
-   * Returns the 8-byte id of the base's row with this number. It is a keyed permutation of the number (Luby and
-   * Rackoff, 1988). Such ids never collide, every bank can tell which row an id names, and the order in which the
-   * conflict table charges the rate limit changes with every view.
+   * Returns the 8-byte id of the base's row with this number. It is a keyed permutation of the number (Luby
+   * and Rackoff, 1988). Such ids never collide, every bank can tell which row an id names, and the order in
+   * which the conflict table charges the rate limit changes with every view.
    */
   baseRowId(number: number): Uint8Array {
     const lanes = new Uint32Array(2);

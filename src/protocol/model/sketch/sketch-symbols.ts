@@ -26,7 +26,9 @@ export class Symbols {
   length = 0;
   /** The number of items in each symbol. It can be negative in the difference of two sketches. */
   counts = new Int32Array(64);
-  /** The contents of the symbols. Each is the XOR of its items, then one lane with the XOR of their checksums. */
+  /**
+   * The contents of the symbols. Each is the XOR of its items, then one lane with the XOR of their checksums.
+   */
   lanes = new Uint32Array(this.counts.length * SYMBOL_LANES);
 
   /** Appends empty symbols up to `length`. */

@@ -14,11 +14,14 @@ import { HASH_LANES, ITEM_LANES, throwSketchError } from './sketch-key.js';
 import { Cursors } from './sketch-mapping.js';
 import { encodeSymbols, MAX_SKETCH_SYMBOLS, Symbols } from './sketch-symbols.js';
 
-/** A pass over the items computes at least one symbol for so many of them, so that most sketches need one pass. */
+/**
+ * A pass over the items computes at least one symbol for so many of them, so that most sketches need one
+ * pass.
+ */
 const ITEMS_PER_SYMBOL = 64;
 /**
- * The number of items whose cursors advance in turn. Each step of one cursor waits for the square root of the step
- * before, whereas the processor overlaps the steps of different cursors.
+ * The number of items whose cursors advance in turn. Each step of one cursor waits for the square root of the
+ * step before, whereas the processor overlaps the steps of different cursors.
  */
 const BATCH = 128;
 
@@ -27,8 +30,9 @@ const BATCH = 128;
  * difference let another holder of the sketch key list all differences.
  *
  * The sequence does not depend on how it is requested, so a receiver that needs more symbols requests only
- * the additional ones. Computed symbols are cached, at 32 bytes each. Each item keeps its cursor and checksum, 20 bytes,
- * so an extension continues where the last one ended. It visits all items, and therefore at least doubles the symbols.
+ * the additional ones. Computed symbols are cached, at 32 bytes each. Each item keeps its cursor and
+ * checksum, 20 bytes, so an extension continues where the last one ended. It visits all items, and therefore
+ * at least doubles the symbols.
  */
 export class Sketch {
   readonly #symbols = new Symbols();

@@ -1,6 +1,7 @@
 /**
- * The lengths to which dealers pad records. A bank deals before it can know that the other columns of a draft are true,
- * so a Byzantine leader can have any record dealt, though never opened, and sees the length of its slices.
+ * The lengths to which dealers pad records. A bank deals before it can know that the other columns of a draft
+ * are true, so a Byzantine leader can have any record dealt, though never opened, and sees the length of its
+ * slices.
  */
 
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
@@ -13,12 +14,15 @@ import { redactKey } from '../../../data/schema/redaction.js';
 const PADDING_STEP = 64;
 /** The smallest size class in bytes. Each further class doubles it. */
 const SMALLEST_CLASS = 256;
-/** A record gets a notice if it is more than this many times as long as the average, and as the smallest class. */
+/**
+ * A record gets a notice if it is more than this many times as long as the average, and as the smallest
+ * class.
+ */
 const NOTICE_FACTOR = 4;
 
 /**
- * Returns the padded length of a record. Without size classes, it does not depend on the record. With or without
- * them, it can reveal `longest` to within 64 bytes. All lengths are in bytes, without OPRF elements.
+ * Returns the padded length of a record. Without size classes, it does not depend on the record. With or
+ * without them, it can reveal `longest` to within 64 bytes. All lengths are in bytes, without OPRF elements.
  * @param longest the length of the longest record in the base and the dealer's claims
  */
 export function paddedLength(
@@ -34,8 +38,8 @@ export function paddedLength(
 }
 
 /**
- * Returns a notice if the longest of these records makes every dispute expensive, and otherwise none. It quotes the
- * record's key, without sensitive fields, so it must not be logged.
+ * Returns a notice if the longest of these records makes every dispute expensive, and otherwise none. It
+ * quotes the record's key, without sensitive fields, so it must not be logged.
  * @param usualLength the length in bytes with which to compare a record that is the only one
  */
 export function paddingNotices(

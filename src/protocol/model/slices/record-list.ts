@@ -1,4 +1,7 @@
-/** The encoding of the records in a payload and in a `records` message, the only bytes of an epoch that are compressed. */
+/**
+ * The encoding of the records in a payload and in a `records` message, the only bytes of an epoch that are
+ * compressed.
+ */
 
 import { decompress } from '../../../crypto/encoding/decompression.js';
 import { bool, bytes, type Codec, decode, encode, list } from '../../../crypto/encoding/encoding.js';
@@ -7,7 +10,10 @@ import { throwWrongType } from '../../../errors/argument.js';
 
 /** Records on their way to another bank. */
 export interface RecordList {
-  /** Whether they are deflated on the wire. Only under `shared`: otherwise no length may depend on their contents. */
+  /**
+   * Whether they are deflated on the wire. Only under `shared`: otherwise no length may depend on their
+   * contents.
+   */
   readonly isCompressed: boolean;
   /** The canonical bytes of each record, followed by its OPRF elements under `private`. */
   readonly records: readonly Uint8Array[];
@@ -17,10 +23,11 @@ export interface RecordList {
 export type Compressor = (plain: Uint8Array) => Uint8Array;
 
 /**
- * Returns the codec of at most `count` records. A compressed list has many encodings, so nobody may encode it again to
- * check a hash or a signature.
+ * Returns the codec of at most `count` records. A compressed list has many encodings, so nobody may encode it
+ * again to check a hash or a signature.
  * @param limit the most bytes of a compressed list, before and after it is inflated
- * @param compress is needed only to write a compressed list. It is passed in, so that a verifier need not load it.
+ * @param compress is needed only to write a compressed list. It is passed in, so that a verifier need not
+ * load it.
  */
 export function recordListCodec(
   count: number,

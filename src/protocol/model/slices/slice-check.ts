@@ -42,7 +42,8 @@ export interface AcceptedSlices extends SlicesId {
  * The reasons to reject a slices header. An honest bank never signs such a header.
  * - `dispersal-missing`, `dispersal-needless`: a payload must be dispersed exactly when versions are opened.
  * - `dispersal-invalid`: the dispersal has the wrong shape, or is too long for its claims.
- * - `statistics-missing`, `statistics-needless`: statistics must be shared exactly if totals use secret sharing.
+ * - `statistics-missing`, `statistics-needless`: statistics must be shared exactly if totals use secret
+ *   sharing.
  * - `statistics-invalid`: the VSS commitments are not those of a sharing of degree f.
  * - `other-statistics`: the shared values are not those that the dealer committed to.
  */

@@ -241,6 +241,9 @@ export function envelopeOf(
   return { ...fragment, signature: fragment.share && sign(envelopeStatement(id, receiver, fragment.share)) };
 }
 
-/** Returns the bytes that bind a dispersal to its consortium and position, so that its slices cannot be replayed. */
+/**
+ * Returns the bytes that bind a dispersal to its consortium and position, so that its slices cannot be
+ * replayed.
+ */
 export const dispersalContext = ({ consortiumId }: Manifest, position: SlicesPosition): Uint8Array =>
   concatBytes(consortiumId, encode(positionCodec, position));

@@ -18,8 +18,8 @@ import { type RecordList, recordListCodec } from './record-list.js';
 import type { ClaimedVersions } from './slice-header.js';
 
 /**
- * Encodes records without compression, and appends zeros, so that the payload is as long as if each record had its
- * padded length.
+ * Encodes records without compression, and appends zeros, so that the payload is as long as if each record
+ * had its padded length.
  * @param padded maps the length of a record in bytes to one that is at least as great
  */
 export function encodePadded(records: readonly Uint8Array[], padded: (length: number) => number): Uint8Array {
@@ -73,8 +73,8 @@ export interface OpenedPayload {
 /**
  * Checks a reconstructed payload against what its dealer signed. Every bank runs the same checks in this
  * order:
- * - `malformed`: the bytes do not decode, inflate beyond {@link payloadLimit}, or are not one record of the schema
- * for each claim.
+ * - `malformed`: the bytes do not decode, inflate beyond {@link payloadLimit}, or are not one record of the
+ *   schema for each claim.
  * - `contradicts-claims`: the records or their OPRF elements are not those that the dealer claimed to hold.
  *
  * Never throws. It does not show that a record is true.
@@ -98,8 +98,9 @@ export function checkPayload(
 }
 
 /**
- * Returns whether a record is the one that a sketch item stands for. The id of a base's row is not checked, because
- * evidence must be verifiable without the base. The version digest alone identifies the record, with its key.
+ * Returns whether a record is the one that a sketch item stands for. The id of a base's row is not checked,
+ * because evidence must be verifiable without the base. The version digest alone identifies the record, with
+ * its key.
  */
 export function isRecordOfItem(key: SketchKey, { keyDigest, digest }: Entry, item: Uint8Array): boolean {
   const expected = key.item(keyDigest, digest);

@@ -1,6 +1,6 @@
 /**
- * Step 3, Agree, as every bank sees it. An input attests a draft once it holds the dealers' slices: it votes to
- * prepare the hash of both. The rest of this file is the slow path, which `proposer.ts` lists.
+ * Step 3, Agree, as every bank sees it. An input attests a draft once it holds the dealers' slices: it votes
+ * to prepare the hash of both. The rest of this file is the slow path, which `proposer.ts` lists.
  */
 
 import { deltaIn } from '../../../consortium/consensus/pacemaker.js';
@@ -51,8 +51,8 @@ export const SLICES_TIMER = 'slices';
 export const INCLUSION_TIMER = 'inclusion';
 
 /**
- * The growth of Δ up to which a view fails rather than go on without late dealers. There must be a bound, because an
- * honest dealer whose records exceed a payload never deals.
+ * The growth of Δ up to which a view fails rather than go on without late dealers. There must be a bound,
+ * because an honest dealer whose records exceed a payload never deals.
  */
 const MAX_PATIENT_GROWTH = 8;
 
@@ -67,8 +67,8 @@ interface PendingDraft {
   readonly decoded: DecodedDraft;
   /**
    * The wait for slices: the first 2Δ, the 2Δ after forwarding the draft to silent dealers, or over. If too
-   * many dealers are late, the second wait lasts until all have dealt or the view ends. It runs beside the wait
-   * for inclusion requests, and goes on after a refusal.
+   * many dealers are late, the second wait lasts until all have dealt or the view ends. It runs beside the
+   * wait for inclusion requests, and goes on after a refusal.
    */
   slicesWait: 'first' | 'forwarded' | 'over';
 }
@@ -96,7 +96,10 @@ interface PendingProposal {
 type AttesterState =
   /** Nothing asks for this bank's vote. */
   | { readonly stage: 'idle' }
-  /** The banks that a partial draft leaves out have 2Δ to request inclusion, and 2Δ more if they ask for the draft. */
+  /**
+   * The banks that a partial draft leaves out have 2Δ to request inclusion, and 2Δ more if they ask for the
+   * draft.
+   */
   | { readonly stage: 'awaiting-inclusion'; readonly pending: PendingDraft; isExtended: boolean }
   /** The dealers' slices, or their proofs, may still arrive. */
   | { readonly stage: 'awaiting-slices'; readonly pending: PendingDraft }
@@ -117,7 +120,9 @@ export class Attester {
   readonly #leader: number;
   /** The Δ that applies in this view. */
   readonly #delta: number;
-  /** Every draft of the view that passed the checks. A leader can propose slices for one that it has replaced. */
+  /**
+   * Every draft of the view that passed the checks. A leader can propose slices for one that it has replaced.
+   */
   readonly #checked: DecodedDraft[] = [];
   /** The dealers that had sent only their slices when this bank attested. */
   readonly #lateProvers = new Set<number>();
@@ -135,7 +140,8 @@ export class Attester {
     this.#delta = deltaIn(context.manifest, context.backoffLevel());
     this.inclusion = new InclusionTracker(context);
     this.deadlines = new ProofDeadlines(context, slices);
-    // The leader sent the draft to everybody at once, so honest acknowledgements reach it as early as attestations do.
+    // The leader sent the draft to everybody at once, so honest acknowledgements reach it as early as
+    // attestations do.
     const deadline = this.#leader === context.self ? 'attestations' : 'acknowledgements';
     this.acknowledgements = new AcknowledgementTracker(context, (header, bank) =>
       this.deadlines.excusesAny(header, [bank], deadline),
@@ -321,8 +327,8 @@ export class Attester {
   }
 
   /**
-   * Ends the wait for inclusion requests, or extends it once for the banks that had to ask for the draft. If there
-   * are requests in the end, refuses the draft once for all of them.
+   * Ends the wait for inclusion requests, or extends it once for the banks that had to ask for the draft. If
+   * there are requests in the end, refuses the draft once for all of them.
    */
   #onInclusionTimer(): void {
     const state = this.#state;
@@ -365,8 +371,8 @@ export class Attester {
   }
 
   /**
-   * Whether these holdings lack more than f dealers, so that an honest one is late and worth a failed view. A dealer
-   * that lacks only its proof does not count, because proofs have their own deadline.
+   * Whether these holdings lack more than f dealers, so that an honest one is late and worth a failed view. A
+   * dealer that lacks only its proof does not count, because proofs have their own deadline.
    */
   #lacksTooMany(decoded: DecodedDraft, holdings: readonly Holding[]): boolean {
     const { faults, delta } = this.context.manifest;

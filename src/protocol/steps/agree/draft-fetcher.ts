@@ -39,15 +39,20 @@ export interface DraftFetcherHost {
 }
 
 /**
- * Fetches the draft behind a quorum certificate from the certificate's signers, and answers such requests from other banks.
+ * Fetches the draft behind a quorum certificate from the certificate's signers, and answers such requests
+ * from other banks.
  *
- * It fetches one draft at a time. It asks one signer, then 4 others, then 16 and so on, and starts again when all have been asked.
- * Byzantine signers therefore cost at most 10Δ, and without them only one copy is sent. The pause before each further pass
- * doubles: an honest signer has been asked by then, so its copy may be queued on a slow link, which more copies would only block.
+ * It fetches one draft at a time. It asks one signer, then 4 others, then 16 and so on, and starts again when
+ * all have been asked. Byzantine signers therefore cost at most 10Δ, and without them only one copy is sent.
+ * The pause before each further pass doubles: an honest signer has been asked by then, so its copy may be
+ * queued on a slow link, which more copies would only block.
  */
 export class DraftFetcher {
   #wanted: QuorumCertificate | null = null;
-  /** The position of the next signer to ask. It starts at this bank's index, so that banks do not all ask the same signer first. */
+  /**
+   * The position of the next signer to ask. It starts at this bank's index, so that banks do not all ask the
+   * same signer first.
+   */
   #nextSigner: number;
   /** The number of signers that have been asked in the current pass. */
   #asked = 0;
@@ -62,8 +67,9 @@ export class DraftFetcher {
   }
 
   /**
-   * Fetches the draft of a prepared or decided value, unless it is here or arrives within Δ. A fetch for a higher certificate is not
-   * interrupted, because replayed old certificates could otherwise delay it forever.
+   * Fetches the draft of a prepared or decided value, unless it is here or arrives within Δ. A fetch for a
+   * higher certificate is not interrupted, because replayed old certificates could otherwise delay it
+   * forever.
    */
   request(certificate: QuorumCertificate): void {
     if (this.#holdsAll(certificate.value)) return;
@@ -98,7 +104,8 @@ export class DraftFetcher {
   onTimer(): void {
     if (!this.#wanted) return;
     if (this.#holdsAll(this.#wanted.value)) {
-      // Forget the fetch, so that a new one can start if the value is decided and its headers turn out to be missing.
+      // Forget the fetch, so that a new one can start if the value is decided and its headers turn out to be
+      // missing.
       this.#wanted = null;
       return;
     }
@@ -118,8 +125,8 @@ export class DraftFetcher {
   }
 
   /**
-   * Answers a request for a draft or, if it names no value, for the seal. Answers are rate-limited, because they can be megabytes
-   * long. Returns the reason for refusing the request, or null.
+   * Answers a request for a draft or, if it names no value, for the seal. Answers are rate-limited, because
+   * they can be megabytes long. Returns the reason for refusing the request, or null.
    */
   onWant(from: number, message: MessageOf<'want'>): RefusalCode | null {
     const { value } = message;
@@ -166,7 +173,10 @@ export class DraftFetcher {
     return decision !== null && equalBytes(decision.value, value);
   }
 
-  /** Returns whether the draft of a value is here and, if the value is decided, the headers of all its agreed dispersals. */
+  /**
+   * Returns whether the draft of a value is here and, if the value is decided, the headers of all its agreed
+   * dispersals.
+   */
   #holdsAll(value: Uint8Array): boolean {
     const { drafts, finalizer } = this.host;
     return drafts.has(value) && (!this.#isDecided(value) || finalizer.headersKnown);

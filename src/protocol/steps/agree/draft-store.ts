@@ -62,8 +62,8 @@ export class DraftStore {
    * Stores the contents of a certified value. An honest attester has checked them, so this only checks that
    * the draft matches its header, and returns whether it does.
    *
-   * The draft's signed commitments go to the equivocation detector: if no bank deals, an input to which the leader
-   * never sent the draft sees them nowhere else.
+   * The draft's signed commitments go to the equivocation detector: if no bank deals, an input to which the
+   * leader never sent the draft sees them nowhere else.
    */
   addCertified(context: Pick<EpochContext, 'observe'>, contents: ProposalContents): boolean {
     if (!this.#addIfComplete(contents)) return false;

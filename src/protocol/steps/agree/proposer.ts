@@ -2,8 +2,8 @@
  * Step 3, Agree, as the leader sees it. `attester.ts` is the other side, and `consortium/consensus/` has the
  * votes and locks.
  *
- * If all inputs attest the same slices, their attestations are the prepare certificate, and the leader is done
- * after its draft. The rest of this file is the slow path:
+ * If all inputs attest the same slices, their attestations are the prepare certificate, and the leader is
+ * done after its draft. The rest of this file is the slow path:
  *
  * - If the draft wrongly leaves a bank out, the leader drafts once more.
  * - If attestations differ or are missing, the leader proposes whose slices count.
@@ -51,7 +51,9 @@ interface OwnDraft {
   readonly refusing: Set<number>;
 }
 
-/** The leader has sent a draft. If all inputs attest the same slices, their attestations are its certificate. */
+/**
+ * The leader has sent a draft. If all inputs attest the same slices, their attestations are its certificate.
+ */
 interface Drafted {
   readonly stage: 'drafted';
   readonly draft: OwnDraft;
@@ -68,7 +70,10 @@ interface SlicesProposed {
   readonly draft: OwnDraft;
   /** The banks whose acknowledgements are in the last proposal. */
   acknowledged: readonly number[];
-  /** Whether the leader had stopped waiting for all attestations, so that its proposals list the missing banks. */
+  /**
+   * Whether the leader had stopped waiting for all attestations, so that its proposals list the missing
+   * banks.
+   */
   readonly listsNonAttesters: boolean;
   /** Whether refusals from honest banks may still arrive: see `AcknowledgementTracker`. */
   acceptsRefusals: boolean;
@@ -273,7 +278,9 @@ export class Proposer {
     sender.broadcast({ type: 'proposal', slot, header, attestations, signature });
   }
 
-  /** Whether refusals still count, and an acknowledgement has arrived that the last proposal does not count. */
+  /**
+   * Whether refusals still count, and an acknowledgement has arrived that the last proposal does not count.
+   */
   #mustProposeAgain({ draft: { header, tally }, acknowledged, acceptsRefusals }: SlicesProposed): boolean {
     if (!acceptsRefusals && !this.attester.deadlines.isBefore(header, 'refusals')) return false;
     const isCounted = (bank: number) => acknowledged.includes(bank) || isAttester(header, tally, bank);

@@ -86,7 +86,8 @@ export class ProofDeadlines {
     const { manifest, outbox, sender } = this.context;
     const step = 2 * deltaIn(manifest, this.context.backoffLevel());
     if (draft.forward) {
-      // The deadlines assume that every honest dealer has the draft 3Δ after this bank, whatever the leader has proposed since.
+      // The deadlines assume that every honest dealer has the draft 3Δ after this bank, whatever the leader
+      // has proposed since.
       for (const bank of this.slices.undelivered(draft.decoded)) {
         sender.send(bank, { type: 'forward', ...draft.forward, wantsAcknowledgement: false });
       }

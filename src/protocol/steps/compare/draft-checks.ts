@@ -67,7 +67,8 @@ export function checkDraft(
   if (!signed.every((each) => acceptCommitment(context, each))) return 'commitment-invalid';
   if (!isValidOpeningSum(context, draft.commitments, draft.openingSum)) return 'opening-sum-wrong';
   if (!decoded) return 'table-malformed';
-  // After a view change all commitments are signed, so that an earlier leader can accuse a bank that has committed anew.
+  // After a view change all commitments are signed, so that an earlier leader can accuse a bank that has
+  // committed anew.
   if (header.slot.view > 0 && signed.length < header.inputs.length) return 'commitment-withheld';
   const partial = isPartial(manifest, header.inputs);
   if (draft.symbols.length > (partial ? MAX_SYMBOL_LENGTH * FIRST_SYMBOLS : 0)) return 'symbols-wrong';

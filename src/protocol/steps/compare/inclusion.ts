@@ -1,15 +1,15 @@
 /**
  * Inclusion: how an honest bank becomes an input even if the leader tries to censor it.
  *
- * Every input of a partial draft notifies the banks that it leaves out, and forwards the draft to those that ask
- * for it. An omitted bank answers the draft with an inclusion
- * request: its commitment and a signed sketch of all its records. A bank that holds a well-formed request
- * refuses the draft. The leader then drafts again with the requesting bank and attaches the request. The other
- * inputs check that bank's column against it, so its own attestation is not needed.
+ * Every input of a partial draft notifies the banks that it leaves out, and forwards the draft to those that
+ * ask for it. An omitted bank answers the draft with an inclusion request: its commitment and a signed sketch
+ * of all its records. A bank that holds a well-formed request refuses the draft. The leader then drafts again
+ * with the requesting bank and attaches the request. The other inputs check that bank's column against it, so
+ * its own attestation is not needed.
  *
- * While Δ holds, a bank answers a notice, and then a forwarded draft, within 2Δ each, regardless of what the leader
- * sends and of its own votes and timeouts. A bank that lets its time pass is not awaited again in that view, so
- * Byzantine banks that withhold their requests together cost a view at most two drafts.
+ * While Δ holds, a bank answers a notice, and then a forwarded draft, within 2Δ each, regardless of what the
+ * leader sends and of its own votes and timeouts. A bank that lets its time pass is not awaited again in that
+ * view, so Byzantine banks that withhold their requests together cost a view at most two drafts.
  */
 
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
@@ -69,9 +69,10 @@ export class InclusionTracker {
   /** The banks that a partial draft of this view left out, and that did not request inclusion in time. */
   readonly #unresponsive = new Set<number>();
   /**
-   * The requests for that draft that have been decoded, keyed by their bank and by the bank that delivered them.
-   * Decoding is expensive, so each such pair gets one attempt. One for each bank would not do: a Byzantine bank could
-   * use it up at the leader and send a well-formed request to an attester, whose refusal the leader would then ignore.
+   * The requests for that draft that have been decoded, keyed by their bank and by the bank that delivered
+   * them. Decoding is expensive, so each such pair gets one attempt. One for each bank would not do: a
+   * Byzantine bank could use it up at the leader and send a well-formed request to an attester, whose refusal
+   * the leader would then ignore.
    */
   readonly #attempts = new Set<string>();
   /** The banks to which this bank has sent its own request, keyed by slot index and bank. */
@@ -103,7 +104,9 @@ export class InclusionTracker {
     }
   }
 
-  /** Records that a bank asks for the last draft. Returns false if it was not notified, or has asked before. */
+  /**
+   * Records that a bank asks for the last draft. Returns false if it was not notified, or has asked before.
+   */
   addAsker(bank: number): boolean {
     if (!this.#partial || this.#partial.draft.header.inputs.includes(bank) || this.#askers.has(bank)) {
       return false;
@@ -130,7 +133,9 @@ export class InclusionTracker {
     this.#attempts.clear();
   }
 
-  /** Sends this bank's inclusion request to a bank that named or forwarded a partial draft that leaves it out. */
+  /**
+   * Sends this bank's inclusion request to a bank that named or forwarded a partial draft that leaves it out.
+   */
   answer(to: number, decoded: DecodedDraft, commitment: SignedCommitment): void {
     const { manifest, self, sender } = this.context;
     const { inputs, slot } = decoded.draft.header;
@@ -316,9 +321,9 @@ export function makeInclusionRequest(
  * null if it is malformed.
  *
  * A request is well-formed if its rows and symbols give all differences from the common records, with at most
- * {@link differenceLimit} outside the conflict table, one version for each key, no row that the base lacks, and no more records than the
- * commitment states (fewer if key ids collide). All banks that hold the common records reach the same
- * verdict.
+ * {@link differenceLimit} outside the conflict table, one version for each key, no row that the base lacks,
+ * and no more records than the commitment states (fewer if key ids collide). All banks that hold the common
+ * records reach the same verdict.
  *
  * @param common the sketch of the common records
  */
@@ -354,7 +359,8 @@ export function decodeInclusionRequest(
   if (decoder.received > symbolsForBound(decoder.remoteCount + decoded.draft.header.commonRecords)) {
     return null;
   }
-  // Keys in the conflict table are not common records, so the sender has no claim on those that it does not list.
+  // Keys in the conflict table are not common records, so the sender has no claim on those that it does not
+  // list.
   for (const [id, version] of differencesInRows(context, decoded, listed)) differences.set(id, version);
   return equalBytes(keyed.dataTree.summarise(differences).root, dataRoot) ? differences : null;
 }
@@ -398,8 +404,8 @@ export function matchesInclusionRequest(
 }
 
 /**
- * Returns the differences, within the conflict table, between this bank and one whose claims there are exactly `held`
- * (version digests by key id in hex).
+ * Returns the differences, within the conflict table, between this bank and one whose claims there are
+ * exactly `held` (version digests by key id in hex).
  */
 export function differencesInRows(
   { own }: EpochContext,

@@ -39,11 +39,16 @@ const MAX_COLLECT_WAITS = 4;
 
 /** The leader waits for the banks' commitments and sketches. */
 interface Collecting {
-  /** The banks whose opening has been checked. That costs a multiplication for each value, so each gets one attempt. */
+  /**
+   * The banks whose opening has been checked. That costs a multiplication for each value, so each gets one
+   * attempt.
+   */
   readonly openingsChecked: Set<number>;
   /** The number of times that the collection timer has fired. */
   waits: number;
-  /** Whether the leader has stopped waiting for symbols, and drafts as soon as it has a quorum of sketches. */
+  /**
+   * Whether the leader has stopped waiting for symbols, and drafts as soon as it has a quorum of sketches.
+   */
   isOverdue: boolean;
 }
 

@@ -1,9 +1,10 @@
 /**
  * Set reconciliation between a view's leader and each other bank. A bank sends coded symbols of a rateless
  * invertible Bloom lookup table (Yang, Gilad and Alizadeh, "Practical Rateless Set Reconciliation", SIGCOMM
- * 2024), and the leader subtracts its own and decodes the difference. In the paper, symbols are streamed until
- * the receiver has decoded. Here the leader may be Byzantine, so they come in at most four parts, whose sizes
- * both sides compute from the difference that the leader states. The agreed draft shows whether that was true.
+ * 2024), and the leader subtracts its own and decodes the difference. In the paper, symbols are streamed
+ * until the receiver has decoded. Here the leader may be Byzantine, so they come in at most four parts, whose
+ * sizes both sides compute from the difference that the leader states. The agreed draft shows whether that
+ * was true.
  */
 
 import { leaderOf } from '../../../consortium/manifest/chain.js';
@@ -46,8 +47,8 @@ const EXPECTED_ITEMS_PER_KEY = 0.02;
 /**
  * Returns the number of symbols to send with this bank's commitment. They cover this bank's differences from
  * the leader in the previous epoch, or the median input's if that had more. Without that history they cover
- * different versions of one key in a hundred, up to `initialSymbols`. This is only a heuristic: too few symbols cost
- * one more request.
+ * different versions of one key in a hundred, up to `initialSymbols`. This is only a heuristic: too few
+ * symbols cost one more request.
  */
 function firstSymbols(
   { manifest, lastAgreed, self, own, initialSymbols }: EpochContext,
@@ -68,8 +69,9 @@ function firstSymbols(
     }
   }
   const median = items.toSorted((a, b) => a - b)[inputs.length >> 1]!;
-  // The leader may have inflated the difference in the previous epoch to get more symbols now. So these must decode
-  // only a small part of the table, which has at most as many records as the base and the claims together.
+  // The leader may have inflated the difference in the previous epoch to get more symbols now. So these must
+  // decode only a small part of the table, which has at most as many records as the base and the claims
+  // together.
   const limit = Math.max(initialSymbols, Math.floor((own.base.summary.rows + own.claimCount) / 4));
   return Math.min(
     symbolsForRepeat(Math.max(items[ownColumn]!, median)),
@@ -88,8 +90,9 @@ const MAX_GROWTH = 16;
  */
 const ALWAYS_ALLOWED = 1 << 12;
 /**
- * The standard errors by which the leader's estimate may be too low. After 256 symbols, this asks for 1.7 to 1.8 for each
- * difference, and fewer than one bank in 100 needs another request. With 1.5, it would be one in six.
+ * The standard errors by which the leader's estimate may be too low. After 256 symbols, this asks for 1.7 to
+ * 1.8 for each difference, and fewer than one bank in 100 needs another request. With 1.5, it would be one in
+ * six.
  */
 const ESTIMATE_MARGIN = 2;
 /** The most symbols in total for each estimated difference. */
@@ -107,8 +110,8 @@ const MIN_GROWTH = 1 / 4;
  * too many keys. Both sides compute it from the leader's estimate.
  *
  * A part has at most 16 times as many symbols as the parts before it, or 4,096 if that is more. All parts
- * together have at most three for each estimated difference plus 64, or up to a quarter more than before if that
- * is more. Starting from 8 symbols, three parts decode 2^18 changed keys.
+ * together have at most three for each estimated difference plus 64, or up to a quarter more than before if
+ * that is more. Starting from 8 symbols, three parts decode 2^18 changed keys.
  *
  * @param keys the most keys on which a bank may differ from the leader
  */
@@ -119,7 +122,8 @@ export function furtherSymbols({ estimate, surplus, received }: Observation, key
     symbolsFor(estimate, received, ESTIMATE_MARGIN),
     MAX_PER_DIFFERENCE * estimate + MAX_EXTRA,
   );
-  // The estimate caps the growth, or a leader could state no difference, evade the audit, and still double its symbols.
+  // The estimate caps the growth, or a leader could state no difference, evade the audit, and still double
+  // its symbols.
   const least = received + Math.ceil(Math.min(received * MIN_GROWTH, (estimate + MAX_EXTRA) / 2));
   return (
     Math.min(Math.max(wanted, least), limit, received + Math.max(ALWAYS_ALLOWED, MAX_GROWTH * received)) -
@@ -208,8 +212,8 @@ export type SketchResponse =
   | { readonly refused: RefusalCode | null; readonly suspected?: string };
 
 /**
- * A follower's side of set reconciliation in one view. It sends the first symbols unasked, and further ones for
- * the difference that the leader states. {@link LeaderSketchAudit} checks that statement afterwards.
+ * A follower's side of set reconciliation in one view. It sends the first symbols unasked, and further ones
+ * for the difference that the leader states. {@link LeaderSketchAudit} checks that statement afterwards.
  */
 export class SketchResponder {
   /** The number of symbols that this bank has sent. */
@@ -496,7 +500,9 @@ export class SketchCollector {
     return { state: 'undecodable' };
   }
 
-  /** Returns the inputs without the one that differs most from the leader, which is never the leader itself. */
+  /**
+   * Returns the inputs without the one that differs most from the leader, which is never the leader itself.
+   */
   withoutMostDifferent(inputs: readonly number[]): number[] {
     const count = (bank: number): number => this.#sketches.get(bank)!.differences!.size;
     const candidates = inputs.filter((bank) => bank !== this.self);

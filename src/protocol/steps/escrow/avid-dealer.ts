@@ -1,6 +1,6 @@
 /**
- * Step 2, Escrow: every dealer spreads its versions of disputed keys over all banks before consensus, so that they
- * can be opened afterwards even if the dealer stops, and not earlier.
+ * Step 2, Escrow: every dealer spreads its versions of disputed keys over all banks before consensus, so that
+ * they can be opened afterwards even if the dealer stops, and not earlier.
  *
  * The scheme follows asynchronous verifiable information dispersal (AVID; Cachin and Tessaro, "Asynchronous
  * Verifiable Information Dispersal", SRDS 2005): Reed-Solomon fragments under a Merkle root, any q − f of
@@ -9,8 +9,8 @@
  * which slices they hold, and consensus fixes the list. The encoding is checked at reconstruction, by
  * encoding the payload again. A dealer first opens its payload itself, and the slices serve if it does not.
  *
- * This file deals. `slice-store.ts` receives and checks slices, and `resolve/slice-reconstructor.ts` releases and
- * opens them.
+ * This file deals. `slice-store.ts` receives and checks slices, and `resolve/slice-reconstructor.ts` releases
+ * and opens them.
  */
 
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
@@ -73,14 +73,23 @@ export interface DealtSlices {
   readonly claims: ClaimedVersions;
   /** The contents of each bank's envelope, by bank index. Secret. */
   readonly fragments: readonly AvidFragment[];
-  /** The key and the first k fragments, if the dealer is to open its payload itself. Secret until this draft is decided. */
+  /**
+   * The key and the first k fragments, if the dealer is to open its payload itself. Secret until this draft
+   * is decided.
+   */
   readonly reveal: Reveal | null;
 }
 
-/** The limit on n times a payload that its dealer opens itself. Above it, slices spread the load over all banks' links. */
+/**
+ * The limit on n times a payload that its dealer opens itself. Above it, slices spread the load over all
+ * banks' links.
+ */
 const MAX_REVEALED_BYTES = 64 << 20;
 
-/** Returns whether the dealer opens a payload of `length` bytes itself. Otherwise its slices are released unasked. */
+/**
+ * Returns whether the dealer opens a payload of `length` bytes itself. Otherwise its slices are released
+ * unasked.
+ */
 export const isRevealed = ({ size }: Pick<Manifest, 'size'>, length: number): boolean =>
   size * length <= MAX_REVEALED_BYTES;
 
@@ -89,8 +98,8 @@ export const isRevealed = ({ size }: Pick<Manifest, 'size'>, length: number): bo
  * secret-shared. The result passes the checks at every bank, and can be opened.
  *
  * The function is deterministic in its arguments and the bank's secret vault key, so a bank that restarts
- * deals the same bytes and its one signature for the slot stays valid. If another compressor gave other bytes, the
- * write-ahead log would keep the bank from signing and sending them. All randomness is a keyed
+ * deals the same bytes and its one signature for the slot stays valid. If another compressor gave other
+ * bytes, the write-ahead log would keep the bank from signing and sending them. All randomness is a keyed
  * pseudo-random function of the slot, the draft and the commitment. The statistics use separate randomness,
  * so opening the payload reveals nothing about them. Under another draft they are shared with other
  * polynomials, so f shares of each sharing still reveal nothing.

@@ -43,15 +43,18 @@ export interface HeldSlices {
 
 /**
  * Deals this bank's slices in an epoch, and checks and stores those that other banks deal to it. A signed
- * header or share of the statistics that is invalid becomes evidence at once. A slice is unsigned, so one that is not
- * under the header's root counts as silence.
+ * header or share of the statistics that is invalid becomes evidence at once. A slice is unsigned, so one
+ * that is not under the header's root counts as silence.
  */
 export class SliceStore {
   /** The dispersals that are expected under each draft of the current view, by slot. */
   readonly #expected = new Map<string, ExpectedDispersals>();
   /** The valid slices, by draft digest (hex) and then by dealer. */
   readonly #held = new Map<string, Map<number, HeldSlices>>();
-  /** This bank's reveals, by draft digest (hex). They are not logged: after a restart, the slices serve instead. */
+  /**
+   * This bank's reveals, by draft digest (hex). They are not logged: after a restart, the slices serve
+   * instead.
+   */
   readonly #reveals = new Map<string, Reveal>();
   /**
    * Slices that arrived before their draft, by slot and dealer. Each dealer's buffer space limits their size.
@@ -151,7 +154,9 @@ export class SliceStore {
     return this.#held.get(toHex(digest)) ?? new Map();
   }
 
-  /** Returns the key and ciphertext that this bank dealt under a draft, against the proof that it is decided. */
+  /**
+   * Returns the key and ciphertext that this bank dealt under a draft, against the proof that it is decided.
+   */
   reveal(decision: CommitCertificate, digest: Uint8Array, agreed: AgreedSlices): Reveal | undefined {
     invariant(equalBytes(decision.value, agreedValue(digest, agreed)), 'only the decided draft is revealed');
     return this.#reveals.get(toHex(digest));
@@ -243,7 +248,10 @@ export class SliceStore {
     return null;
   }
 
-  /** Returns the reason for refusing a share of the statistics, or null. A signed wrong share becomes evidence. */
+  /**
+   * Returns the reason for refusing a share of the statistics, or null. A signed wrong share becomes
+   * evidence.
+   */
   #checkShare(
     accepted: AcceptedSlices,
     part: SlicesHeaderPart,

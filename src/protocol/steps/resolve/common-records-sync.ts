@@ -57,9 +57,9 @@ interface CommonSet {
  * Fetches the common claims, which every input makes, if the decided draft excludes this bank. At an input,
  * it serves them to excluded banks.
  *
- * The excluded bank compares its claims with an input's by a rateless sketch, fetches the records that it lacks,
- * drops its extra claims and checks the result against the agreed common root. Because of that check it can use
- * any single input.
+ * The excluded bank compares its claims with an input's by a rateless sketch, fetches the records that it
+ * lacks, drops its extra claims and checks the result against the agreed common root. Because of that check
+ * it can use any single input.
  *
  * The first symbols come with the draft. If they do not decode, the bank requests more. The input sends the
  * plain list of items instead when that is shorter, because it cannot verify that the requester needs so many
@@ -140,8 +140,9 @@ export class CommonRecordsSync {
   }
 
   /**
-   * Handles symbols from the current holder. A holder must send all requested symbols, and gets only a few requests. Otherwise it could
-   * send one symbol at a time, or symbols that never decode, until the other banks have moved on.
+   * Handles symbols from the current holder. A holder must send all requested symbols, and gets only a few
+   * requests. Otherwise it could send one symbol at a time, or symbols that never decode, until the other
+   * banks have moved on.
    */
   onCommon(from: number, message: MessageOf<'common-sketch'>): void {
     const decoder = this.#decoder;
@@ -173,7 +174,10 @@ export class CommonRecordsSync {
     else this.#tryNextHolder();
   }
 
-  /** Continues once it is known which items this bank has in addition to the common records, and which it lacks. */
+  /**
+   * Continues once it is known which items this bank has in addition to the common records, and which it
+   * lacks.
+   */
   #onDifference(extra: readonly Uint8Array[], missing: readonly Uint8Array[]): void {
     this.#extra = new Set(extra.map((item) => toHex(item.subarray(0, 8))));
     const { key } = this.#sketch!.items;
@@ -296,7 +300,10 @@ export class CommonRecordsSync {
     outbox.timer(CATCH_UP_TIMER, 4 * manifest.parameters.delta);
   }
 
-  /** Combines own and fetched records, and accepts them if they have the agreed common root. Otherwise tries the next holder. */
+  /**
+   * Combines own and fetched records, and accepts them if they have the agreed common root. Otherwise tries
+   * the next holder.
+   */
   #finish(): void {
     const { own, outbox } = this.context;
     const keyed = own.keyed(this.decoded.newView.sketchKey);

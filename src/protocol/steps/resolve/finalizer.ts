@@ -86,7 +86,10 @@ const BUFFER_OVERHEAD = 1 << 9;
 /** Takes one epoch of one bank from the decision to the sealed result. */
 export class Finalizer {
   readonly #sealBuilder: SealBuilder;
-  /** Records and releases from banks that are ahead of this one. They cannot be checked until the decided draft arrives. */
+  /**
+   * Records and releases from banks that are ahead of this one. They cannot be checked until the decided
+   * draft arrives.
+   */
   readonly #earlyRecords: [from: number, message: MessageOf<'records' | 'release'>][] = [];
   /** The bytes in `#earlyRecords`, by sender. */
   readonly #earlyBytes = new Map<number, number>();
@@ -130,7 +133,9 @@ export class Finalizer {
     return this.#request !== null && this.#outcome === null;
   }
 
-  /** True while the bank waits for a certified output of the reconcile function, which takes a bounded time. */
+  /**
+   * True while the bank waits for a certified output of the reconcile function, which takes a bounded time.
+   */
   get resolving(): boolean {
     return this.#certifier?.isOver === false;
   }
@@ -162,7 +167,8 @@ export class Finalizer {
 
   /**
    * Starts collecting the data, once the value is decided and its draft has arrived.
-   * @param accepted the draft that this bank accepted last, which need not be decoded again if it is the decided one
+   * @param accepted the draft that this bank accepted last, which need not be decoded again if it is the
+   * decided one
    * @returns the decoded draft, or null if finalization had already started
    */
   begin(
@@ -227,8 +233,8 @@ export class Finalizer {
   }
 
   /**
-   * Buffers records or a release that arrive before the decided draft, if their sender has buffer space left. Dropped ones
-   * are fetched later.
+   * Buffers records or a release that arrive before the decided draft, if their sender has buffer space left.
+   * Dropped ones are fetched later.
    */
   bufferRecords(from: number, message: MessageOf<'records' | 'release'>): void {
     const size = partSizes(message).reduce((sum, bytes) => sum + bytes + BUFFER_OVERHEAD, BUFFER_OVERHEAD);
@@ -246,7 +252,8 @@ export class Finalizer {
     const { exchange, reconstructor, catchUp } = this.#decided;
     switch (message.type) {
       case 'fetch':
-        // An input without the common records holds other records than the draft lists, and must not send them.
+        // An input without the common records holds other records than the draft lists, and must not send
+        // them.
         if (!catchUp.common) return null;
         return exchange.onFetch(from, message);
       case 'release-request':
@@ -335,7 +342,10 @@ export class Finalizer {
     return !chainMismatch(chain, seal) && unlessRefused(() => checkSeal(manifest, seal, suite)) !== null;
   }
 
-  /** Stores a seal that passed {@link isValidSeal} or that this bank assembled. A later copy may add a resolution. */
+  /**
+   * Stores a seal that passed {@link isValidSeal} or that this bank assembled. A later copy may add a
+   * resolution.
+   */
   adoptSeal(seal: Seal): void {
     invariant(seal.header.epoch === this.context.chain.epoch, 'an epoch ends with its own seal');
     this.#seal = seal;
@@ -392,7 +402,8 @@ export class Finalizer {
     const { manifest, own, self } = this.context;
     const keyed = own.keyed(decoded.newView.sketchKey);
     const column = decoded.draft.header.inputs.indexOf(self);
-    // After a restart or a loss, an input may hold other records than its column stands for. Their commitment differs.
+    // After a restart or a loss, an input may hold other records than its column stands for. Their commitment
+    // differs.
     const listed = decoded.draft.commitments[column]?.statistics;
     const holdsColumn = listed && equalBytes(listed, own.statisticsCommitment(manifest.statistics));
     const versions = new Map<ConflictRow, (Entry | null)[]>();
@@ -440,7 +451,10 @@ export class Finalizer {
     return { ...request, statistics: hasTotals ? statistics : null };
   }
 
-  /** Starts the resolution that a seal calls for, tells it what this bank has computed, and adds its certificate to the seal. */
+  /**
+   * Starts the resolution that a seal calls for, tells it what this bank has computed, and adds its
+   * certificate to the seal.
+   */
   #advanceResolution(seal: Seal, gaveUp: boolean): void {
     this.#certifier ??= new FunctionCertifier(this.context, seal, this.logged);
     for (const [from, message] of this.#earlyVotes) this.#certifier.onVote(from, message);
@@ -454,8 +468,8 @@ export class Finalizer {
   }
 
   /**
-   * Ends the epoch once the seal, the draft and the result are here, and any resolution is over. A bank that gave up on the data ends
-   * without a result.
+   * Ends the epoch once the seal, the draft and the result are here, and any resolution is over. A bank that
+   * gave up on the data ends without a result.
    */
   #finish(): void {
     if (this.#finished || !this.#seal || !this.#decided) return;

@@ -1,14 +1,18 @@
 /**
- * Certifies the output of the reconcile function, after the seal. It is our own construction, and needs no consensus: a
- * second one, as in Sieve (Cachin, Schubert and Vukolić, OPODIS 2016), would give a Byzantine leader a veto.
+ * Certifies the output of the reconcile function, after the seal. It is our own construction, and needs no
+ * consensus: a second one, as in Sieve (Cachin, Schubert and Vukolić, OPODIS 2016), would give a Byzantine
+ * leader a veto.
  *
  * 1. Each executor logs the call, calls the function, stores the output, and sends its vote to all banks.
- * 2. An executor without an output says why. It fetches an output that q − f have signed, stores it, and votes for it.
- * 3. q equal votes are the certificate. An executor signs once, so a seal has at most one. Every bank fetches its output.
+ * 2. An executor without an output says why. It fetches an output that q − f have signed, stores it, and
+ *    votes for it.
+ * 3. q equal votes are the certificate. An executor signs once, so a seal has at most one. Every bank fetches
+ *    its output.
  *
- * Unless all executors fail, a bank waits for a certificate until {@link GRACE_DELTAS} Δ after the time limit, because a Byzantine
- * executor may have sent another vote to another bank. A bank that the others have overtaken before its call only asks for their
- * certificate, because its vote could complete one that they will never see.
+ * Unless all executors fail, a bank waits for a certificate until {@link GRACE_DELTAS} Δ after the time
+ * limit, because a Byzantine executor may have sent another vote to another bank. A bank that the others have
+ * overtaken before its call only asks for their certificate, because its vote could complete one that they
+ * will never see.
  */
 
 import { statementDigest } from '../../../consortium/signing/statement.js';
@@ -35,14 +39,17 @@ import type { EpochContext } from '../shared/context.js';
 const LIMIT_TIMER = 'function-limit';
 /** The timer after which the bank ends the epoch with what it has. */
 const DEADLINE_TIMER = 'resolution-deadline';
-/** The timer that repeats the bank's requests. A request also makes an executor that lacks the seal fetch it. */
+/**
+ * The timer that repeats the bank's requests. A request also makes an executor that lacks the seal fetch it.
+ */
 const POLL_TIMER = 'resolution-poll';
 export const CERTIFIER_TIMERS = [LIMIT_TIMER, DEADLINE_TIMER, POLL_TIMER];
 
 const POLL_DELTAS = 6;
 /**
- * The wait after the time limit, in Δ. Executors get the seal at most 9Δ apart. A vote takes Δ, fetching an output and voting
- * for it 3Δ, and a certificate that only other banks could form 8Δ. The rest is a margin for computing.
+ * The wait after the time limit, in Δ. Executors get the seal at most 9Δ apart. A vote takes Δ, fetching an
+ * output and voting for it 3Δ, and a certificate that only other banks could form 8Δ. The rest is a margin
+ * for computing.
  */
 const GRACE_DELTAS = 24;
 
@@ -60,7 +67,9 @@ export class FunctionCertifier {
   /** The outputs that this bank holds, by digest in hex: its own, and the certified one. */
   readonly #outputs = new Map<string, Uint8Array>();
   #computed: Computed | null = null;
-  /** This bank's own call. `over` stands for an output, a failure, or a bank that is overtaken or no executor. */
+  /**
+   * This bank's own call. `over` stands for an output, a failure, or a bank that is overtaken or no executor.
+   */
   #call: 'due' | 'running' | 'over' = 'due';
   #failure: FunctionFailure | null = null;
   #signed: ResolutionClaim | null = null;
@@ -110,7 +119,10 @@ export class FunctionCertifier {
       });
   }
 
-  /** Returns the outcome under the certificate, or null if this bank lacks the sealed outcome or the certified output. */
+  /**
+   * Returns the outcome under the certificate, or null if this bank lacks the sealed outcome or the certified
+   * output.
+   */
   resolved(): Outcome | null {
     const output = this.#outputs.get(toHex(this.#certificate!.claim.digest));
     return this.#computed && output
@@ -182,7 +194,8 @@ export class FunctionCertifier {
     for (const { claim, votes } of this.#tallies.values()) {
       const certified = this.#certificate ? null : votes.aggregate(manifest.sealQuorum);
       if (certified) this.onCertificate({ claim, ...certified });
-      // One of q − f signers is honest, so the function has given this output. With f + 1, one bank of three could dictate it.
+      // One of q − f signers is honest, so the function has given this output. With f + 1, one bank of three
+      // could dictate it.
       const mayAdopt = this.#failure && !this.#signed && !this.#wanted && !this.#certificate;
       const vouched = mayAdopt && votes.aggregate(manifest.quorum - manifest.faults);
       if (vouched) this.#fetch({ claim, signers: vouched.signers });
@@ -205,7 +218,10 @@ export class FunctionCertifier {
     this.#fetch(certificate);
   }
 
-  /** Answers a request for an output or for this bank's vote. The finalizer sends the certificate, inside the seal. */
+  /**
+   * Answers a request for an output or for this bank's vote. The finalizer sends the certificate, inside the
+   * seal.
+   */
   onRequest(from: number, { epoch, digest }: MessageOf<'resolution-request'>): void {
     const { rateLimiter, sender, self } = this.context;
     const output = digest && this.#outputs.get(toHex(digest));
@@ -224,12 +240,18 @@ export class FunctionCertifier {
     else this.#storeAndVote(claim, output);
   }
 
-  /** Whether every executor has reported a failure. No honest one then has an output, whatever the others have signed elsewhere. */
+  /**
+   * Whether every executor has reported a failure. No honest one then has an output, whatever the others have
+   * signed elsewhere.
+   */
   get #haveAllFailed(): boolean {
     return this.#executors.every((bank) => this.#reports.get(bank)?.vote === null);
   }
 
-  /** Logs an output before the vote for it, so that f + 1 honest banks can serve every certified one, even after a crash. */
+  /**
+   * Logs an output before the vote for it, so that f + 1 honest banks can serve every certified one, even
+   * after a crash.
+   */
   #storeAndVote(claim: ResolutionClaim, output: Uint8Array): void {
     const { chain, wal } = this.context;
     if (!wal.permits(resolutionStatement(chain.epoch, this.seal.root, claim))) return;
@@ -252,7 +274,10 @@ export class FunctionCertifier {
     this.#poll();
   }
 
-  /** Asks f + 1 signers, of which one is honest, for the wanted output, or else asks all banks for a vote or a certificate. */
+  /**
+   * Asks f + 1 signers, of which one is honest, for the wanted output, or else asks all banks for a vote or a
+   * certificate.
+   */
   #poll(): void {
     const { chain, manifest, outbox, self, sender } = this.context;
     const wanted = this.#wanted;

@@ -36,8 +36,8 @@ interface Entitlement {
  */
 export class RecordExchange {
   /**
-   * The records that this bank lacks, by version digest (hex), each with the holders tried in the current pass.
-   * No two rows have the same digest, because it covers the key and an honest input holds each winner.
+   * The records that this bank lacks, by version digest (hex), each with the holders tried in the current
+   * pass. No two rows have the same digest, because it covers the key and an honest input holds each winner.
    */
   readonly #missing = new Map<string, SettledVersion & { readonly asked: Set<number> }>();
   /** The winning records that this bank has. */
@@ -160,7 +160,10 @@ export class RecordExchange {
     return this.context.own.keyed(this.decoded.newView.sketchKey);
   }
 
-  /** Reports the disclosure of at most {@link MAX_FETCH} records to the host, and returns the messages that carry them. */
+  /**
+   * Reports the disclosure of at most {@link MAX_FETCH} records to the host, and returns the messages that
+   * carry them.
+   */
   #disclose(to: number, entries: readonly Entry[]): MessageOf<'records'>[] {
     const { outbox, chain, manifest } = this.context;
     const messages: MessageOf<'records'>[] = [];

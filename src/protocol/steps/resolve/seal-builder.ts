@@ -68,7 +68,8 @@ export class SealBuilder {
   endorse(): void {
     if (this.#ownVote || !this.#executors.includes(this.context.self)) return;
     const { quorum, faults } = this.context.manifest;
-    // With f + 1, one bank of three could get a false result endorsed. Honest inputs are sure to supply q − f, and no more.
+    // With f + 1, one bank of three could get a false result endorsed. Honest inputs are sure to supply
+    // q − f, and no more.
     for (const { claim, votes } of this.#tallies.values()) {
       if (!this.#vouched && votes.aggregate(quorum - faults)) this.#vouched = claim;
     }
@@ -101,9 +102,9 @@ export class SealBuilder {
   }
 
   /**
-   * The state of the vote, which explains a missing seal. `outside` are the executors that have not voted for the result
-   * with the most votes, and `dissenters` those of them that have voted otherwise. `isBarred` says whether this bank's
-   * log forbids it to sign the result that it has.
+   * The state of the vote, which explains a missing seal. `outside` are the executors that have not voted for
+   * the result with the most votes, and `dissenters` those of them that have voted otherwise. `isBarred` says
+   * whether this bank's log forbids it to sign the result that it has.
    */
   get resultVotes() {
     const groups = [...this.#tallies.values()].map(({ votes }) => votes.signers);

@@ -37,13 +37,13 @@ export function sealedOutcome({ epoch, outcome, seal }: SealedOutput, bank = 'th
 }
 
 /**
- * Returns the rows and breaks of a sealed epoch as objects by field name. Each bank computes the rows by itself, so
- * this first checks them against the root in the seal.
+ * Returns the rows and breaks of a sealed epoch as objects by field name. Each bank computes the rows by
+ * itself, so this first checks them against the root in the seal.
  *
  * @param manifest the manifest under which the epoch was sealed
  * @param sealed the `sealed` output of a bank
- * @throws `OUTCOME_MISSING` if the bank has only the seal, as after it was offline; `OUTCOME_UNSEALED` if its result
- * is not the sealed one
+ * @throws `OUTCOME_MISSING` if the bank has only the seal, as after it was offline; `OUTCOME_UNSEALED` if its
+ * result is not the sealed one
  * @category Hosting a bank
  * @experimental
  */

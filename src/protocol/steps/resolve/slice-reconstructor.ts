@@ -46,7 +46,10 @@ interface DispersalState {
   part: SlicesHeaderPart | undefined;
   /** The released slices, by the bank that sent them. */
   readonly slices: Map<number, Slice>;
-  /** The dealer's reveal while it waits for the header. It is absent until it arrives, and null once it has been tried. */
+  /**
+   * The dealer's reveal while it waits for the header. It is absent until it arrives, and null once it has
+   * been tried.
+   */
   reveal?: Reveal | null;
   opening: Exclude<SlicesOpening, { verdict: 'incomplete' }> | null;
 }
@@ -68,8 +71,9 @@ interface SliceReconstructorOptions {
  * agreed dispersal, so each one either opens or proves its dealer faulty, with the same result at every bank.
  * A missing slice is therefore a reason to wait, and never means that a record is absent.
  *
- * Slices are expensive, since each has a path and a share. A dealer therefore reveals its key and ciphertext itself,
- * and slices are requested only if that fails. A reveal can only open a payload: every other verdict comes from slices.
+ * Slices are expensive, since each has a path and a share. A dealer therefore reveals its key and ciphertext
+ * itself, and slices are requested only if that fails. A reveal can only open a payload: every other verdict
+ * comes from slices.
  */
 export class SliceReconstructor {
   readonly #dispersals = new Map<number, DispersalState>();
@@ -101,7 +105,10 @@ export class SliceReconstructor {
     own.opening = opening && this.#openOnce(own, () => opening);
   }
 
-  /** The banks of a dry run share one opening, normally the dealer's own records. The root determines the payload. */
+  /**
+   * The banks of a dry run share one opening, normally the dealer's own records. The root determines the
+   * payload.
+   */
   #openOnce<T>({ dealer, root }: DispersalState, open: () => T): T {
     return computeOnce(this.context.suite, `payload/${dealer}`, [this.options.decoded.digest, root], open);
   }
@@ -147,9 +154,10 @@ export class SliceReconstructor {
   /**
    * Sends this bank's reveal to every bank, if its dispersal is agreed.
    *
-   * The next k − 1 banks in the ring of indices also get the share of the sum, and the slices of the payloads that
-   * are not revealed, except of their own. Every bank then has k = q − f. This bank keeps all its slices, also that of
-   * its own payload, which may be one of only k that are left if it has lost the records.
+   * The next k − 1 banks in the ring of indices also get the share of the sum, and the slices of the payloads
+   * that are not revealed, except of their own. Every bank then has k = q − f. This bank keeps all its
+   * slices, also that of its own payload, which may be one of only k that are left if it has lost the
+   * records.
    * @param dealt the key and ciphertext that this bank dealt under the decided draft
    */
   begin(dealt: Reveal | undefined): void {
@@ -181,7 +189,10 @@ export class SliceReconstructor {
     return this.context.manifest.quorum - this.context.manifest.faults;
   }
 
-  /** Returns whether a dealer is to open its payload itself. A payload whose header is unknown counts as short. */
+  /**
+   * Returns whether a dealer is to open its payload itself. A payload whose header is unknown counts as
+   * short.
+   */
   #isRevealed(dealer: number): boolean {
     return isRevealed(this.context.manifest, this.#dispersals.get(dealer)?.part?.dispersal?.length ?? 0);
   }
@@ -257,15 +268,19 @@ export class SliceReconstructor {
     }
   }
 
-  /** Stops waiting for reveals. Otherwise a dealer that opens only to others could make this bank late for the next epoch. */
+  /**
+   * Stops waiting for reveals. Otherwise a dealer that opens only to others could make this bank late for the
+   * next epoch.
+   */
   onSeal(): void {
     // A reveal that waits for its header may still open, and slices would need that header too.
     if (this.#awaitedDealers.some((dealer) => !this.#dispersals.get(dealer)!.reveal)) this.onTimer();
   }
 
   /**
-   * Requests the overdue slices from k more banks, going further back in the ring of indices each time. In place of a
-   * reveal, the first request also goes to the nearest k − 1, which have sent no such slices unasked.
+   * Requests the overdue slices from k more banks, going further back in the ring of indices each time. In
+   * place of a reveal, the first request also goes to the nearest k − 1, which have sent no such slices
+   * unasked.
    */
   onTimer(): void {
     if (this.complete) return;
@@ -283,8 +298,8 @@ export class SliceReconstructor {
 
   /**
    * Returns the record of each version of a row, taken from the first dealer of that version whose payload
-   * opened. The entry is null if none opened, or if the record does not fit the base. Only Byzantine banks hold
-   * such a version, and every bank has the same base, so it counts as withheld for everybody.
+   * opened. The entry is null if none opened, or if the record does not fit the base. Only Byzantine banks
+   * hold such a version, and every bank has the same base, so it counts as withheld for everybody.
    */
   versions(row: ConflictRow): (Entry | null)[] {
     const { decoded } = this.options;
@@ -325,7 +340,10 @@ export class SliceReconstructor {
     return dealerVersions(this.options.decoded, dealer);
   }
 
-  /** Returns this bank's portion of an agreed dispersal. One under another header would make this bank look faulty. */
+  /**
+   * Returns this bank's portion of an agreed dispersal. One under another header would make this bank look
+   * faulty.
+   */
   #heldFragment(dealer: number): HeldSlices['fragment'] | null {
     const mine = this.options.held.get(dealer);
     const agreed = this.#dispersals.get(dealer);
@@ -369,7 +387,10 @@ export class SliceReconstructor {
     if (this.complete) this.context.outbox.timer(MISSING_TIMER, null);
   }
 
-  /** Tries the dealer's reveal with this bank's own fragment. A failure is ignored, since only slices can prove a fault. */
+  /**
+   * Tries the dealer's reveal with this bank's own fragment. A failure is ignored, since only slices can
+   * prove a fault.
+   */
   #openReveal(dispersal: DispersalState): OpenedPayload | null {
     const { accepted, dealer, reveal } = dispersal;
     if (!accepted || !reveal) return null;

@@ -44,7 +44,10 @@ export interface EpochContext extends BankContext {
   readonly isWithdrawn: () => boolean;
   /** Returns whether the bank has joined for a stop, and has no records of its own yet. */
   readonly onlyVotes: () => boolean;
-  /** Returns whether the bank wants to stop before this epoch, because a quorum consents to a successor manifest. */
+  /**
+   * Returns whether the bank wants to stop before this epoch, because a quorum consents to a successor
+   * manifest.
+   */
   readonly wantsStop: () => boolean;
   /** Returns whether f + 1 banks, and so an honest one, are known to be past this epoch. */
   readonly isOvertaken: () => boolean;
@@ -98,8 +101,9 @@ export function verifyAndObserve(
 }
 
 /**
- * Verifies that a commitment is for this bank's epoch, run and base, and that its own bank signed it. If so, passes it
- * to the equivocation detector, which would otherwise remember one for every run that a Byzantine bank names.
+ * Verifies that a commitment is for this bank's epoch, run and base, and that its own bank signed it. If so,
+ * passes it to the equivocation detector, which would otherwise remember one for every run that a Byzantine
+ * bank names.
  */
 export function acceptCommitment(context: EpochContext, commitment: SignedCommitment): boolean {
   const { chain, own } = context;

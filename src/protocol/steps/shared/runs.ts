@@ -1,6 +1,6 @@
 /**
- * Runs: several exports of a bank's records within one epoch. It is our own construction; docs/reference/protocol.md,
- * "Runs", specifies it, and docs/explanation/security.md has the argument.
+ * Runs: several exports of a bank's records within one epoch. It is our own construction;
+ * docs/reference/protocol.md, "Runs", specifies it, and docs/explanation/security.md has the argument.
  *
  * An epoch that cannot finish, for lack of a quorum, must not seal its old records when the quorum is back.
  * The host therefore moves the bank to a later run, with new records. Consensus is not affected: views, locks

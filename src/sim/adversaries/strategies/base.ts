@@ -130,7 +130,10 @@ export const falseBase = defineAdversary({
   attack: alterMessages('base-part', falsePart),
 });
 
-/** The delays of `slow-base`, in Δ: just before the fetching bank turns to another peer, just after, and far later. */
+/**
+ * The delays of `slow-base`, in Δ: just before the fetching bank turns to another peer, just after, and far
+ * later.
+ */
 const PART_DELAYS = [3, 4.5, 10_000];
 
 export const slowBase = defineAdversary({
@@ -163,7 +166,9 @@ export const baseBeggar = defineAdversary({
   },
 });
 
-/** The messages with which an excluded executor could get the data, or a seal could do without that executor. */
+/**
+ * The messages with which an excluded executor could get the data, or a seal could do without that executor.
+ */
 const WITHHELD: readonly MessageType[] = [
   'result',
   'seal',

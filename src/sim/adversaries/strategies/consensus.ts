@@ -151,7 +151,8 @@ export const slowLeader = defineAdversary({
         // With the leader's vote, the others could assemble the certificate themselves.
         send: effects.send.filter(({ bytes }) => !leads || messageTypeOf(bytes) !== 'vote'),
         timers: effects.timers.map(({ id, after }) => {
-          // The core cancels this timer after proposing with attestations, but the attack needs it to propose again.
+          // The core cancels this timer after proposing with attestations, but the attack needs it to propose
+          // again.
           const isSet = after !== null || (timerName(id) === 'attest' && sends(effects, 'proposal'));
           return { id, after: isSet && STRETCHED_TIMERS.has(timerName(id)) ? delay : after };
         }),

@@ -37,8 +37,9 @@ export const flood = defineAdversary({
 });
 
 /**
- * The limit on replays in one epoch, so that the simulation ends. Each input causes up to two replays, and some of
- * them are answered. An accomplice that multiplies its answers would otherwise cause ever more of both.
+ * The limit on replays in one epoch, so that the simulation ends. Each input causes up to two replays, and
+ * some of them are answered. An accomplice that multiplies its answers would otherwise cause ever more of
+ * both.
  */
 export const MAX_REPLAYS = 2000;
 

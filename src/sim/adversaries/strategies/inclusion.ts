@@ -219,8 +219,8 @@ const leadInSecondSlot = forgeDrafts((draft) => {
 }, targetOf);
 
 /**
- * Has each attester tell an omitted bank of two drafts, the obsolete one last. That bank is censored unless its answer
- * to the draft of the higher slot counts.
+ * Has each attester tell an omitted bank of two drafts, the obsolete one last. That bank is censored unless
+ * its answer to the draft of the higher slot counts.
  */
 export const reorderSlots = defineAdversary({
   name: 'reorder-slots',

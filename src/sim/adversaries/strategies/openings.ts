@@ -68,7 +68,10 @@ export const falseSum = defineAdversary({
   }),
 });
 
-/** Shifts the totals and the victim's Pedersen commitment alike, so that the sum still fits the listed commitments. */
+/**
+ * Shifts the totals and the victim's Pedersen commitment alike, so that the sum still fits the listed
+ * commitments.
+ */
 const misquoteVictim: DraftForgery = (draft, _seen, context) => {
   const place = draft.header.inputs.indexOf(victimOf(context));
   if (place < 0 || draft.openingSum.length === 0) return null;
@@ -85,14 +88,18 @@ export const misquotedCommitment = defineAdversary({
   attack: forgeDrafts(misquoteVictim),
 });
 
-/** Misquotes the commitment of a bank that never sees the draft. The voters must find that in the proposal. */
+/**
+ * Misquotes the commitment of a bank that never sees the draft. The voters must find that in the proposal.
+ */
 export const misquotedNonAttester = defineAdversary({
   name: 'misquoted-non-attester',
   description: 'as leader, alters the commitment of an honest bank, and presents that bank as not attesting',
   attack: forgeDrafts(misquoteVictim, victimOf),
 });
 
-/** Changes the totals under a true header. A bank that fetches a certified draft has only the header to go by. */
+/**
+ * Changes the totals under a true header. A bank that fetches a certified draft has only the header to go by.
+ */
 export const swappedSum = defineAdversary({
   name: 'swapped-sum',
   description:
@@ -111,8 +118,9 @@ export const swappedSum = defineAdversary({
 const slanderOf = (context: AttackContext): Message[] => remember(context, 'slander', () => []);
 
 /**
- * Leaves out an honest bank as if its opening were bad, and tries to convince the attesters. It shows the draft to the
- * victim first, so that a spoiled copy of the victim's inclusion request reaches them before the true one.
+ * Leaves out an honest bank as if its opening were bad, and tries to convince the attesters. It shows the
+ * draft to the victim first, so that a spoiled copy of the victim's inclusion request reaches them before the
+ * true one.
  */
 export const slanderedOpening = defineAdversary({
   name: 'slandered-opening',

@@ -110,7 +110,9 @@ const REPLAY_DELTAS = [0.25, 8];
 /** The number of intercepted requests that are replayed each time. */
 const REPLAYED_REQUESTS = 3;
 
-/** Returns every replay and forgery that can be made from one request or progress report of an honest bank. */
+/**
+ * Returns every replay and forgery that can be made from one request or progress report of an honest bank.
+ */
 function misuses(bytes: Uint8Array, isPaid: boolean, context: OprfAttackContext): OprfSend[] {
   const { random, group, manifest } = context;
   const { body, signature } = decode(oprfMessageCodec, bytes);

@@ -1,4 +1,7 @@
-/** Strategies against the reconcile function and the certificate of its output. They need a manifest that names one. */
+/**
+ * Strategies against the reconcile function and the certificate of its output. They need a manifest that
+ * names one.
+ */
 
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
 import { hash } from '../../../crypto/hashes/hash.js';
@@ -8,7 +11,10 @@ import { type ResolutionClaim, resolutionStatement } from '../../../protocol/mod
 import { type AttackContext, defineAdversary } from '../adversary.js';
 import { flipBit, honestBanks, rewriteMessages } from '../toolkit/attack-steps.js';
 
-/** Returns a function that signs any claim as a resolution of the result that the attacker's bank has computed last. */
+/**
+ * Returns a function that signs any claim as a resolution of the result that the attacker's bank has computed
+ * last.
+ */
 function signerOf({ input, memory, sign }: AttackContext) {
   if (input.type === 'reconciled') memory.set('root', input.outcome.root);
   const root = (memory.get('root') as Uint8Array | undefined) ?? new Uint8Array(32);
@@ -71,7 +77,10 @@ export const forgeResolution = defineAdversary({
   },
 });
 
-/** Zero is the value on which a function most often throws or loops: as a divisor, a step or the argument of a logarithm. */
+/**
+ * Zero is the value on which a function most often throws or loops: as a divisor, a step or the argument of a
+ * logarithm.
+ */
 export const poisonRecord = defineAdversary({
   name: 'poison-record',
   description: 'with a reconcile function: claims zero for every number of the records on which banks differ',

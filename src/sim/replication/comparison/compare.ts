@@ -120,7 +120,8 @@ const aggregate = (n: number): Expectation => is('96 + ⌈n/8⌉', 96 + Math.cei
 /**
  * Returns an engine's normal-case costs as papers count them, without checkpoints, heartbeats or framing:
  * Ongaro and Ousterhout 2014, Castro and Liskov 1999, Malkhi and Nayak 2023 (two phases through a leader).
- * Delays include one for the request of a bank that does not lead, and under Raft one for telling it of the commit.
+ * Delays include one for the request of a bank that does not lead, and under Raft one for telling it of the
+ * commit.
  */
 function engineTextbook(row: Omit<OperationsRow, 'textbook'>): Textbook {
   const { banks: n, entries: e, payloadBytes } = row;

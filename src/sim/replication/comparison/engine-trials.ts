@@ -197,7 +197,9 @@ export class EngineTrials {
   }
 }
 
-/** The label of messages that carry submitted batches to the leader. They are counted apart from the engine's. */
+/**
+ * The label of messages that carry submitted batches to the leader. They are counted apart from the engine's.
+ */
 const REQUEST = 'request';
 
 function labelOf(bytes: Uint8Array): string {

@@ -54,7 +54,9 @@ export function spreadOverClients(workload: Workload): Workload {
 /** The number of batches that each client keeps in flight. */
 const MAX_IN_FLIGHT = 16;
 
-/** A closed-loop caller that submits its share of a workload to its bank's replica, as fast as results arrive. */
+/**
+ * A closed-loop caller that submits its share of a workload to its bank's replica, as fast as results arrive.
+ */
 export class Load {
   /** The number of operations with a result. */
   answered = 0;

@@ -57,7 +57,10 @@ export class ByzantineReplica implements SimNode {
     };
   }
 
-  /** Steps a core's engine, with the adversary's proposal in place of the core's. Returns the effects of each step taken. */
+  /**
+   * Steps a core's engine, with the adversary's proposal in place of the core's. Returns the effects of each
+   * step taken.
+   */
   protected stepEngine(engine: Engine, input: EngineInput): EngineEffects[] {
     if (input.type !== 'propose' || !this.behavior.propose) return [engine.step(input)];
     const payload = this.behavior.propose(input.payload);

@@ -6,8 +6,8 @@ import { decodeEntry } from '../../../replication/operations/entry.js';
 import type { ReplicaCluster } from './adversary.js';
 
 /**
- * Checks the invariants that hold for every engine. No honest replica sends an oversized message, returns to an earlier
- * view, commits an unsigned batch or is proven faulty.
+ * Checks the invariants that hold for every engine. No honest replica sends an oversized message, returns to
+ * an earlier view, commits an unsigned batch or is proven faulty.
  */
 export class EngineChecker {
   /** The replicas that have been proven faulty. */

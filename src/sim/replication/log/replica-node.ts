@@ -41,7 +41,10 @@ export type ReplicaStep = HostEffects & SimulatedStep & { readonly crash?: Crash
 
 const CONSORTIUM = new Uint8Array(32);
 
-/** The simulated process of a bank's replica. It runs the same {@link HostedReplica} as a node does, on a store in memory. */
+/**
+ * The simulated process of a bank's replica. It runs the same {@link HostedReplica} as a node does, on a
+ * store in memory.
+ */
 export class ReplicaNode extends HostedProcess<HostInput, ReplicaStep> {
   #hosted!: HostedReplica;
   /** The callers that wait for a result, by ticket. */

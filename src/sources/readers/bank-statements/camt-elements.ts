@@ -2,7 +2,10 @@
 
 import { Checksum } from '../../checksum.js';
 
-/** Matches the path to an entry's element. It leaves `TxDtls` before names that would be taken for the entry's own. */
+/**
+ * Matches the path to an entry's element. It leaves `TxDtls` before names that would be taken for the entry's
+ * own.
+ */
 const ENTRY = /^.*?\/Ntry\/(NtryDtls\/(TxDtls\/(?!Amt(\/|$)|CdtDbtInd|BkTxCd))?)?/;
 /** Matches the wrappers that later versions put around a party and around each charge. */
 const WRAPPERS = /\/(Pty|Rcrd)(?=\/)/g;
@@ -39,7 +42,9 @@ export function entryElementAt(path: string): EntryElement | null {
   };
 }
 
-/** Returns the form in which an element's text is compared, so that the amounts `100` and `100.00` are equal. */
+/**
+ * Returns the form in which an element's text is compared, so that the amounts `100` and `100.00` are equal.
+ */
 export function comparedText({ isNumber }: EntryElement, text: string): string {
   const number = isNumber ? NUMBER.exec(text) : null;
   if (!number) return text;

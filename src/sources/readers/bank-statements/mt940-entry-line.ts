@@ -1,7 +1,7 @@
 /**
  * Splits field 61 of MT940, the statement line, into its subfields. SWIFT defines it as
- * `6!n[4!n]2a[1!a]15d1!a3!c16x[//16x]`, with supplementary details on a second line. Banks add spaces and line
- * breaks, leave out the comma or the type, and put the details on the first line.
+ * `6!n[4!n]2a[1!a]15d1!a3!c16x[//16x]`, with supplementary details on a second line. Banks add spaces and
+ * line breaks, leave out the comma or the type, and put the details on the first line.
  */
 import type { Diagnostics } from './bank-statement.js';
 import { type MessageField, REMEDY } from './mt940-fields.js';
@@ -27,7 +27,8 @@ const MAX_BREAKS = 5;
 const REFERENCE_LENGTH = 16;
 
 /**
- * Returns the subfields of field 61 as they are written. Missing ones are empty. The caller must check the amount against the balances.
+ * Returns the subfields of field 61 as they are written. Missing ones are empty. The caller must check the
+ * amount against the balances.
  * @throws `BankStatementError`
  */
 export function splitEntryLine({ line, lines }: MessageField, diagnostics: Diagnostics) {

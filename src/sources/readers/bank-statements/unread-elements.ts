@@ -17,8 +17,8 @@ interface Entry {
 }
 
 /**
- * Collects the elements of a statement's entries that reach no column, so that copies cannot differ in them without a
- * notice. Each name has a digest of its texts, which does not depend on the order of the entries.
+ * Collects the elements of a statement's entries that reach no column, so that copies cannot differ in them
+ * without a notice. Each name has a digest of its texts, which does not depend on the order of the entries.
  */
 export class UnreadElements {
   /** The checksums of the current entry's texts. */
@@ -66,8 +66,8 @@ export class UnreadElements {
 }
 
 /**
- * Returns a checksum that tells an entry from others. Its texts count only if it has no reference of the bank. The
- * owner's reference is not enough, because payers choose it, and many may write the same.
+ * Returns a checksum that tells an entry from others. Its texts count only if it has no reference of the
+ * bank. The owner's reference is not enough, because payers choose it, and many may write the same.
  */
 function identityOf({ booked, amount, bankReference, ownerReference, texts }: Entry): Checksum {
   const identity = new Checksum();

@@ -1,6 +1,6 @@
 /**
- * The facts that pandas and Arrow's writers keep only in the footer's key-value metadata. A reader that ignored them would
- * take the month 2026-03 for the number 674.
+ * The facts that pandas and Arrow's writers keep only in the footer's key-value metadata. A reader that
+ * ignored them would take the month 2026-03 for the number 674.
  */
 
 import type { FileMetaData } from 'hyparquet';
@@ -24,8 +24,8 @@ const ARROW_TYPES: Readonly<Record<number, string>> = {
 const MEMBER = { header: 2, fields: 1, name: 0, type: 2 };
 
 /**
- * Returns the writer's temporal types by the name of their column, and the names of the indexes that pandas has stored
- * as a range instead of a column.
+ * Returns the writer's temporal types by the name of their column, and the names of the indexes that pandas
+ * has stored as a range instead of a column.
  */
 export function writerMetadata({ key_value_metadata: entries = [] }: FileMetaData): {
   temporalTypes: Map<string, string>;
@@ -49,7 +49,10 @@ export function writerMetadata({ key_value_metadata: entries = [] }: FileMetaDat
   }
 }
 
-/** Reads the temporal fields of an Arrow IPC message, which is a FlatBuffer. An offset beyond the message throws. */
+/**
+ * Reads the temporal fields of an Arrow IPC message, which is a FlatBuffer. An offset beyond the message
+ * throws.
+ */
 function* arrowTemporalTypes(bytes: Buffer): Generator<[column: string, type: string]> {
   const follow = (at: number): number => at + bytes.readUInt32LE(at);
   const locate = (table: number, member: number): number => {

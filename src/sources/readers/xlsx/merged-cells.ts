@@ -1,6 +1,6 @@
 /**
- * Finds a cell that is merged over several records. Most programs store its value only in the first of them. The others
- * would be compared as empty, so that a payment could move to another account unnoticed.
+ * Finds a cell that is merged over several records. Most programs store its value only in the first of them.
+ * The others would be compared as empty, so that a payment could move to another account unnoticed.
  */
 
 import { getOrInsert } from '../../../data/maps.js';
@@ -32,7 +32,10 @@ class LineSet {
   }
 }
 
-/** Remembers which cells of the records are empty, because a sheet lists its merged cells only after its last row. */
+/**
+ * Remembers which cells of the records are empty, because a sheet lists its merged cells only after its last
+ * row.
+ */
 export class EmptyCells {
   readonly #records = new LineSet();
   readonly #byColumn = new Map<number, LineSet>();
@@ -48,7 +51,9 @@ export class EmptyCells {
     }
   }
 
-  /** Returns whether a merged cell shows the value of one record for a later record that does not store it. */
+  /**
+   * Returns whether a merged cell shows the value of one record for a later record that does not store it.
+   */
   areHiddenBy({ column, top, bottom }: MergedCell): boolean {
     const empty = this.#byColumn.get(column);
     if (!empty || !this.#records.has(top) || empty.has(top)) return false;

@@ -11,8 +11,9 @@ import { throwReceiptError } from './receipt.js';
  * undecided key that no earlier epoch decided is identified by only 63 bits.
  *
  * @param document parsed JSON of any shape
- * @throws `ReceiptError`; `SealError`; `MerkleError` for a path that does not lead to the root; `ValueError` for an
- * invalid value; `OprfProtocolError` for an invalid transcript; an encoding error for a malformed seal or transcript
+ * @throws `ReceiptError`; `SealError`; `MerkleError` for a path that does not lead to the root; `ValueError`
+ * for an invalid value; `OprfProtocolError` for an invalid transcript; an encoding error for a malformed seal
+ * or transcript
  */
 export function checkReceipt(manifest: Manifest, document: unknown, suite: SignatureSuite): VerifiedReceipt {
   return checkReceiptWith(manifest, document, suite, provenOprfOutput);

@@ -1,5 +1,5 @@
-// Verifies a receipt: its seal, that its leaves are under the seal's root, and that they prove its claim. check-receipt.ts adds the
-// check of OPRF transcripts.
+// Verifies a receipt: its seal, that its leaves are under the seal's root, and that they prove its claim.
+// check-receipt.ts adds the check of OPRF transcripts.
 
 import type { Manifest } from '../../../../consortium/manifest/manifest.js';
 import { inRun, runOf } from '../../../../consortium/signing/run.js';
@@ -46,7 +46,10 @@ import {
 export type VerifiedClaim<S extends Schema = Schema> =
   /** The key has this row, in which every field is decided. */
   | { readonly state: 'present'; readonly row: Row<S> }
-  /** The key has this row, which lacks its undecided fields. The receipt's own JSON calls this state `present` too. */
+  /**
+   * The key has this row, which lacks its undecided fields. The receipt's own JSON calls this state `present`
+   * too.
+   */
   | { readonly state: 'partial'; readonly row: PartialRow<S> }
   /** Some bank holds the key, but nothing about it was decided. */
   | { readonly state: 'undecided'; readonly class: 'unvouched' | 'disputed' }
@@ -54,8 +57,8 @@ export type VerifiedClaim<S extends Schema = Schema> =
   | { readonly state: 'absent' };
 
 /**
- * The contents of a verified receipt. Values have the same types as in the `rows` of a result: an integer is a `bigint`, and a
- * timestamp a `Date`. `JSON.stringify` accepts the whole and each part.
+ * The contents of a verified receipt. Values have the same types as in the `rows` of a result: an integer is
+ * a `bigint`, and a timestamp a `Date`. `JSON.stringify` accepts the whole and each part.
  *
  * @category Receipts
  * @stable
@@ -66,20 +69,23 @@ export interface VerifiedReceipt<S extends Schema = Schema> {
   /** The epoch of the result. */
   readonly epoch: number;
   /**
-   * True if a recovery among the given `successors` skipped this epoch, and otherwise omitted. The receipt may be honest, but
-   * nothing later confirms it, and retired keys could have made it. Without `allowSkipped`, verification throws instead.
+   * True if a recovery among the given `successors` skipped this epoch, and otherwise omitted. The receipt
+   * may be honest, but nothing later confirms it, and retired keys could have made it. Without
+   * `allowSkipped`, verification throws instead.
    */
   readonly skipped?: true;
   /**
-   * The run that the seal names, which a quorum has signed. For nodes it is the epoch's scheduled or requested time, in Unix
-   * milliseconds. It is omitted if the banks named none.
+   * The run that the seal names, which a quorum has signed. For nodes it is the epoch's scheduled or
+   * requested time, in Unix milliseconds. It is omitted if the banks named none.
    */
   readonly run?: number;
   /** The result root in that epoch's seal, as 64 hexadecimal digits. */
   readonly resultRoot: string;
   /** The key that the receipt is about, by field name. */
   readonly key: RowKey<S>;
-  /** The proven claim: the key is `present` or `partial` with a `row` by field name, `undecided`, or `absent`. */
+  /**
+   * The proven claim: the key is `present` or `partial` with a `row` by field name, `undecided`, or `absent`.
+   */
   readonly claim: VerifiedClaim<S>;
   /** True if the manifest is that of a dry run. Whoever ran it can make any receipt. */
   readonly dryRun: boolean;
@@ -157,8 +163,8 @@ function provenEntry(root: Uint8Array, leaf: Leaf): Uint8Array {
 const isOfBase = (entry: Uint8Array): boolean => entry.length === BASE_ENTRY_LENGTH;
 
 /**
- * Returns whether an entry states the place that its proof gives it. A leaf of the base outlives its epoch, so it
- * states only its index in the right subtree, and not the size of the tree.
+ * Returns whether an entry states the place that its proof gives it. A leaf of the base outlives its epoch,
+ * so it states only its index in the right subtree, and not the size of the tree.
  */
 function isPlaceOf(bytes: Uint8Array, { index, size }: Leaf): boolean {
   if (isOfBase(bytes)) return index === 2 ** (31 - Math.clz32(size - 1)) + decode(u32, bytes.subarray(0, 4));
@@ -194,7 +200,8 @@ function leafNameOf(
 }
 
 /**
- * Returns whether the entries of a receipt, which are under the root, prove its claim and contain nothing else.
+ * Returns whether the entries of a receipt, which are under the root, prove its claim and contain nothing
+ * else.
  * @param digest the key's name in the tree
  */
 function provesClaim(

@@ -81,7 +81,8 @@ export class ReceiptIssuer {
   }
 
   /**
-   * Reads later receipts from another handle of the same base, because the store of the present one has been closed.
+   * Reads later receipts from another handle of the same base, because the store of the present one has been
+   * closed.
    * @throws {@link ReceiptError} `RESULT_NOT_SEALED` if it is another base
    */
   reopenBase(base: Base): void {
@@ -99,10 +100,10 @@ export class ReceiptIssuer {
    * @param key the text of each key field, as `formatValue` writes it
    * @param options `absent` permits a proof that the key is absent. That proof reveals the digests of up to
    * four other keys and the ids of up to two undecided ones, so a reader can test guesses of those keys. It
-   * reveals none of their values. Under the `private` profile it reveals OPRF outputs instead. An undecided key
-   * that an inherited table lacks also needs `absent`, and reveals two key digests. Under the `private` profile, a
-   * key without a row also needs `transcript`, the proof of its OPRF output; the error gives the `digest` to
-   * request it for.
+   * reveals none of their values. Under the `private` profile it reveals OPRF outputs instead. An undecided
+   * key that an inherited table lacks also needs `absent`, and reveals two key digests. Under the `private`
+   * profile, a key without a row also needs `transcript`, the proof of its OPRF output; the error gives the
+   * `digest` to request it for.
    * @throws {@link ReceiptError} `RECEIPT_KEY_ABSENT`, `RECEIPT_NEEDS_TRANSCRIPT`, `RECEIPT_NOT_SIGNED`,
    * `RECEIPT_NOT_PROVEN` or `RECEIPT_SPELLING_UNCHECKED`; `OprfProtocolError`; `ValueError`; `OPTION_INVALID`
    */
@@ -189,7 +190,10 @@ export class ReceiptIssuer {
     return { claim, salt: toHex(this.#tree.salt(index)), leaves: [this.#listLeaf(index)] };
   }
 
-  /** Adds the proof that the base lacks a key. Every key of the base has a row or is in the list, so it exists. */
+  /**
+   * Adds the proof that the base lacks a key. Every key of the base has a row or is in the list, so it
+   * exists.
+   */
   #withGap(proof: Proof, digest: Uint8Array): Proof {
     const opening = this.#result.base.openGap(digest)!;
     const gap = {

@@ -1,7 +1,7 @@
 /**
- * Receipts prove to a third party what a sealed result says about one key, without showing other rows. A receipt
- * carries the epoch's seal, and Merkle inclusion proofs (RFC 9162) under its result root.
- * The proof of absence, by a gap in the base and neighbouring leaves of the sorted list, is our own addition.
+ * Receipts prove to a third party what a sealed result says about one key, without showing other rows. A
+ * receipt carries the epoch's seal, and Merkle inclusion proofs (RFC 9162) under its result root. The proof
+ * of absence, by a gap in the base and neighbouring leaves of the sorted list, is our own addition.
  */
 
 import * as v from 'valibot';
@@ -34,11 +34,17 @@ export type ReceiptError = {
     | 'RECEIPT_MALFORMED'
     /** The receipt belongs to another manifest. */
     | 'RECEIPT_WRONG_CONSORTIUM'
-    /** The row is partial, and its seal lacks the certificate of the reconcile function's output, which may have completed it. */
+    /**
+     * The row is partial, and its seal lacks the certificate of the reconcile function's output, which may
+     * have completed it.
+     */
     | 'RECEIPT_NOT_SIGNED'
     /** The leaves are under the root, but do not prove the claim. */
     | 'RECEIPT_NOT_PROVEN'
-    /** The key has no row as it is spelt, but this runtime normalises it to another spelling, which may have one. */
+    /**
+     * The key has no row as it is spelt, but this runtime normalises it to another spelling, which may have
+     * one.
+     */
     | 'RECEIPT_SPELLING_UNCHECKED'
     /** The key has no row, and its receipt would show neighbouring keys, which `absent` did not permit. */
     | 'RECEIPT_KEY_ABSENT'
@@ -78,7 +84,8 @@ export type ReceiptClaim =
   | { readonly state: 'absent' };
 
 /**
- * A receipt as JSON: a proof of what a sealed result says about one key, for `verifyReceipt`. All bytes are in hexadecimal.
+ * A receipt as JSON: a proof of what a sealed result says about one key, for `verifyReceipt`. All bytes are
+ * in hexadecimal.
  *
  * @category Seals
  * @stable
@@ -187,8 +194,9 @@ export function readReceipt(json: unknown): ReceiptDocument {
 }
 
 /**
- * Refuses a claim that a reconcile function may have superseded. A bank could otherwise strip the resolution from a seal,
- * and prove that a resolved field is undecided. A resolution changes only partial rows, so every other claim is final.
+ * Refuses a claim that a reconcile function may have superseded. A bank could otherwise strip the resolution
+ * from a seal, and prove that a resolved field is undecided. A resolution changes only partial rows, so every
+ * other claim is final.
  * @throws `RECEIPT_NOT_SIGNED`
  */
 export function expectFinalClaim(manifest: Manifest, seal: Seal, claim: ReceiptClaim): void {
@@ -244,10 +252,12 @@ export function digestOfKey(schema: Schema, key: readonly string[]): Uint8Array 
 }
 
 /**
- * Checks the spelling of a key without a row. Otherwise a bank could prove that a look-alike of a present key is absent, or
- * plant one and prove it undecided. The key must be in Unicode form C, and unchanged by the schema's
- * steps: if they turn "de 12" into "DE12", a proof that "de 12" is absent or undecided would mislead.
- * @throws `RECEIPT_SPELLING_UNCHECKED`, which does not imply a forgery, because it depends on the runtime's Unicode tables
+ * Checks the spelling of a key without a row. Otherwise a bank could prove that a look-alike of a present key
+ * is absent, or plant one and prove it undecided. The key must be in Unicode form C, and unchanged by the
+ * schema's steps: if they turn "de 12" into "DE12", a proof that "de 12" is absent or undecided would
+ * mislead.
+ * @throws `RECEIPT_SPELLING_UNCHECKED`, which does not imply a forgery, because it depends on the runtime's
+ * Unicode tables
  */
 export function expectNormalKey(schema: Schema, key: readonly string[]): void {
   for (const [i, text] of key.entries()) {

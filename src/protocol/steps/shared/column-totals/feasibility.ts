@@ -1,13 +1,13 @@
 /**
- * Refuses totals that no data can have. Without proofs a bank can commit to any figures, and a Byzantine leader can thereby
- * set the totals exactly.
+ * Refuses totals that no data can have. Without proofs a bank can commit to any figures, and a Byzantine
+ * leader can thereby set the totals exactly.
  *
- * After the decision, all banks know most of what the summed banks hold: the common set, and the versions in the
- * conflict table that were opened or are the base's. What remains of the totals must be possible for the hidden
- * versions. Only agreed data is used, so all banks reach the same verdict.
+ * After the decision, all banks know most of what the summed banks hold: the common set, and the versions in
+ * the conflict table that were opened or are the base's. What remains of the totals must be possible for the
+ * hidden versions. Only agreed data is used, so all banks reach the same verdict.
  *
- * Not guaranteed: the conditions are necessary and not sufficient. Totals that pass are still as the banks declared
- * them, and one Byzantine bank can make them fail.
+ * Not guaranteed: the conditions are necessary and not sufficient. Totals that pass are still as the banks
+ * declared them, and one Byzantine bank can make them fail.
  */
 
 import {
@@ -22,8 +22,8 @@ import type { ReconcileRequest } from '../../../model/outcome/request.js';
 import { type NumberedClaims, tableStatistics } from '../../../model/sketch/numbered-claims.js';
 
 /**
- * Returns whether the summed banks could have these totals, given what the epoch has shown of their records. The time is
- * proportional to the common claims and the conflict table.
+ * Returns whether the summed banks could have these totals, given what the epoch has shown of their records.
+ * The time is proportional to the common claims and the conflict table.
  * @param common the claims that all inputs share
  */
 export function areTotalsFeasible(
@@ -33,7 +33,8 @@ export function areTotalsFeasible(
 ): boolean {
   const { schema, table, baseRows, versions } = agreed;
   const shared = tableStatistics(common);
-  // No common claim is about a row of the table, so the base's records for those rows have been counted as common.
+  // No common claim is about a row of the table, so the base's records for those rows have been counted as
+  // common.
   const subtractFromShared = statisticsUpdater(schema, shared, -1n);
   for (const { bytes } of baseRows.values()) subtractFromShared(bytes);
 
@@ -55,7 +56,9 @@ export function areTotalsFeasible(
   );
 }
 
-/** Checks conditions that the count, sum and sum of squares of a field satisfy in any `rows` valid records. */
+/**
+ * Checks conditions that the count, sum and sum of squares of a field satisfy in any `rows` valid records.
+ */
 export function areFiguresFeasible(
   { optional, min = -BOUND, max = BOUND }: Pick<Field, 'optional' | 'min' | 'max'>,
   rows: bigint,
@@ -66,6 +69,7 @@ export function areFiguresFeasible(
   if (count === 1n && squares !== sum * sum) return false;
   // An integer has the parity of its square.
   if (squares < 0n || (squares - sum) % 2n !== 0n) return false;
-  // These are the Cauchy–Schwarz inequality and Σ (x − min)(max − x) ≥ 0. Together they keep the mean within the bounds.
+  // These are the Cauchy–Schwarz inequality and Σ (x − min)(max − x) ≥ 0. Together they keep the mean within
+  // the bounds.
   return sum * sum <= count * squares && squares <= (min + max) * sum - count * min * max;
 }

@@ -1,13 +1,14 @@
 /**
- * Adds up the column statistics through the leader, where members need not hide them from each other. It relies on
- * the additivity of Pedersen commitments (Pedersen, CRYPTO 1991); the exchange is our own construction.
+ * Adds up the column statistics through the leader, where members need not hide them from each other. It
+ * relies on the additivity of Pedersen commitments (Pedersen, CRYPTO 1991); the exchange is our own
+ * construction.
  *
- * Each bank sends the leader the opening of the commitment that it signed. The draft carries the sum of its inputs'
- * openings, and every bank checks that against the sum of their commitments. A commitment binds its opening, so
- * openings need no signature, and stay out of evidence, which outsiders see.
+ * Each bank sends the leader the opening of the commitment that it signed. The draft carries the sum of its
+ * inputs' openings, and every bank checks that against the sum of their commitments. A commitment binds its
+ * opening, so openings need no signature, and stay out of evidence, which outsiders see.
  *
- * Not guaranteed: members can learn each bank's figures, and a Byzantine input can commit to any figures. A Byzantine
- * leader commits last, so it can set the totals to anything that `feasibility.ts` accepts.
+ * Not guaranteed: members can learn each bank's figures, and a Byzantine input can commit to any figures. A
+ * Byzantine leader commits last, so it can set the totals to anything that `feasibility.ts` accepts.
  */
 
 import type { Manifest } from '../../../../consortium/manifest/manifest.js';
@@ -18,7 +19,10 @@ import type { Commitment, OpeningScalars } from '../../../model/commitment/commi
 import { type DraftProposal, minSummedBanks } from '../../../model/draft/draft.js';
 import type { EpochContext } from '../context.js';
 
-/** Returns the opening that this bank sends with its commitment. It is empty unless totals go through the leader. */
+/**
+ * Returns the opening that this bank sends with its commitment. It is empty unless totals go through the
+ * leader.
+ */
 export function ownOpening({ manifest, own }: Pick<EpochContext, 'manifest' | 'own'>): OpeningScalars {
   if (manifest.totalsRoute !== 'leader') return [];
   const { values, blinding } = own.statistics('on');
@@ -26,8 +30,8 @@ export function ownOpening({ manifest, own }: Pick<EpochContext, 'manifest' | 'o
 }
 
 /**
- * Checks one opening against its commitment. Openings are never checked in a batch: the errors of two banks could
- * cancel, and a draft with only one of them would then fail.
+ * Checks one opening against its commitment. Openings are never checked in a batch: the errors of two banks
+ * could cancel, and a draft with only one of them would then fail.
  */
 export function isValidOpening(
   manifest: Manifest,
@@ -56,7 +60,9 @@ export function isValidOpeningSum(
   return statistics !== null && isValidOpening(manifest, { statistics }, openingSum);
 }
 
-/** Returns the totals of a decided draft, or null if it has so few inputs that they would expose one of them. */
+/**
+ * Returns the totals of a decided draft, or null if it has so few inputs that they would expose one of them.
+ */
 export function totalsOfDraft(
   manifest: Manifest,
   { header, openingSum }: DraftProposal,

@@ -27,8 +27,8 @@ export interface HeldRow {
   /** The number of the bank's version, from 1. */
   readonly version: number;
   /**
-   * True if the table shows the digest of that version, or if it is the base's. Such a row is called "named", and
-   * all banks have its record after the decision.
+   * True if the table shows the digest of that version, or if it is the base's. Such a row is called "named",
+   * and all banks have its record after the decision.
    */
   readonly named: boolean;
 }
@@ -47,8 +47,8 @@ export function rowsHeldBy({ draft, table }: DecodedDraft, bank: number): HeldRo
  * `maxRows` rows to prove, and the epoch then has no totals. Otherwise a Byzantine bank could make honest
  * dealers late: by claiming to lack records, it adds rows for everybody.
  *
- * Nor do they if an input holds a version of the base that cannot be proven. A Byzantine authority can have such
- * a record sealed, and a bank that adopts it has no claim that {@link expectProvable} could refuse.
+ * Nor do they if an input holds a version of the base that cannot be proven. A Byzantine authority can have
+ * such a record sealed, and a bank that adopts it has no claim that {@link expectProvable} could refuse.
  */
 export const areProofsDue = ({ proofs, schema }: Manifest, decoded: DecodedDraft): boolean =>
   proofs !== null &&
@@ -58,7 +58,10 @@ export const areProofsDue = ({ proofs, schema }: Manifest, decoded: DecodedDraft
 /** The results of {@link areBaseVersionsProvable}, which decodes records. */
 const provable = new WeakMap<DecodedDraft, boolean>();
 
-/** Returns whether all numbers have at most 64 bits in those versions of the base that inputs hold in the table. */
+/**
+ * Returns whether all numbers have at most 64 bits in those versions of the base that inputs hold in the
+ * table.
+ */
 function areBaseVersionsProvable(schema: Schema, decoded: DecodedDraft): boolean {
   return getOrInsert(provable, decoded, () =>
     [...decoded.baseRows].every(

@@ -1,11 +1,13 @@
 /**
- * Adds up the column statistics of all banks without revealing those of any one bank, by Pedersen verifiable secret sharing (VSS;
- * Pedersen, "Non-Interactive and Information-Theoretic Secure Verifiable Secret Sharing", CRYPTO 1991).
+ * Adds up the column statistics of all banks without revealing those of any one bank, by Pedersen verifiable
+ * secret sharing (VSS; Pedersen, "Non-Interactive and Information-Theoretic Secure Verifiable Secret
+ * Sharing", CRYPTO 1991).
  *
- * Each dealer shares its statistics with polynomials of degree f. The first commitment of the sharing is the statistics commitment
- * that the bank signed for the epoch. After the decision each bank releases only the sum of its shares, and any f + 1 valid sums
- * give the totals. `openings.ts` is the cheaper way for banks that need not hide their figures. The other files of this
- * folder add optional Groth16 proofs that the shared statistics fit the dealer's records.
+ * Each dealer shares its statistics with polynomials of degree f. The first commitment of the sharing is the
+ * statistics commitment that the bank signed for the epoch. After the decision each bank releases only the
+ * sum of its shares, and any f + 1 valid sums give the totals. `openings.ts` is the cheaper way for banks
+ * that need not hide their figures. The other files of this folder add optional Groth16 proofs that the
+ * shared statistics fit the dealer's records.
  */
 
 import type { Manifest } from '../../../../consortium/manifest/manifest.js';
@@ -24,8 +26,8 @@ import type { OwnData } from '../../../model/commitment/own-data.js';
 import type { EpochContext } from '../context.js';
 
 /**
- * Shares a bank's statistics and their blinding among all banks. The coefficients are derived from the commitment too, because
- * reusing them for other statistics would reveal the difference between the two.
+ * Shares a bank's statistics and their blinding among all banks. The coefficients are derived from the
+ * commitment too, because reusing them for other statistics would reveal the difference between the two.
  *
  * @param commitment the bank's commitment to these statistics
  * @param context the `dispersalContext` of the slices that carry the shares
@@ -78,8 +80,8 @@ export class TotalsReconstructor {
   }
 
   /**
-   * Recovers the totals once f + 1 shares are here. Every share is verified once, even after the totals are known, and the sender of
-   * an invalid one is reported as suspected.
+   * Recovers the totals once f + 1 shares are here. Every share is verified once, even after the totals are
+   * known, and the sender of an invalid one is reported as suspected.
    *
    * @param sharings the commitments of every dealer in the sum
    */
