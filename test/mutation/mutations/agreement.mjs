@@ -139,7 +139,7 @@ export const agreement = [
     name: 'bitmap-unchecked',
     fault: 'counts every bit of a bitmap as a signer, including bits that stand for no bank',
     file: 'crypto/encoding/bitmap.ts',
-    find: "if (size % 8 !== 0 && bitmap[bitmap.length - 1]! >> (size % 8) !== 0)\n        throwEncodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'bitmap', offset });",
+    find: "if (size % 8 !== 0 && bitmap[bitmap.length - 1]! >> (size % 8) !== 0) {\n        throwEncodingError({ code: 'ENCODING_NOT_CANONICAL', what: 'bitmap', offset }); }",
     replace: 'void offset;',
     furtherEdits: [
       {
