@@ -3,8 +3,8 @@
  * construction.
  *
  * 1. The bank collects the data behind the decided draft: the disputed versions (`SliceReconstructor`), the
- * winning versions of settled keys (`RecordExchange`) and, if the draft excludes it, the common records
- * (`CommonRecordsSync`).
+ *    winning versions of settled keys (`RecordExchange`) and, if the draft excludes it, the common records
+ *    (`CommonRecordsSync`).
  * 2. Its host computes the result from that data.
  * 3. The executors sign the result, and q equal votes form the seal (`SealBuilder`).
  * 4. If the seal leaves keys to a reconcile function, they certify its output (`FunctionCertifier`).
@@ -66,6 +66,46 @@ interface Decided {
 
 type FinalRequest = ReconcileRequest & Required<Pick<ReconcileRequest, 'unopened'>>;
 
+/** The host's input for computing the result, and the status of each input's proof if proofs are required. */
+interface Collected {
+  readonly request: FinalRequest;
+  readonly proofs: readonly ProofStatus[] | null;
+}
+
+/** The value is decided, but its draft has not arrived. */
+interface AwaitingDraft {
+  readonly stage: 'awaiting-draft';
+  /** Records and releases from banks that are ahead of this one. They cannot be checked without the draft. */
+  readonly earlyRecords: [from: number, message: MessageOf<'records' | 'release'>][];
+  /** The bytes in `earlyRecords`, by sender. */
+  readonly earlyBytes: Map<number, number>;
+}
+
+/** The stages between the arrival of the decided draft and the end of the epoch. */
+type Finalizing =
+  /** Some of the draft's data is missing. */
+  | { readonly stage: 'collecting'; readonly decided: Decided }
+  /** The host has been asked for the result. */
+  | ({ readonly stage: 'computing'; readonly decided: Decided } & Collected)
+  /** The result is here, and the seal or the output of the reconcile function is not. */
+  | ({ readonly stage: 'computed'; readonly decided: Decided; readonly outcome: Outcome } & Collected);
+
+/**
+ * The stage of the finalizer, with the state that exists only in that stage.
+ *
+ * ```text
+ * awaiting-draft ──▶ collecting ──▶ computing ──▶ computed ──▶ finished
+ *                        └──────────────┴──(gave up on the data)───┘
+ * ```
+ *
+ * The seal is not a stage, because it can arrive from another bank in any of them.
+ */
+type FinalizerState =
+  | AwaitingDraft
+  | Finalizing
+  /** `next` caches the result of {@link Finalizer.next}, which is called at every step. */
+  | { readonly stage: 'finished'; readonly decided: Decided; next: ChainState | null };
+
 /** The timers that may still run when an epoch ends. */
 const TIMERS = [
   FETCH_TIMER,
@@ -86,32 +126,18 @@ const BUFFER_OVERHEAD = 1 << 9;
 /** Takes one epoch of one bank from the decision to the sealed result. */
 export class Finalizer {
   readonly #sealBuilder: SealBuilder;
-  /**
-   * Records and releases from banks that are ahead of this one. They cannot be checked until the decided
-   * draft arrives.
-   */
-  readonly #earlyRecords: [from: number, message: MessageOf<'records' | 'release'>][] = [];
-  /** The bytes in `#earlyRecords`, by sender. */
-  readonly #earlyBytes = new Map<number, number>();
-  #decided: Decided | null = null;
-  /** The request from which the host computes the result, once all data is here. */
-  #request: FinalRequest | null = null;
-  #outcome: Outcome | null = null;
+  #state: FinalizerState = { stage: 'awaiting-draft', earlyRecords: [], earlyBytes: new Map() };
   #seal: Seal | null = null;
   #certifier: FunctionCertifier | null = null;
   /** The latest resolution vote of each bank that had the seal before this one. */
   readonly #earlyVotes = new Map<number, MessageOf<'resolution-vote'>>();
   /** The entries about the reconcile function that this epoch logged before a restart. */
   readonly logged: LogEntry[] = [];
-  #finished = false;
-  #proofs: readonly ProofStatus[] | null = null;
   /**
    * Executors whose vote had not arrived when this bank sent them its seal. Their next vote does not trigger
    * another copy.
    */
   #lateVoters = new Set<number>();
-  /** The cached result of {@link Finalizer.next}, which is called at every step. */
-  #next: ChainState | null = null;
 
   constructor(private readonly context: EpochContext) {
     this.#sealBuilder = new SealBuilder(context);
@@ -124,13 +150,14 @@ export class Finalizer {
 
   /** The phase of the epoch, given that it has a commit certificate. */
   get phase(): 'decided' | 'finalizing' | 'finished' {
-    if (this.#finished) return 'finished';
-    return this.#decided ? 'finalizing' : 'decided';
+    const { stage } = this.#state;
+    if (stage === 'awaiting-draft') return 'decided';
+    return stage === 'finished' ? 'finished' : 'finalizing';
   }
 
   /** True while the host has been asked for the result and has not returned it. */
   get computing(): boolean {
-    return this.#request !== null && this.#outcome === null;
+    return this.#state.stage === 'computing';
   }
 
   /**
@@ -142,7 +169,8 @@ export class Finalizer {
 
   /** The base that this bank needs in order to sign a result that it cannot compute, or null. */
   get awaitedBase(): BaseSummary | null {
-    return this.#seal || this.#request ? null : this.#sealBuilder.awaitedBase;
+    const lacksData = this.#state.stage === 'awaiting-draft' || this.#state.stage === 'collecting';
+    return lacksData && !this.#seal ? this.#sealBuilder.awaitedBase : null;
   }
 
   /** The state of the vote on the result, or null once there is a seal. */
@@ -177,22 +205,24 @@ export class Finalizer {
     slices: SliceStore,
     accepted: DecodedDraft | null,
   ): DecodedDraft | null {
-    if (this.#decided) return null;
+    const state = this.#state;
+    if (state.stage !== 'awaiting-draft') return null;
     const newView = verifyDraftProofs(this.context, draft);
     const decoded =
       newView && (accepted?.draft === draft ? accepted : decodeDraft(this.context, draft, newView));
     if (!decoded) return null; // Impossible for a value that a quorum attested to.
     const held = slices.held(decoded.digest);
-    this.#decided = {
+    const decided = {
       decoded,
       agreed,
       exchange: new RecordExchange(this.context, decision.value, decoded),
       reconstructor: new SliceReconstructor(this.context, { decision, decoded, agreed, held }),
       catchUp: new CommonRecordsSync(this.context, decision.value, decoded),
     };
-    const { exchange, reconstructor, catchUp } = this.#decided;
+    this.#state = { stage: 'collecting', decided };
+    const { exchange, reconstructor, catchUp } = decided;
     reconstructor.begin(slices.reveal(decision, decoded.digest, agreed));
-    for (const [from, message] of this.#earlyRecords.splice(0)) {
+    for (const [from, message] of state.earlyRecords) {
       if (message.type === 'records') exchange.onRecords(message);
       else reconstructor.onRelease(from, message);
     }
@@ -229,7 +259,9 @@ export class Finalizer {
 
   /** Returns the bytes from a bank that are buffered because they cannot be checked yet. */
   bufferedBytes(bank: number): number {
-    return this.#decided?.reconstructor.bufferedBytes(bank) ?? this.#earlyBytes.get(bank) ?? 0;
+    const state = this.#state;
+    if (state.stage === 'awaiting-draft') return state.earlyBytes.get(bank) ?? 0;
+    return state.decided.reconstructor.bufferedBytes(bank);
   }
 
   /**
@@ -237,10 +269,12 @@ export class Finalizer {
    * Dropped ones are fetched later.
    */
   bufferRecords(from: number, message: MessageOf<'records' | 'release'>): void {
+    const state = this.#state;
+    if (state.stage !== 'awaiting-draft') return;
     const size = partSizes(message).reduce((sum, bytes) => sum + bytes + BUFFER_OVERHEAD, BUFFER_OVERHEAD);
     if (size > this.context.bufferSpaceFor(from)) return;
-    this.#earlyRecords.push([from, message]);
-    this.#earlyBytes.set(from, (this.#earlyBytes.get(from) ?? 0) + size);
+    state.earlyRecords.push([from, message]);
+    state.earlyBytes.set(from, (state.earlyBytes.get(from) ?? 0) + size);
   }
 
   /** Handles a message about the data of the decided draft. Returns the reason for refusing it, or null. */
@@ -289,18 +323,19 @@ export class Finalizer {
 
   /** Handles the result that the host has computed. */
   onReconciled(outcome: Outcome): void {
-    if (!this.#request || this.#outcome) return;
-    this.#outcome = outcome;
+    const state = this.#state;
+    if (state.stage !== 'computing') return;
+    this.#state = { ...state, stage: 'computed', outcome };
     const { root, totals } = outcome;
     if (!this.#seal) {
-      this.#sealBuilder.vote({ root, base: outcome.base.summary, totals, unopened: this.#request.unopened });
+      this.#sealBuilder.vote({ root, base: outcome.base.summary, totals, unopened: state.request.unopened });
     }
     this.#advance();
   }
 
   /** Handles the end of the host's call of the reconcile function. */
   onFunctionAnswer(answer: CallResult['answer']): void {
-    if (!this.#finished) this.#certifier?.onAnswer(answer);
+    if (this.#state.stage !== 'finished') this.#certifier?.onAnswer(answer);
   }
 
   /** Handles a message about the output of the reconcile function. Its sender claims to have the seal. */
@@ -367,10 +402,16 @@ export class Finalizer {
 
   /** Returns the chain state of the next epoch, or null until this epoch is finished. */
   next(): ChainState | null {
-    if (!this.#finished || !this.#seal || !this.#decided) return null;
-    const { output } = this.#decided.decoded.newView;
-    this.#next ??= chainAfter(this.context, { seal: this.#seal }, output);
-    return this.#next;
+    const state = this.#state;
+    if (state.stage !== 'finished' || !this.#seal) return null;
+    const { output } = state.decided.decoded.newView;
+    state.next ??= chainAfter(this.context, { seal: this.#seal }, output);
+    return state.next;
+  }
+
+  /** The decided draft and its components, for events that may occur in any stage; null until it arrives. */
+  get #decided(): Decided | null {
+    return this.#state.stage === 'awaiting-draft' ? null : this.#state.decided;
   }
 
   /**
@@ -378,15 +419,11 @@ export class Finalizer {
    * the epoch.
    */
   #advance(): void {
-    const { outbox, chain } = this.context;
-    if (!this.#decided || this.#finished) return;
-    const request = this.#request ? null : this.#reconcileRequest(this.#decided);
-    if (request) {
-      this.#request = request;
-      outbox.output({ type: 'reconcile', epoch: chain.epoch, request });
-    }
+    const state = this.#state;
+    if (state.stage === 'awaiting-draft' || state.stage === 'finished') return;
+    if (state.stage === 'collecting') this.#computeIfCollected(state.decided);
     // A bank without the data cannot compute the result, but it may sign one that q − f executors signed.
-    if (!this.#decided.catchUp.common) this.#sealBuilder.endorse();
+    if (!state.decided.catchUp.common) this.#sealBuilder.endorse();
     const seal = this.#seal ? null : this.#sealBuilder.assemble();
     if (seal) {
       this.#sealBuilder.announce(seal);
@@ -395,8 +432,18 @@ export class Finalizer {
     } else this.#finish();
   }
 
+  /** Asks the host for the result, unless some data is missing. */
+  #computeIfCollected(decided: Decided): void {
+    const collected = this.#collected(decided);
+    if (!collected) return;
+    const { outbox, chain } = this.context;
+    const { request, proofs } = collected;
+    this.#state = { stage: 'computing', decided, request, proofs };
+    outbox.output({ type: 'reconcile', epoch: chain.epoch, request });
+  }
+
   /** Returns the host's input for computing the result, or null while some data is missing. */
-  #reconcileRequest({ agreed, decoded, exchange, reconstructor, catchUp }: Decided): FinalRequest | null {
+  #collected({ agreed, decoded, exchange, reconstructor, catchUp }: Decided): Collected | null {
     const { common } = catchUp;
     if (!common || !exchange.complete || !reconstructor.complete) return null;
     const { manifest, own, self } = this.context;
@@ -418,11 +465,11 @@ export class Finalizer {
       const mine = keyed.heldRecord(row.id);
       if (mine) local.set(row, mine);
     }
-    this.#proofs =
+    const proofs =
       manifest.proofs && proofStatuses(manifest, decoded, versions, (bank) => reconstructor.namedRows(bank));
     // The totals are dropped entirely. Opening a second sum without the unproven bank would reveal that
     // bank's statistics.
-    const hasUnprovenSummand = this.#proofs?.some(
+    const hasUnprovenSummand = proofs?.some(
       ({ bank, state }) => state !== 'proven' && agreed.summed.includes(bank),
     );
     const statistics =
@@ -448,21 +495,22 @@ export class Finalizer {
     };
     const hasTotals =
       statistics && !hasUnprovenSummand && areTotalsFeasible(statistics, common.claims, request);
-    return { ...request, statistics: hasTotals ? statistics : null };
+    return { request: { ...request, statistics: hasTotals ? statistics : null }, proofs };
   }
 
   /**
    * Starts the resolution that a seal calls for, tells it what this bank has computed, and adds its
    * certificate to the seal.
    */
-  #advanceResolution(seal: Seal, gaveUp: boolean): void {
+  #advanceResolution(state: Finalizing, seal: Seal): void {
     this.#certifier ??= new FunctionCertifier(this.context, seal, this.logged);
     for (const [from, message] of this.#earlyVotes) this.#certifier.onVote(from, message);
     this.#earlyVotes.clear();
-    const outcome = this.#outcome;
-    if (outcome && equalBytes(outcome.root, seal.root)) {
-      this.#certifier.onComputed({ request: this.#request!, outcome });
-    } else if (outcome || gaveUp) this.#certifier.fail('no-data');
+    if (state.stage === 'computed' && equalBytes(state.outcome.root, seal.root)) {
+      this.#certifier.onComputed({ request: state.request, outcome: state.outcome });
+    } else if (!awaitsResult(state)) {
+      this.#certifier.fail('no-data');
+    }
     const { certificate } = this.#certifier;
     if (certificate) this.#seal = { ...seal, resolution: certificate };
   }
@@ -472,13 +520,17 @@ export class Finalizer {
    * gave up on the data ends without a result.
    */
   #finish(): void {
-    if (this.#finished || !this.#seal || !this.#decided) return;
-    this.#decided.reconstructor.onSeal();
-    const { gaveUp } = this.#decided.catchUp;
-    if (needsResolution(this.context.manifest, this.#seal)) this.#advanceResolution(this.#seal, gaveUp);
-    if ((!this.#outcome && !gaveUp) || this.resolving) return;
+    const state = this.#state;
+    if (state.stage === 'awaiting-draft' || state.stage === 'finished' || !this.#seal) return;
+    const { decided } = state;
+    decided.reconstructor.onSeal();
+    if (needsResolution(this.context.manifest, this.#seal)) this.#advanceResolution(state, this.#seal);
+    if (awaitsResult(state) || this.resolving) return;
+    this.#state = { stage: 'finished', decided, next: null };
+
     const certifier = this.#certifier;
-    this.#finished = true;
+    const outcome = state.stage === 'computed' ? state.outcome : null;
+    const proofs = state.stage === 'collecting' ? null : state.proofs;
     const { outbox, wal, chain } = this.context;
     for (const timer of [...TIMERS, ...(certifier ? CERTIFIER_TIMERS : [])]) outbox.timer(timer, null);
     wal.write({ type: 'sealed', epoch: chain.epoch });
@@ -486,14 +538,19 @@ export class Finalizer {
       type: 'sealed',
       epoch: chain.epoch,
       seal: this.#seal,
-      outcome: certifier?.certificate ? certifier.resolved() : this.#outcome,
+      outcome: certifier?.certificate ? certifier.resolved() : outcome,
       ...(certifier && { executorReports: certifier.reports }),
-      ...(this.#proofs && { proofs: this.#proofs }),
-      table: this.#decided.decoded.table,
-      draft: this.#decided.decoded.draft,
-      inputs: this.#decided.decoded.draft.header.inputs,
+      ...(proofs && { proofs }),
+      table: decided.decoded.table,
+      draft: decided.decoded.draft,
+      inputs: decided.decoded.draft.header.inputs,
     });
   }
+}
+
+/** Returns whether the bank lacks the result, and has not given up on the data for it. */
+function awaitsResult({ stage, decided }: Finalizing): boolean {
+  return stage !== 'computed' && !decided.catchUp.gaveUp;
 }
 
 /** Returns the bytes of each part of a buffered message. */
