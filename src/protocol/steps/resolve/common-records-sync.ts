@@ -53,6 +53,47 @@ interface CommonSet {
   readonly root: Uint8Array;
 }
 
+/** This bank compares its claims with those of one input, the holder. */
+interface Comparing {
+  readonly stage: 'comparing';
+  readonly holder: number;
+  readonly decoder: SketchDecoder;
+  /** The number of symbols in the last request. */
+  requestedSymbols: number;
+  /** The number of symbol requests sent to the holder. */
+  rounds: number;
+}
+
+/** The difference between this bank's claims and the common ones, according to a holder. */
+interface Difference {
+  readonly holder: number;
+  /** The common records that this bank still lacks: the sketch item by version digest (hex). */
+  readonly missing: Map<string, Uint8Array>;
+  /** The common records that have arrived. */
+  readonly fetched: Entry[];
+  /** The numbers of the rows that all inputs removed and this bank did not. */
+  readonly removed: readonly number[];
+  /** The key ids (hex) of this bank's claims that are not common. */
+  readonly extra: readonly string[];
+}
+
+/**
+ * The stage of the catch-up, with the state that exists only in that stage.
+ *
+ * ```text
+ * idle ──▶ comparing ──▶ fetching ──▶ complete
+ *              ▲─────────────┘ the next holder
+ * ```
+ *
+ * A bank that holds the common claims is `complete` from the start. Pausing and giving up are not stages,
+ * because a late answer of the last holder still counts.
+ */
+type SyncState =
+  | { readonly stage: 'idle' }
+  | Comparing
+  | { readonly stage: 'fetching'; readonly difference: Difference }
+  | { readonly stage: 'complete'; readonly common: CommonSet };
+
 /**
  * Fetches the common claims, which every input makes, if the decided draft excludes this bank. At an input,
  * it serves them to excluded banks.
@@ -66,22 +107,10 @@ interface CommonSet {
  * symbols.
  */
 export class CommonRecordsSync {
-  #common: CommonSet | null = null;
+  #state: SyncState = { stage: 'idle' };
   readonly #contested: readonly RowDigests[];
   #sketch: Sketch | null = null;
-  /** The input that this bank currently compares with. */
-  #holder = -1;
-  #decoder: SketchDecoder | null = null;
-  /** The number of symbols in the last request. */
-  #requestedSymbols = 0;
-  /** The number of symbol requests sent to the current holder. */
-  #rounds = 0;
-  /** The common records that this bank lacks: the sketch item by version digest (hex). */
-  readonly #missing = new Map<string, Uint8Array>();
-  /** The numbers of the rows that all inputs removed and this bank did not. */
-  readonly #removed: number[] = [];
-  #extra: ReadonlySet<string> = new Set();
-  readonly #fetched: Entry[] = [];
+  /** The number of times that this bank has turned to a holder. */
   #attempt = 0;
   /** The inputs that answered, but with something useless. */
   readonly #unhelpful = new Set<number>();
@@ -97,7 +126,7 @@ export class CommonRecordsSync {
     const common = context.own.common(decoded.newView.sketchKey, new Set(decoded.rows.keys()));
     this.#contested = common.contested;
     if (equalBytes(saltedRoot(draftSalt(decoded.draft.saltProof), common.root), commonRoot)) {
-      this.#common = common;
+      this.#state = { stage: 'complete', common };
     }
     // An input that has lost the records that it committed to cannot catch up, because the other inputs send
     // common records only to banks that were left out.
@@ -106,7 +135,7 @@ export class CommonRecordsSync {
 
   /** The common set, or null while this bank does not have it. */
   get common(): CommonSet | null {
-    return this.#common;
+    return this.#state.stage === 'complete' ? this.#state.common : null;
   }
 
   /** True if no input could help, so that this bank ends the epoch without a result. */
@@ -116,27 +145,24 @@ export class CommonRecordsSync {
 
   /** Starts to catch up, or starts again with the next input after a timeout or a useless answer. */
   begin(): void {
-    if (this.#common || this.#gaveUp) return;
+    if (this.#state.stage === 'complete' || this.#gaveUp) return;
     const { inputs } = this.decoded.draft.header;
     if (this.#attempt >= (2 + this.#pauses) * inputs.length) {
       this.#pause();
       return;
     }
     const { self, manifest } = this.context;
-    this.#holder = inputs[(self + this.#attempt++) % inputs.length]!;
+    const holder = inputs[(self + this.#attempt++) % inputs.length]!;
     this.#sketch ??= commonSketch(this.context, this.decoded);
-    this.#decoder = new SketchDecoder(this.#sketch, this.#maxSymbols());
-    this.#missing.clear();
-    this.#fetched.length = 0;
-    this.#removed.length = 0;
-    this.#extra = new Set();
-    this.#rounds = 0;
+    const decoder = new SketchDecoder(this.#sketch, this.#maxSymbols());
+    const state: Comparing = { stage: 'comparing', holder, decoder, requestedSymbols: 0, rounds: 0 };
+    this.#state = state;
     this.context.outbox.timer(HOLDER_TIMER, HOLDER_TIMEOUT_DELTAS * manifest.parameters.delta);
     // Only a partial draft carries symbols, and the inputs have checked them. They are used only in the first
     // pass over the inputs.
-    if (this.#attempt <= inputs.length) this.#decoder.add(this.#draftSymbols());
-    if (this.#decoder.complete) this.#onDifference(this.#decoder.localOnly, this.#decoder.remoteOnly);
-    else this.#requestSymbols(this.#nextSymbolCount());
+    if (this.#attempt <= inputs.length) decoder.add(this.#draftSymbols());
+    if (decoder.complete) this.#onDifference(holder, decoder.localOnly, decoder.remoteOnly);
+    else this.#requestSymbols(state);
   }
 
   /**
@@ -144,66 +170,77 @@ export class CommonRecordsSync {
    * requests. Otherwise it could send one symbol at a time, or symbols that never decode, until the other
    * banks have moved on.
    */
-  onCommon(from: number, message: MessageOf<'common-sketch'>): void {
-    const decoder = this.#decoder;
-    if (this.#common || from !== this.#holder || !decoder || decoder.complete) return;
-    if (message.from !== decoder.received || this.#missing.size > 0) return;
+  onCommonSketch(from: number, message: MessageOf<'common-sketch'>): void {
+    const state = this.#state;
+    if (state.stage !== 'comparing') return;
+    const { holder, decoder } = state;
+    if (from !== holder || decoder.complete || message.from !== decoder.received) return;
     try {
       if (message.listed) {
-        this.#onList(message.symbols);
+        this.#onList(holder, message.symbols);
         return;
       }
       decoder.add(message.symbols);
     } catch (error) {
       if (!isConcordatError(error)) throw error;
-      this.#tryNextHolder();
+      this.#tryNextHolder(holder);
       return;
     }
-    if (decoder.received !== message.from + this.#requestedSymbols) this.#tryNextHolder();
-    else if (decoder.complete) this.#onDifference(decoder.localOnly, decoder.remoteOnly);
-    else if (this.#nextSymbolCount() > 0 && this.#rounds < MAX_ROUNDS) {
-      this.#requestSymbols(this.#nextSymbolCount());
-    } else this.#tryNextHolder();
+    const mayAskAgain = state.rounds < MAX_ROUNDS;
+    if (decoder.received !== message.from + state.requestedSymbols) this.#tryNextHolder(holder);
+    else if (decoder.complete) this.#onDifference(holder, decoder.localOnly, decoder.remoteOnly);
+    else if (this.#nextSymbolCount(state) > 0 && mayAskAgain) this.#requestSymbols(state);
+    else this.#tryNextHolder(holder);
   }
 
   /** Handles a list of the items of all common records, sent in place of symbols. */
-  #onList(bytes: Uint8Array): void {
+  #onList(holder: number, bytes: Uint8Array): void {
     const own = this.#sketch!.items;
     const theirs = SketchItems.fromList(own.key, bytes, this.decoded.draft.header.commonRecords);
-    if (theirs) this.#onDifference(own.without(theirs), theirs.without(own));
-    else this.#tryNextHolder();
+    if (theirs) this.#onDifference(holder, own.without(theirs), theirs.without(own));
+    else this.#tryNextHolder(holder);
   }
 
   /**
    * Continues once it is known which items this bank has in addition to the common records, and which it
    * lacks.
    */
-  #onDifference(extra: readonly Uint8Array[], missing: readonly Uint8Array[]): void {
-    this.#extra = new Set(extra.map((item) => toHex(item.subarray(0, 8))));
+  #onDifference(
+    holder: number,
+    extraItems: readonly Uint8Array[],
+    missingItems: readonly Uint8Array[],
+  ): void {
     const { key } = this.#sketch!.items;
-    for (const item of missing) {
-      const removed = isReserved(item, item.subarray(KEY_ID_LENGTH)) ? key.baseRowNumber(item) : null;
-      if (removed === null) this.#missing.set(toHex(item.subarray(KEY_ID_LENGTH)), item);
-      else this.#removed.push(removed);
+    const extra = extraItems.map((item) => toHex(item.subarray(0, KEY_ID_LENGTH)));
+    const missing = new Map<string, Uint8Array>();
+    const removed: number[] = [];
+    for (const item of missingItems) {
+      const row = isReserved(item, item.subarray(KEY_ID_LENGTH)) ? key.baseRowNumber(item) : null;
+      if (row === null) missing.set(toHex(item.subarray(KEY_ID_LENGTH)), item);
+      else removed.push(row);
     }
-    if (this.#missing.size === 0) this.#finish();
-    else this.#requestRecords();
+    const difference: Difference = { holder, missing, fetched: [], removed, extra };
+    if (missing.size === 0) this.#finish(difference);
+    else this.#requestRecords(difference);
   }
 
   /** Stores the fetched records that match a missing item. */
   onRecords({ records }: MessageOf<'records'>): void {
-    if (this.#common || this.#missing.size === 0) return;
+    const state = this.#state;
+    if (state.stage !== 'fetching') return;
+    const { missing, fetched } = state.difference;
+    if (missing.size === 0) return;
     const { key } = this.context.own.keyed(this.decoded.newView.sketchKey);
     for (const record of records) {
       const entry = decodeWireRecord(this.context.manifest, record);
       if (!entry) continue;
       const digest = toHex(key.versionDigest(entry.digest));
-      const wanted = this.#missing.get(digest);
+      const wanted = missing.get(digest);
       if (!wanted || !isRecordOfItem(key, entry, wanted)) continue;
-      this.#missing.delete(digest);
-      this.#fetched.push(entry);
+      missing.delete(digest);
+      fetched.push(entry);
     }
-    if (this.#missing.size === 0) this.#finish();
+    if (missing.size === 0) this.#finish(state.difference);
   }
 
   /**
@@ -213,7 +250,7 @@ export class CommonRecordsSync {
   onCommonSketchRequest(bank: number, message: MessageOf<'common-sketch-request'>): RefusalCode | null {
     const { self, sender, chain } = this.context;
     const { inputs } = this.decoded.draft.header;
-    if (!inputs.includes(self) || !this.#common) return null;
+    if (!inputs.includes(self) || !this.common) return null;
     if (inputs.includes(bank) || !equalBytes(message.value, this.value)) return null;
     if (!verifyAndObserve(this.context, bank, commonSketchRequestStatement(message), message.signature)) {
       return 'common-sketch-request-invalid';
@@ -242,8 +279,8 @@ export class CommonRecordsSync {
   }
 
   /** Moves on after a useless answer from the current holder. */
-  #tryNextHolder(): void {
-    this.#unhelpful.add(this.#holder);
+  #tryNextHolder(holder: number): void {
+    this.#unhelpful.add(holder);
     this.begin();
   }
 
@@ -269,13 +306,13 @@ export class CommonRecordsSync {
    * Returns how many more symbols to request: as the estimate suggests, growing with each round, and finally
    * all that are allowed.
    */
-  #nextSymbolCount(): number {
-    const { received } = this.#decoder!;
+  #nextSymbolCount({ decoder, rounds }: Comparing): number {
+    const { received } = decoder;
     if (this.#attempt > this.decoded.draft.header.inputs.length) return this.#maxSymbols() - received;
     if (received === 0) return this.context.initialSymbols;
-    const growth = this.#rounds <= 1 ? 2 : 4;
-    const wanted = Math.max(symbolsFor(this.#decoder!.estimate(), received), growth * received);
-    const total = this.#rounds === MAX_ROUNDS - 1 ? this.#maxSymbols() : Math.min(wanted, this.#maxSymbols());
+    const growth = rounds <= 1 ? 2 : 4;
+    const wanted = Math.max(symbolsFor(decoder.estimate(), received), growth * received);
+    const total = rounds === MAX_ROUNDS - 1 ? this.#maxSymbols() : Math.min(wanted, this.#maxSymbols());
     return total - received;
   }
 
@@ -283,20 +320,22 @@ export class CommonRecordsSync {
     return symbolsForBound(this.context.manifest.parameters.maxDifferences);
   }
 
-  #requestSymbols(count: number): void {
+  #requestSymbols(state: Comparing): void {
     const { chain, wal, sender, outbox, manifest } = this.context;
-    this.#requestedSymbols = count;
-    this.#rounds++;
-    const request = { epoch: chain.epoch, value: this.value, from: this.#decoder!.received, count };
+    const count = this.#nextSymbolCount(state);
+    state.requestedSymbols = count;
+    state.rounds++;
+    const request = { epoch: chain.epoch, value: this.value, from: state.decoder.received, count };
     const signature = wal.sign(commonSketchRequestStatement(request));
-    sender.send(this.#holder, { type: 'common-sketch-request', ...request, signature });
+    sender.send(state.holder, { type: 'common-sketch-request', ...request, signature });
     outbox.timer(CATCH_UP_TIMER, 4 * manifest.parameters.delta);
   }
 
-  #requestRecords(): void {
+  #requestRecords(difference: Difference): void {
     const { outbox, manifest } = this.context;
-    const ids = [...this.#missing.values()].map((item) => item.subarray(0, KEY_ID_LENGTH));
-    requestRecords(this.context, this.#holder, this.value, ids);
+    this.#state = { stage: 'fetching', difference };
+    const ids = [...difference.missing.values()].map((item) => item.subarray(0, KEY_ID_LENGTH));
+    requestRecords(this.context, difference.holder, this.value, ids);
     outbox.timer(CATCH_UP_TIMER, 4 * manifest.parameters.delta);
   }
 
@@ -304,22 +343,22 @@ export class CommonRecordsSync {
    * Combines own and fetched records, and accepts them if they have the agreed common root. Otherwise tries
    * the next holder.
    */
-  #finish(): void {
+  #finish({ holder, fetched, removed, extra }: Difference): void {
     const { own, outbox } = this.context;
     const keyed = own.keyed(this.decoded.newView.sketchKey);
-    const mine = keyed.without([...this.decoded.rows.keys(), ...this.#extra]);
+    const mine = keyed.without([...this.decoded.rows.keys(), ...extra]);
     const claims = {
       base: own.base,
-      records: withEntries(mine.records, this.#fetched),
-      removed: Uint32Array.from([...mine.removed, ...this.#removed]).sort(),
+      records: withEntries(mine.records, fetched),
+      removed: Uint32Array.from([...mine.removed, ...removed]).sort(),
     };
     const root = commonSetRoot(claimsRoot(claims), this.#contested);
     const { header, saltProof } = this.decoded.draft;
     if (!equalBytes(saltedRoot(draftSalt(saltProof), root), header.commonRoot)) {
-      this.#tryNextHolder();
+      this.#tryNextHolder(holder);
       return;
     }
-    this.#common = { claims: numberClaims(claims), root };
+    this.#state = { stage: 'complete', common: { claims: numberClaims(claims), root } };
     for (const timer of [CATCH_UP_TIMER, HOLDER_TIMER]) outbox.timer(timer, null);
   }
 }

@@ -303,7 +303,7 @@ export class Finalizer {
         reconstructor.onRelease(from, message);
         break;
       case 'common-sketch':
-        catchUp.onCommon(from, message);
+        catchUp.onCommonSketch(from, message);
         break;
     }
     this.#advance();
