@@ -59,6 +59,24 @@ export interface OprfClientStatus {
  */
 const PREFETCH_RESERVE = 1.5;
 
+/** The blinded elements of a batch, and their batch id in hex. */
+interface BlindedRequest {
+  readonly blinded: Uint8Array;
+  readonly id: string;
+}
+
+/**
+ * The stage of a batch. A job of the host is running in `blinding` and in `combining`.
+ *
+ * ```text
+ * blinding ──▶ asking ──▶ combining ──▶ delivered
+ *                ▲────────────┘ an answer was wrong
+ * ```
+ */
+type BatchState =
+  | { readonly stage: 'blinding' }
+  | { readonly stage: 'asking' | 'combining' | 'delivered'; readonly request: BlindedRequest };
+
 /** The state of one batch, from blinding until all its outputs are delivered. */
 class PendingBatch {
   /** The number of inputs. */
@@ -68,14 +86,12 @@ class PendingBatch {
    * verifies the batch.
    */
   readonly cost: number;
-  /** The blinded elements and their batch id in hex. Null until the batch is blinded. */
-  request: { readonly blinded: Uint8Array; readonly id: string } | null = null;
-  /** True once the host has received the outputs. */
-  isDone = false;
-  /** True once the batch has been announced with a `begun` effect. */
+  state: BatchState = { stage: 'blinding' };
+  /**
+   * True once the batch has been announced with a `begun` effect. This is not a stage: the answers to an
+   * earlier request with the same inputs can complete a batch that was never begun.
+   */
   isBegun = false;
-  /** True while a job for this batch is running. */
-  isWorking = true;
   /** True once a tick has passed since the batch was begun. */
   isOverdue = false;
   /** Each server's answer. */
@@ -97,6 +113,11 @@ class PendingBatch {
   ) {
     this.count = batch.inputs.length / ELEMENT_LENGTH;
     this.cost = blindedCount(this.count);
+  }
+
+  /** The request, for events that may occur in any stage. Null until the batch is blinded. */
+  get request(): BlindedRequest | null {
+    return this.state.stage === 'blinding' ? null : this.state.request;
   }
 }
 
@@ -246,7 +267,7 @@ export class OprfClient {
   }
 
   get #unfinished(): PendingBatch[] {
-    return this.#batches.filter((pending) => !pending.isDone);
+    return this.#batches.filter(({ state }) => state.stage !== 'delivered');
   }
 
   /** The evaluations that the unfinished requests take. */
@@ -387,15 +408,15 @@ export class OprfClient {
     }
     this.#jobs.delete(id);
     const { pending, job } = running;
-    pending.isWorking = false;
     if (result.type === 'blind') {
-      pending.request = { blinded: result.blinded, id: toHex(batchId(result.blinded)) };
+      const request = { blinded: result.blinded, id: toHex(batchId(result.blinded)) };
+      pending.state = { stage: 'asking', request };
     }
     if (result.type === 'combine' && job.type === 'combine') {
       for (const server of result.culprits) this.#exclude(server);
-      if (result.culprits.length === 0 && this.#batches.includes(pending)) {
-        this.#deliver(pending, job.shares, result);
-      }
+      const isDelivered = result.culprits.length === 0 && this.#batches.includes(pending);
+      pending.state = { stage: isDelivered ? 'delivered' : 'asking', request: pending.request! };
+      if (isDelivered) this.#deliver(pending, job.shares, result);
     }
     return this.#advance();
   }
@@ -434,7 +455,6 @@ export class OprfClient {
   ): void {
     const { inputs } = pending.batch;
     this.#effects.push({ type: 'outputs', inputs, elements, outputs });
-    pending.isDone = true;
     for (const state of this.#servers) state.available &&= Math.max(0, state.available - pending.cost);
     if (!pending.wantsTranscript) return;
     const { commitments } = this.#terms;
@@ -444,9 +464,9 @@ export class OprfClient {
 
   /** Takes every step that is possible now, and returns the accumulated effects. */
   #advance(): OprfEffect[] {
-    while (this.#batches[0]?.isDone) this.#batches.shift();
+    while (this.#batches[0]?.state.stage === 'delivered') this.#batches.shift();
     while (this.#batches.length < OPRF_WINDOW && this.#queue.length > 0) this.#blindBatch();
-    for (const pending of this.#unfinished) if (!pending.isWorking) this.#combine(pending);
+    for (const pending of this.#batches) this.#combine(pending);
     if (this.#batches.length === 0) this.#reset();
     else if (this.#isOutOfReach || !this.#isFunded) this.#save();
     if (this.#isFunded) this.#spend();
@@ -524,17 +544,19 @@ export class OprfClient {
 
   /** Starts combining the answers to a batch, if a quorum has answered. */
   #combine(pending: PendingBatch): void {
+    const { batch, state } = pending;
+    if (state.stage !== 'asking') return;
     const { commitments } = this.#terms;
     const answers = [...pending.answers.values()].sort((a, b) => a.holder - b.holder);
     if (answers.length < commitments.length) return;
     const shares = answers.slice(0, commitments.length);
-    const { batch, request } = pending;
-    this.#startJob(pending, { type: 'combine', batch, blinded: request!.blinded, commitments, shares });
+    const { request } = state;
+    pending.state = { stage: 'combining', request };
+    this.#startJob(pending, { type: 'combine', batch, blinded: request.blinded, commitments, shares });
   }
 
   #startJob(pending: PendingBatch, job: OprfJob): void {
     const id = this.#nextJob++;
-    pending.isWorking = true;
     this.#jobs.set(id, { pending, job });
     this.#effects.push({ type: 'job', id, job });
   }
