@@ -45,7 +45,7 @@ import type { DraftStore } from './agree/draft-store.js';
 import type { ProposalTracker } from './agree/proposal-tracker.js';
 import { ATTEST_TIMER, Proposer } from './agree/proposer.js';
 import { checkDraft, restoreDraft } from './compare/draft-checks.js';
-import { COLLECT_TIMER } from './compare/leader.js';
+import { COLLECT_TIMER, proveView } from './compare/leader.js';
 import { type LeaderSketchAudit, SketchResponder } from './compare/sketch-exchange.js';
 import type { SliceStore } from './escrow/slice-store.js';
 import { ownOpening } from './shared/column-totals/openings.js';
@@ -170,17 +170,12 @@ export class View {
     if (context.isWithdrawn() && !justification?.certificate) return;
     if (this.#mayHaveLedOtherRun && !justification?.certificate) return;
     this.#usesRecords = true;
-    const { consensus, activeBanks, commitment } = this.parts;
-    const proposer = new Proposer(
-      context,
-      consensus,
-      this.#attester,
-      activeBanks,
-      number,
-      justification,
-      // Stop rule 4: a reproposal needs no commitment, and a bank in run 0 has no records to commit to.
-      justification?.certificate ? null : commitment(),
-    );
+    const { consensus, activeBanks } = this.parts;
+    // Stop rule 4: a reproposal needs no commitment, and a bank in run 0 has no records to commit to.
+    const commitment = justification?.certificate ? null : this.parts.commitment();
+    const newView = proveView(context, number);
+    const proposer = new Proposer(context, consensus, this.#attester, activeBanks, number, newView);
+    proposer.compare.openView(justification, commitment);
     this.#state = { phase: 'awaiting-new-view', role: { kind: 'leader', proposer } };
   }
 

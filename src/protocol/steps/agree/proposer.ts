@@ -10,7 +10,6 @@
  * - If that proposal ignores a bank's acknowledgement of its slices, the leader proposes again.
  */
 
-import type { TimeoutCertificate } from '../../../consortium/consensus/certificate.js';
 import { attestationTimeout, deltaIn, REFUSAL_DELAYS } from '../../../consortium/consensus/pacemaker.js';
 import {
   compareSlots,
@@ -18,7 +17,6 @@ import {
   lastSlotIndex,
   type Slot,
 } from '../../../consortium/signing/slot.js';
-import type { SignedCommitment } from '../../model/commitment/commitment.js';
 import type { ConflictRow } from '../../model/conflict/conflict.js';
 import { AttestationTally, type EpochConsensus, verifyAttestations } from '../../model/draft/attestations.js';
 import {
@@ -29,6 +27,7 @@ import {
   type ProposalContents,
   proposalStatement,
 } from '../../model/draft/draft.js';
+import type { VerifiedNewView } from '../../model/draft/new-view.js';
 import type { MessageOf } from '../../wire/messages.js';
 import { type BuiltDraft, sendDraft } from '../compare/draft-builder.js';
 import { CompareLeader } from '../compare/leader.js';
@@ -109,7 +108,6 @@ export class Proposer {
   #state: ProposerState = { stage: 'no-draft' };
 
   /**
-   * Broadcasts the new-view message.
    * @param attester this bank's own attester, which collects inclusion requests and acknowledgements
    * @param activeBanks the banks from which a message of this epoch has arrived
    */
@@ -119,13 +117,12 @@ export class Proposer {
     private readonly attester: Attester,
     activeBanks: ReadonlySet<number>,
     view: number,
-    justification: TimeoutCertificate | null,
-    commitment: SignedCommitment | null,
+    newView: VerifiedNewView,
   ) {
     this.#slot = { view, index: 0 };
     this.#delta = deltaIn(context.manifest, context.backoffLevel());
     const onDraft = (built: BuiltDraft) => this.#propose(built);
-    this.compare = new CompareLeader(context, activeBanks, view, justification, commitment, onDraft);
+    this.compare = new CompareLeader(context, activeBanks, view, newView, onDraft);
   }
 
   /** Continues with the last draft after something that it waits for has arrived or timed out. */

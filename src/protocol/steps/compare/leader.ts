@@ -52,48 +52,62 @@ interface Collecting {
   isOverdue: boolean;
 }
 
+/** Makes the two VRF proofs of a view that this bank leads, from which its sketch key and salts follow. */
+export function proveView(context: EpochContext, view: number): VerifiedNewView {
+  const { manifest, suite, chain, secrets } = context;
+  const prove = (input: Uint8Array) => secrets.use('vrf', (key) => suite.vrf.prove(key, input));
+  const proof = prove(seedVrfInput(manifest, chain, view));
+  const saltProof = prove(saltVrfInput(manifest, chain, view));
+  return verifyViewProofs(context, view, proof, saltProof)!;
+}
+
 /** Opens a view, collects the banks' commitments and sketches, and decides when they suffice for a draft. */
 export class CompareLeader {
-  readonly newView: VerifiedNewView;
   readonly #collector: SketchCollector;
   readonly #builder: DraftBuilder;
   /** Δ in this view. */
   readonly #delta: number;
-  /** Null after the first draft, and in a view that must repropose a prepared value. */
+  /**
+   * Null until the view is opened, after the first draft, and in a view that must repropose a prepared value.
+   */
   #collecting: Collecting | null = null;
 
   /**
-   * Broadcasts the new-view message.
    * @param activeBanks the banks from which a message of this epoch has arrived
+   * @param newView this bank's VRF proofs for the view, from {@link proveView}
    * @param onDraft takes the view's first draft
    */
   constructor(
     private readonly context: EpochContext,
     private readonly activeBanks: ReadonlySet<number>,
     private readonly view: number,
-    justification: TimeoutCertificate | null,
-    commitment: SignedCommitment | null,
+    readonly newView: VerifiedNewView,
     private readonly onDraft: (built: BuiltDraft) => void,
   ) {
-    const { manifest, suite, chain, secrets, self, wal, sender, own } = context;
-    const prove = (input: Uint8Array) => secrets.use('vrf', (key) => suite.vrf.prove(key, input));
-    const proof = prove(seedVrfInput(manifest, chain, view));
-    const saltProof = prove(saltVrfInput(manifest, chain, view));
-    this.newView = verifyViewProofs(context, view, proof, saltProof)!;
+    const { manifest, self, own } = context;
     this.#delta = deltaIn(manifest, context.backoffLevel());
+    this.#collector = new SketchCollector(self, own.keyed(newView.sketchKey), differenceLimit(manifest));
+    this.#builder = new DraftBuilder(context, newView, this.#collector);
+  }
 
-    this.#collector = new SketchCollector(self, own.keyed(this.newView.sketchKey), differenceLimit(manifest));
+  /**
+   * Opens the view: signs and broadcasts the new-view message. Unless the justification requires a
+   * reproposal, it then waits for the banks' commitments and sketches.
+   * @param commitment this bank's own commitment; null for a reproposal
+   */
+  openView(justification: TimeoutCertificate | null, commitment: SignedCommitment | null): void {
+    const { chain, self, wal, sender, outbox } = this.context;
     if (commitment) this.#collector.addOwn(commitment);
-    this.#builder = new DraftBuilder(context, this.newView, this.#collector);
-    this.#builder.setOpening(self, ownOpening(context));
+    this.#builder.setOpening(self, ownOpening(this.context));
 
-    const newView = { epoch: chain.epoch, view, seed: chain.seed, proof, saltProof };
+    const { proof, saltProof } = this.newView;
+    const newView = { epoch: chain.epoch, view: this.view, seed: chain.seed, proof, saltProof };
     const signature = wal.sign(newViewStatement(newView));
     sender.broadcast({ type: 'new-view', ...newView, justification, signature });
 
     if (justification?.certificate) return;
     this.#collecting = { openingsChecked: new Set(), waits: 0, isOverdue: false };
-    context.outbox.timer(COLLECT_TIMER, 2 * this.#delta);
+    outbox.timer(COLLECT_TIMER, 2 * this.#delta);
   }
 
   /** Handles a bank's commitment with the first part of its sketch. */
