@@ -239,19 +239,48 @@ export class StartBarrier {
   }
 
   #onTick(tick: BarrierTick, now: Instant): void {
-    const { board, gate, outbox } = this;
-    const { self, schedule, thresholds } = this.options;
-    const publish = () => board.statuses.set(self, this.status);
-    board.setPresent([self, ...tick.linked]);
-    this.pending = tick.consent;
-    this.losses = tick.losses;
-    publish();
-    // Stop rule 6: one of f + 1 banks that announce a stop is honest. A stopped bank begins no run.
-    this.hasStopped ||= board.banksWith(gate.epoch, (each) => each.hasStopped).length > thresholds.faults;
+    this.#takeOwnState(tick);
+    this.#adoptStop();
     this.#catchUp(now.elapsed);
-    schedule.due(now.wall, board.served(gate.epoch));
-    const due = schedule.due(now.wall, this.served);
-    const isEarly = now.wall <= schedule.closedUntil;
+    const due = this.#dueRun(now);
+    this.#advanceGate(tick, due, now);
+    this.#advanceReconfiguration(tick.consent, now);
+    this.#sendStatus(tick, now);
+    this.#persist();
+    this.#watchForStalls(tick, due, now);
+  }
+
+  /** Puts this bank's current status on the board, where it counts like that of any other bank. */
+  #publish(): void {
+    this.board.statuses.set(this.options.self, this.status);
+  }
+
+  /** Takes over what the host reports about this bank: its links, its operator's consent and its losses. */
+  #takeOwnState({ linked, consent, losses }: BarrierTick): void {
+    this.board.setPresent([this.options.self, ...linked]);
+    this.pending = consent;
+    this.losses = losses;
+    this.#publish();
+  }
+
+  /** Stop rule 6: one of f + 1 banks that announce a stop is honest. A stopped bank begins no run. */
+  #adoptStop(): void {
+    const { board, epoch } = this;
+    const { thresholds } = this.options;
+    this.hasStopped ||= board.banksWith(epoch, (each) => each.hasStopped).length > thresholds.faults;
+  }
+
+  /** Tells the schedule which runs have been served, and returns the run that is due, or 0. */
+  #dueRun(now: Instant): number {
+    const { schedule } = this.options;
+    schedule.due(now.wall, this.board.served(this.epoch));
+    return schedule.due(now.wall, this.served);
+  }
+
+  /** Takes the bank as far towards its epoch as the statuses allow, and begins a run if the gate is open. */
+  #advanceGate(tick: BarrierTick, due: number, now: Instant): void {
+    const { gate } = this;
+    const isEarly = now.wall <= this.options.schedule.closedUntil;
     const mayEnter =
       tick.mayEnter && !isEarly && !this.isStopped && !this.forwarder.hasSuccessor && !this.isCatchingUp;
     // Rule 6 of the linear start: a bank that read again while the others begin would be left out, so it asks
@@ -259,15 +288,28 @@ export class StartBarrier {
     const keepsRecords = tick.isExportChanged && this.relay.mayOthersHaveBegun(gate.epoch, now);
     if (keepsRecords) this.relay.onTrouble();
     const isExportChanged = tick.isExportChanged && !keepsRecords;
-    gate.advance({ ...tick, mayEnter, isExportChanged }, now, due, this.wantsStop, publish);
+    gate.advance({ ...tick, mayEnter, isExportChanged }, now, due, this.wantsStop, () => this.#publish());
     if (!this.hasStopped) gate.beginIfOpen(now);
-    this.#updateHandshake(tick.consent);
-    publish();
+  }
+
+  /** Collects the signatures for a successor manifest, and forwards one that is complete. */
+  #advanceReconfiguration(successor: Uint8Array | null, now: Instant): void {
+    const { board, outbox } = this;
+    this.#updateHandshake(successor);
+    this.#publish();
     this.handshake?.advance(board, outbox, now.elapsed);
-    this.forwarder.advance(board.statuses.size === thresholds.size, outbox, now.elapsed);
-    board.isRelayed = tick.relay ? this.#report(tick.relay, now) : false;
-    if (!board.isRelayed) this.#announce(tick.linked, now);
-    this.#persist();
+    this.forwarder.advance(board.statuses.size === this.options.thresholds.size, outbox, now.elapsed);
+  }
+
+  /** Sends the status to the relay or, failing that, to all linked banks. */
+  #sendStatus({ relay, linked }: BarrierTick, now: Instant): void {
+    this.board.isRelayed = relay ? this.#report(relay, now) : false;
+    if (!this.board.isRelayed) this.#announce(linked, now);
+  }
+
+  /** Tells the stall detector whether an epoch is due, and whether it is under way. */
+  #watchForStalls(tick: BarrierTick, due: number, now: Instant): void {
+    const { board, gate, outbox } = this;
     // A bank that may not enter announces no wish, although its schedule, its operator or its peers call for
     // one.
     const isDue = due > 0 || tick.isRequested || gate.wish > 0 || board.wishedRun(gate.epoch) > 0;
