@@ -9,6 +9,7 @@ import {
   callFunction,
   type FunctionError,
   functionError,
+  isFunctionFailure,
 } from '../protocol/model/outcome/function-call.js';
 
 /** An answer that reaches the bank after this many virtual milliseconds. `take` is called only then. */
@@ -33,7 +34,7 @@ export class SharedCall {
   get error(): ConcordatError<FunctionError> | null {
     if (!this.#last) return null;
     const { epoch, result } = this.#last;
-    if (typeof result.answer === 'string') return functionError(epoch, result.answer, result.errors);
+    if (isFunctionFailure(result.answer)) return functionError(epoch, result.answer, result.errors);
     return result.errors.length > 0 ? functionError(epoch, 'key', result.errors) : null;
   }
 

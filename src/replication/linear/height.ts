@@ -7,7 +7,7 @@ import {
   verifyTimeoutCertificate,
 } from '../../consortium/consensus/certificate.js';
 import { TimeoutCollector } from '../../consortium/consensus/pacemaker.js';
-import { Safety, type VoteRefusal } from '../../consortium/consensus/safety.js';
+import { isVoteRefusal, Safety, type VoteRefusal } from '../../consortium/consensus/safety.js';
 import { VotePool } from '../../consortium/consensus/voting.js';
 import { invariant } from '../../errors/invariant.js';
 import type { EngineOptions } from '../engine/engine.js';
@@ -135,7 +135,7 @@ export class HeightConsensus {
     if (round === 0 || this.abstains) return;
     const signature =
       this.log.signAgain('timeout', this.number, round - 1) ?? this.#safety.abandon(round - 1);
-    invariant(typeof signature !== 'string', 'rounds are entered in their order');
+    invariant(!isVoteRefusal(signature), 'rounds are entered in their order');
     const { reported } = this.#safety;
     const shown = reported && { certificate: reported, block: this.log.block(reported)! };
     const message = { type: 'timeout', height: this.number, round, lock: shown, signature } as const;
@@ -286,7 +286,7 @@ export class HeightConsensus {
   #castVote(phase: VotePhase, proposal: BlockProposal, signature: Uint8Array | VoteRefusal): void {
     const { self, others, settings } = this.context;
     const { leader, number: round } = this.#round;
-    if (typeof signature === 'string') {
+    if (isVoteRefusal(signature)) {
       if (!this.#round.refused) this.context.refuse(leader, signature);
       this.#round.refused = true;
       return;

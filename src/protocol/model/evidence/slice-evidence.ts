@@ -13,6 +13,7 @@ import {
   type AcceptedSlices,
   acceptSlices,
   dispersalShape,
+  isHeaderFault,
   isOverlong,
   isShareOf,
   openSlices,
@@ -119,7 +120,7 @@ export function sliceRefusal(manifest: Manifest, suite: Suite, evidence: SliceEv
     if (!signed(statement, signature)) return 'signature';
   }
   const accepted = acceptSlices(manifest, suite, header);
-  if (typeof accepted === 'string') return delivery ? 'header-refused' : null;
+  if (isHeaderFault(accepted)) return delivery ? 'header-refused' : null;
   if (!delivery) return 'no-fault';
   return isShareOf(accepted, delivery.receiver, delivery.share) ? 'no-fault' : null;
 }
@@ -132,7 +133,7 @@ function openedRefusal(
   if (!equalBytes(claimsDigest(claims), header.claimsDigest)) return 'other-claims';
   if (opened.length !== dispersalShape(manifest).k) return 'wrong-count';
   const accepted = acceptSlices(manifest, suite, header);
-  if (typeof accepted === 'string') return 'header-refused';
+  if (isHeaderFault(accepted)) return 'header-refused';
   const fault = faultOf(accepted, claims, opened);
   if (fault === 'incomplete') return 'incomplete';
   return fault === kind ? null : 'no-fault';

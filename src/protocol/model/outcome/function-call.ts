@@ -56,6 +56,10 @@ export interface CallResult {
   readonly errors: readonly unknown[];
 }
 
+/** Returns whether a call has ended without an answer. */
+export const isFunctionFailure = (answer: CallResult['answer']): answer is FunctionFailure =>
+  typeof answer === 'string';
+
 /** The maximum length of an answer. */
 export const MAX_ANSWER_BYTES = 2 ** 24;
 /** The length, in UTF-16 units, to which the reason for an unresolved key is cut. */

@@ -56,6 +56,10 @@ export type HeaderFault =
   | 'statistics-invalid'
   | 'other-statistics';
 
+/** Returns whether {@link acceptSlices} has rejected the header. */
+export const isHeaderFault = (result: AcceptedSlices | HeaderFault): result is HeaderFault =>
+  typeof result === 'string';
+
 /**
  * Returns the parameters of a dispersal: any k = q − f of the n slices rebuild the payload, and f + 1 shares
  * give its key.

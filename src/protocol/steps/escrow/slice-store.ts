@@ -12,6 +12,7 @@ import { badShares } from '../../model/evidence/slice-evidence.js';
 import {
   type AcceptedSlices,
   acceptSlices,
+  isHeaderFault,
   isOverlong,
   isShareOf,
   isSliceOf,
@@ -192,7 +193,7 @@ export class SliceStore {
     for (const { dealer, part, fragment } of slices) {
       const header = headerOf(decoded, dealer, part);
       const accepted = acceptSlices(manifest, suite, header);
-      if (typeof accepted !== 'string') held.set(dealer, { accepted, part, fragment });
+      if (!isHeaderFault(accepted)) held.set(dealer, { accepted, part, fragment });
     }
     this.#held.set(toHex(decoded.digest), held);
   }
@@ -236,7 +237,7 @@ export class SliceStore {
     }
     if (held.has(from)) return null;
     const accepted = acceptSlices(manifest, suite, header);
-    if (typeof accepted === 'string') {
+    if (isHeaderFault(accepted)) {
       this.context.accuse(badShares({ header, signature: part.signature }));
       return accepted;
     }

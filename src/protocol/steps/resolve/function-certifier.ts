@@ -22,7 +22,12 @@ import { hash } from '../../../crypto/hashes/hash.js';
 import { getOrInsert } from '../../../data/maps.js';
 import type { ExecutorReport } from '../../effects/effects.js';
 import type { LogEntry } from '../../effects/write-ahead-log.js';
-import { type CallResult, type FunctionFailure, resultOf } from '../../model/outcome/function-call.js';
+import {
+  type CallResult,
+  type FunctionFailure,
+  isFunctionFailure,
+  resultOf,
+} from '../../model/outcome/function-call.js';
 import type { Outcome } from '../../model/outcome/outcome.js';
 import { answerSalt, type Computed, callOf, resolveOutcome } from '../../model/outcome/resolution.js';
 import {
@@ -149,7 +154,7 @@ export class FunctionCertifier {
   /** Handles the end of the host's call. */
   onAnswer(answer: CallResult['answer']): void {
     if (this.#call !== 'running') return;
-    if (typeof answer === 'string') {
+    if (isFunctionFailure(answer)) {
       this.fail(answer);
       return;
     }

@@ -18,6 +18,7 @@ import { KEY_ID_LENGTH } from '../../model/sketch/sketch-key.js';
 import {
   type AcceptedSlices,
   acceptSlices,
+  isHeaderFault,
   openSlices,
   type SlicesOpening,
 } from '../../model/slices/slice-check.js';
@@ -254,7 +255,7 @@ export class SliceReconstructor {
       if (!equalBytes(slicesRoot(header), dispersal.root)) continue;
       if (!verifyAndObserve(this.context, dealer, slicesStatement(header), part.signature)) continue;
       const accepted = acceptSlices(manifest, suite, header);
-      if (typeof accepted === 'string') continue; // No honest bank attests to an invalid header.
+      if (isHeaderFault(accepted)) continue; // No honest bank attests to an invalid header.
       dispersal.accepted = accepted;
       dispersal.part = part;
     }

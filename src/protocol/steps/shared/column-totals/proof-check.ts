@@ -79,6 +79,18 @@ export type ProofFault =
   | 'a false row commitment'
   | 'statistics that are not those of its records';
 
+/** A proof that has passed {@link checkProof}. */
+interface CheckedProof {
+  /** The claims whose pairings the host must still verify. */
+  readonly claims: readonly Claim[];
+  /** The `namedRowsDigest` of the proof's row commitments. */
+  readonly namedRows: Uint8Array;
+}
+
+/** Returns whether {@link checkProof} has rejected the proof. */
+export const isProofFault = (result: CheckedProof | ProofFault): result is ProofFault =>
+  typeof result === 'string';
+
 /**
  * Checks everything in a dealer's proof except the Groth16 pairings. Returns the fault, or the claims (one
  * Groth16 proof per chunk of rows) that the host must still verify. Never throws.
@@ -88,7 +100,7 @@ export function checkProof(
   { decoded, own, common, named }: ProofCheckContext,
   dealer: number,
   encoded: Uint8Array,
-): ProofFault | { readonly claims: readonly Claim[]; readonly namedRows: Uint8Array } {
+): CheckedProof | ProofFault {
   const subject = proofSubjectOf(manifest, decoded, dealer, own);
   const rows = rowsHeldBy(decoded, dealer);
   const proof = unlessRefused(() =>

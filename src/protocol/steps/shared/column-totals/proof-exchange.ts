@@ -19,7 +19,13 @@ import type { MessageOf } from '../../../wire/messages.js';
 import type { ProofAnswer, ProofMessage } from '../../../wire/proofs.js';
 import type { RefusalCode } from '../../../wire/refusal-code.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
-import { checkProof, type ProofCheckContext, type ProofFault, proofCheckContextOf } from './proof-check.js';
+import {
+  checkProof,
+  isProofFault,
+  type ProofCheckContext,
+  type ProofFault,
+  proofCheckContextOf,
+} from './proof-check.js';
 import { areProofsDue, namedRowsDigest, ownRows, proofSubjectOf } from './rows.js';
 
 /**
@@ -216,7 +222,7 @@ export class ProofExchange {
   #check(round: Round, dealer: number, { epoch, slot, proof, signatures }: ProofMessage): ProofFault | null {
     const { manifest, outbox } = this.context;
     const checked = checkProof(manifest, round, dealer, proof);
-    if (typeof checked === 'string') return checked;
+    if (isProofFault(checked)) return checked;
     const { claims, namedRows } = checked;
     const signatureOf = (i: number): Uint8Array => signatures.slice(64 * i, 64 * i + 64);
     const isSigned = (claim: Claim, i: number) =>
