@@ -137,7 +137,8 @@ export class Executor {
       observe() {},
       isOvertaken: () => this.isOvertaken,
     };
-    this.certifier = new FunctionCertifier(context as unknown as EpochContext, seal, log);
+    this.certifier = new FunctionCertifier(context as unknown as EpochContext, seal);
+    this.certifier.begin(log);
   }
 
   /** Gives the certifier an input and then its own messages. Returns the effects since the last step. */

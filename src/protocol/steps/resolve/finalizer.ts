@@ -503,7 +503,10 @@ export class Finalizer {
    * certificate to the seal.
    */
   #advanceResolution(state: Finalizing, seal: Seal): void {
-    this.#certifier ??= new FunctionCertifier(this.context, seal, this.logged);
+    if (!this.#certifier) {
+      this.#certifier = new FunctionCertifier(this.context, seal);
+      this.#certifier.begin(this.logged);
+    }
     for (const [from, message] of this.#earlyVotes) this.#certifier.onVote(from, message);
     this.#earlyVotes.clear();
     if (state.stage === 'computed' && equalBytes(state.outcome.root, seal.root)) {

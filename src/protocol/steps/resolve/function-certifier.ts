@@ -83,15 +83,21 @@ export class FunctionCertifier {
   #certificate: ResolutionCertificate | null = null;
   #isExpired = false;
 
-  /** @param logged this epoch's entries of the write-ahead log from before a restart */
   constructor(
     private readonly context: EpochContext,
     private readonly seal: Seal,
-    logged: readonly LogEntry[],
   ) {
+    this.#executors = executorsOf(seal.header, context.manifest.executors);
+  }
+
+  /**
+   * Starts the timers. After a restart, it also repeats this bank's vote or reports that its call was lost.
+   * @param logged this epoch's entries of the write-ahead log from before a restart
+   */
+  begin(logged: readonly LogEntry[]): void {
+    const { context, seal } = this;
     const { manifest, outbox, self, wal, chain } = context;
     const { delta, reconcileFunction } = manifest.parameters;
-    this.#executors = executorsOf(seal.header, manifest.executors);
     const limitMs = context.isOvertaken() ? 0 : reconcileFunction!.timeLimitMs;
     outbox.timer(LIMIT_TIMER, limitMs);
     outbox.timer(DEADLINE_TIMER, limitMs + GRACE_DELTAS * delta);
