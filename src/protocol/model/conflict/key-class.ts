@@ -95,11 +95,11 @@ export const existenceBound = (inputs: number, faults: number): number => majori
 export const isOpened = ({ class: keyClass, exists }: Pick<KeyClassification, 'class' | 'exists'>): boolean =>
   keyClass === 'disputed' && exists === true;
 
-function existence(held: number, inputs: number, { faults, absence }: ClassRule): boolean | null {
-  if (absence === 'abstain') return held > faults ? true : null;
+function existence(holders: number, inputs: number, { faults, absence }: ClassRule): boolean | null {
+  if (absence === 'abstain') return holders > faults ? true : null;
   const bound = existenceBound(inputs, faults);
-  if (held >= bound) return true;
-  return inputs - held >= bound ? false : null;
+  if (holders >= bound) return true;
+  return inputs - holders >= bound ? false : null;
 }
 
 /**
@@ -124,9 +124,9 @@ export function classify(column: readonly number[], rule: ClassRule): KeyClassif
     while (counts.length <= version) counts.push(0);
     counts[version]!++;
   }
-  const held = column.length - (counts[0] ?? 0);
-  const holders = rule.absence === 'vote' ? column.length : held;
-  const exists = existence(held, column.length, rule);
+  const holders = column.length - (counts[0] ?? 0);
+  const voters = rule.absence === 'vote' ? column.length : holders;
+  const exists = existence(holders, column.length, rule);
   let winner = -1;
   let support = 0;
   for (let version = rule.absence === 'abstain' ? 1 : 0; version < counts.length; version++) {
@@ -135,14 +135,14 @@ export function classify(column: readonly number[], rule: ClassRule): KeyClassif
       support = counts[version]!;
     }
   }
-  const isPartial = rule.abstains === true && winner > 0 && held - support > rule.faults;
+  const isPartial = rule.abstains === true && winner > 0 && holders - support > rule.faults;
   if (
-    support >= settledBound(holders, rule.faults) &&
+    support >= settledBound(voters, rule.faults) &&
     !isPartial &&
     !outvotesAuthority(column, winner, rule)
   ) {
-    return { class: 'settled', winner, voterCount: holders, holderCount: held, support, exists };
+    return { class: 'settled', winner, voterCount: voters, holderCount: holders, support, exists };
   }
-  const unsettled = held <= rule.faults ? 'unvouched' : 'disputed';
-  return { class: unsettled, winner: null, voterCount: holders, holderCount: held, support, exists };
+  const unsettled = holders <= rule.faults ? 'unvouched' : 'disputed';
+  return { class: unsettled, winner: null, voterCount: voters, holderCount: holders, support, exists };
 }

@@ -1,9 +1,9 @@
 /**
  * The result of an epoch, computed from the agreed conflict table and the opened records. This file decides
  * every row, writes the next base (`next-base.ts`) and commits to the result (`result-tree.ts`).
- * `decide.ts` resolves disputed keys field by field
- * with the rules in `data/resolve`, `breaks.ts` describes what differs, and `explanations.ts` how each value
- * was agreed. Every honest bank computes the same root from the same request.
+ * `decide.ts` resolves disputed keys field by field with the rules in `data/resolve`, `breaks.ts` describes
+ * what differs, and `explanations.ts` how each value was agreed. Every honest bank computes the same root
+ * from the same request.
  */
 
 import { compareBytes, equalOrAbsent, utf8 } from '../../../crypto/encoding/bytes.js';
@@ -66,7 +66,7 @@ export interface Outcome {
   /** The number of keys in each class. */
   readonly totals: Totals;
   /**
-   * @internal The number of keys on which this bank ran the reconcile function. The root does not depend on
+   * @internal The number of keys on which this bank ran the built-in rules. The root does not depend on
    * it.
    */
   readonly reconcileCalls?: number;
@@ -155,9 +155,9 @@ export function* outcomeInSteps(request: ReconcileRequest, shared?: SharedDecisi
     if (result.type === 'decided') reconcileCalls++;
     decisions.set(row, result);
     totals[keyClass]++;
-    const isOpen =
+    const isUnresolved =
       result.type === 'open' || (result.type === 'decided' && result.decision.values.includes(undefined));
-    if (keyClass === 'disputed' && isOpen) totals.unresolved++;
+    if (keyClass === 'disputed' && isUnresolved) totals.unresolved++;
 
     const baseRow = request.baseRows.get(row);
     const record = wholeRecord(schema, result);
@@ -205,9 +205,9 @@ export function* outcomeInSteps(request: ReconcileRequest, shared?: SharedDecisi
 }
 
 /**
- * Adds breaks and explanations that are computed when they are first read. A dry run never reads those
- * of its banks. The common claims are left out, so that a host that keeps an outcome
- * does not keep the dataset of its epoch too.
+ * Adds breaks and explanations that are computed when they are first read. A dry run never reads those of its
+ * banks. The common claims are left out, so that a host that keeps an outcome does not keep the dataset of
+ * its epoch too.
  */
 function withDescriptions(
   outcome: Omit<Outcome, 'breaks' | 'explanations' | 'uncomparedInputs'>,
