@@ -257,7 +257,7 @@ export class Bank {
     this.#chain = options.chain ?? genesisChain(manifest);
     this.#bases = options.bases ?? memoryBases(manifest);
     this.#bases.enterManifest(manifest.consortiumId, this.#chain.base);
-    this.#baseFetcher = new BaseFetcher(common, this.#bases);
+    this.#baseFetcher = new BaseFetcher(common, this.#bases, () => this.#epoch?.finalizer.onBaseFetched());
     this.#baseServer = new BaseServer(common, this.#bases, this.#meter);
 
     this.#wal.beginAt(this.#chain.epoch);
@@ -783,26 +783,19 @@ export class Bank {
     if (from === this.options.index) return null;
     switch (message.type) {
       case 'evidence':
-        this.#accusations.onEvidence(from, message.evidence);
-        return null;
+        return this.#accusations.onEvidence(from, message.evidence);
       case 'history-request':
         this.#accusations.sendProofs(from);
         this.#epochSync.onHistoryRequest(from, message);
         return null;
       case 'history-response':
-        this.#epochSync.onHistory(from, message);
-        return null;
+        return this.#epochSync.onHistory(from, message);
       case 'pruned':
-        this.#epochSync.onPruned(from, message);
-        return null;
+        return this.#epochSync.onPruned(from, message);
       case 'base-request':
         return this.#baseServer.onRequest(from, message);
-      case 'base-part': {
-        const verdict = this.#baseFetcher.onPart(from, message);
-        if (verdict === 'invalid') return 'base-part-invalid';
-        if (verdict === 'complete') this.#epoch?.finalizer.onBaseFetched();
-        return null;
-      }
+      case 'base-part':
+        return this.#baseFetcher.onPart(from, message);
     }
   }
 

@@ -1,5 +1,6 @@
 import type { VerifiedCertificate } from '../../consortium/consensus/certificate.js';
 import type { Statement } from '../../consortium/signing/statement.js';
+import { refusalOf } from '../../errors/error.js';
 import type { LogEntry } from '../effects/write-ahead-log.js';
 import {
   certifiedStatement,
@@ -9,6 +10,7 @@ import {
 } from '../model/evidence/evidence.js';
 import type { Evidence } from '../model/evidence/format.js';
 import type { BankContext } from '../steps/shared/context.js';
+import type { RefusalCode } from '../wire/refusal-code.js';
 
 /**
  * Collects the evidence that this bank finds or receives, at most one proof per faulty bank. It logs the
@@ -89,18 +91,19 @@ export class EvidencePool {
    * The kinds that every bank finds by itself (see `isFoundByAll`) count as invalid, because no honest bank
    * sends them. Otherwise a Byzantine bank could make up megabytes of bad slices and have every bank forward
    * them.
-   * @throws `EvidenceError`
    */
-  onEvidence(from: number, evidence: Evidence): void {
+  onEvidence(from: number, evidence: Evidence): RefusalCode | null {
     const { manifest, suite } = this.context;
-    if (this.isProven(evidence.accused) || this.#falseAccusers.has(from)) return;
+    if (this.isProven(evidence.accused) || this.#falseAccusers.has(from)) return null;
     this.#falseAccusers.add(from);
-    if (isFoundByAll(evidence)) return;
-    checkEvidence(manifest, evidence, suite);
+    if (isFoundByAll(evidence)) return null;
+    const error = refusalOf(() => checkEvidence(manifest, evidence, suite));
+    if (error) return error.code;
     this.#falseAccusers.delete(from);
-    if (!this.#detector.adopt(evidence.accused, evidence)) return;
+    if (!this.#detector.adopt(evidence.accused, evidence)) return null;
     this.#record(evidence);
     this.#gossip(from, evidence);
+    return null;
   }
 
   /**

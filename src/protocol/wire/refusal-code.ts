@@ -7,6 +7,7 @@
  */
 
 import type { ConsensusRefusal } from '../../consortium/consensus/host.js';
+import type { ErrorCode } from '../../errors/error-codes.js';
 import type { HeaderFault } from '../model/slices/slice-check.js';
 
 /** The reasons why a draft is not attested. */
@@ -67,5 +68,9 @@ type ResolveRefusal = 'fetch-invalid' | 'common-sketch-request-invalid' | 'seal-
 
 type SyncRefusal = 'base-request-invalid' | 'base-part-invalid';
 
+/** Evidence and sealed epochs are refused with the code of the error that their verifier throws. */
+type VerifierRefusal = ErrorCode;
+
 /** The reason why a bank refuses a message. */
-export type RefusalCode = CompareRefusal | EscrowRefusal | AgreeRefusal | ResolveRefusal | SyncRefusal;
+export type RefusalCode =
+  CompareRefusal | EscrowRefusal | AgreeRefusal | ResolveRefusal | SyncRefusal | VerifierRefusal;

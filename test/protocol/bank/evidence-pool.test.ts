@@ -112,9 +112,8 @@ it('a proof that is known or false is not passed on', () => {
   expect(context.outbox.take().send.map(({ to }) => to)).toEqual([2]);
   accusations.onEvidence(2, equivocation(1));
   const { first } = equivocation(2) as Extract<Evidence, { kind: 'equivocation' }>;
-  expect(() =>
-    accusations.onEvidence(3, { kind: 'equivocation', accused: 2, first, second: first }),
-  ).toThrow();
+  const refusal = accusations.onEvidence(3, { kind: 'equivocation', accused: 2, first, second: first });
+  expect(refusal).toBe('EVIDENCE_INVALID');
   expect(context.outbox.take().send).toEqual([]);
 });
 

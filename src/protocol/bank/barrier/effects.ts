@@ -218,3 +218,6 @@ export const barrierEntryCodec: Codec<BarrierEntry> = struct<BarrierEntry>({
     struct<SignedConsent>({ successor: fixed(32, 'successor'), signature: fixed(64, 'signature') }),
   ),
 });
+
+/** The reasons why the start barrier refuses a peer's message. */
+export type BarrierRefusal = 'START_BARRIER_MALFORMED' | 'RECONFIGURATION_TOO_LONG';

@@ -7,7 +7,7 @@
 
 import type { Outbox } from '../../../consortium/machine/effects.js';
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
-import type { BarrierOptions, BarrierOutput, SignedConsent } from './effects.js';
+import type { BarrierOptions, BarrierOutput, BarrierRefusal, SignedConsent } from './effects.js';
 import type { ReconfigurationConsent, StatusBoard } from './status.js';
 import { retryTime } from './time.js';
 
@@ -121,9 +121,11 @@ export class ReconfigurationForwarder {
   private readonly pauses = new Map<number, { readonly lengthMs: number; readonly endsAt: number }>();
   private isStopped = false;
 
-  onForwarded(from: number, bytes: Uint8Array, outbox: Outbox<BarrierOutput>): void {
-    if (bytes.length <= MAX_RECONFIGURATION_BYTES) this.unverified.set(from, bytes);
-    else outbox.output({ type: 'refused', from, code: 'RECONFIGURATION_TOO_LONG' });
+  /** Keeps a peer's copy of a reconfiguration until the host verifies it. */
+  onForwarded(from: number, bytes: Uint8Array): BarrierRefusal | null {
+    if (bytes.length > MAX_RECONFIGURATION_BYTES) return 'RECONFIGURATION_TOO_LONG';
+    this.unverified.set(from, bytes);
+    return null;
   }
 
   onChecked(isValid: boolean, now: number): void {

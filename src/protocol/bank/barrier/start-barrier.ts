@@ -16,6 +16,7 @@ import {
   type BarrierInput,
   type BarrierOptions,
   type BarrierOutput,
+  type BarrierRefusal,
   type BarrierTick,
   type BegunRun,
   barrierEntryCodec,
@@ -183,7 +184,7 @@ export class StartBarrier {
         this.#onTick(input, now);
         break;
       case 'message':
-        this.#onMessage(input.from, input.bytes, now);
+        this.#reportRefusal(input.from, this.#onMessage(input.from, input.bytes, now));
         break;
       case 'resend':
         this.repeatAt = 0;
@@ -215,7 +216,7 @@ export class StartBarrier {
         if (input.epoch === gate.epoch) handshake?.onAssembled();
         break;
       case 'forwarded':
-        forwarder.onForwarded(input.from, input.bytes, outbox);
+        this.#reportRefusal(input.from, forwarder.onForwarded(input.from, input.bytes));
         break;
       case 'forwarded-checked':
         forwarder.onChecked(input.isValid, now.elapsed);
@@ -227,15 +228,21 @@ export class StartBarrier {
     return outbox.take();
   }
 
-  #onMessage(from: number, bytes: Uint8Array, now: Instant): void {
+  #reportRefusal(from: number, code: BarrierRefusal | null): void {
+    if (code) this.outbox.output({ type: 'refused', from, code });
+  }
+
+  #onMessage(from: number, bytes: Uint8Array, now: Instant): BarrierRefusal | null {
     const status = decodeBarrierStatus(bytes);
-    if (!status) this.outbox.output({ type: 'refused', from, code: 'START_BARRIER_MALFORMED' });
-    else if (status.signature) this.relay.onSigned(from, status, status.signature);
-    else {
+    if (!status) return 'START_BARRIER_MALFORMED';
+    if (status.signature) {
+      this.relay.onSigned(from, status, status.signature);
+    } else {
       this.relay.onBroadcast(from, status, this.epoch);
       this.board.statuses.set(from, status);
       this.stalls.onClock(from, status.sentAt, now);
     }
+    return null;
   }
 
   #onTick(tick: BarrierTick, now: Instant): void {

@@ -23,6 +23,7 @@ import {
   subtreeCount,
   topHeight,
 } from '../../wire/base-messages.js';
+import type { RefusalCode } from '../../wire/refusal-code.js';
 
 /** The timer that fires when a part is overdue, or when the pause after a failed round ends. */
 export const BASE_FETCH_TIMER = 'base-fetch';
@@ -168,9 +169,11 @@ export class BaseFetcher {
   /** The peers whose last answer was false or overdue. They are asked last, in later transfers too. */
   readonly #unreliable = new Set<number>();
 
+  /** @param onFetched called when a transfer is complete, and its base is stored */
   constructor(
     private readonly context: Pick<BankContext, 'manifest' | 'self' | 'sender' | 'outbox'>,
     private readonly bases: BaseStore,
+    private readonly onFetched: () => void,
   ) {
     this.#peer = context.self;
   }
@@ -203,21 +206,21 @@ export class BaseFetcher {
   }
 
   /** Handles a part. One that answers no open request is ignored, because it may just be late. */
-  onPart(from: number, part: BasePartMessage): 'ignored' | 'invalid' | 'taken' | 'complete' {
+  onPart(from: number, part: BasePartMessage): RefusalCode | null {
     const descent = this.#descent;
-    if (!descent || !equalBytes(part.root, descent.target.root)) return 'ignored';
+    if (!descent || !equalBytes(part.root, descent.target.root)) return null;
     const { height, subtrees } = descent.next!;
     if (part.height !== height || part.first !== subtrees[0]!.index || !this.#asked.delete(from)) {
-      return 'ignored';
+      return null;
     }
     if (part.children.length === 0) {
       this.#onFailure(from, true);
-      return 'taken';
+      return null;
     }
     if (!descent.add(part.children)) {
       this.#unreliable.add(from);
       this.#onFailure(from, false);
-      return 'invalid';
+      return 'base-part-invalid';
     }
     this.#hasProgress = true;
     this.#unreliable.delete(from);
@@ -230,12 +233,13 @@ export class BaseFetcher {
     }
     if (descent.next) {
       this.#request();
-      return 'taken';
+      return null;
     }
     this.#end();
     descent.finish();
     this.context.outbox.output({ type: 'base-fetched', base: descent.target });
-    return 'complete';
+    this.onFetched();
+    return null;
   }
 
   #begin(target: BaseSummary): void {

@@ -9,13 +9,14 @@
 
 import type { ChainState } from '../../../consortium/manifest/chain.js';
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
-import { ConcordatError } from '../../../errors/error.js';
+import { ConcordatError, refusalOf } from '../../../errors/error.js';
 import type { Input, Output } from '../../effects/effects.js';
 import { MAX_RECONFIGURATION_LEAD } from '../../effects/write-ahead-log.js';
 import type { Seal } from '../../model/seal/seal.js';
 import { HOLDER_TIMEOUT_DELTAS } from '../../steps/resolve/common-records-sync.js';
 import type { BankContext } from '../../steps/shared/context.js';
 import type { MessageOf } from '../../wire/messages.js';
+import type { RefusalCode } from '../../wire/refusal-code.js';
 import { INCARNATION_LENGTH } from '../../wire/statements.js';
 import {
   CHECKPOINT_TIMER,
@@ -189,12 +190,13 @@ export class EpochSync {
     else sender.respond(to, { type: 'history-response', epoch, incarnation, epochs });
   }
 
-  /**
-   * Handles the checkpoints that a peer offers because it has pruned the requested epochs.
-   * @throws `HistorySyncError`
-   */
-  onPruned(from: number, message: MessageOf<'pruned'>): void {
-    if (this.#history.onPruned(from, message)) this.#skipToCheckpoint();
+  /** Handles the checkpoints that a peer offers because it has pruned the requested epochs. */
+  onPruned(from: number, message: MessageOf<'pruned'>): RefusalCode | null {
+    const error = refusalOf(() => {
+      const haveAllAnswered = this.#history.onPruned(from, message);
+      if (haveAllAnswered) this.#skipToCheckpoint();
+    });
+    return error?.code ?? null;
   }
 
   #skipToCheckpoint(): void {
@@ -204,14 +206,18 @@ export class EpochSync {
     });
   }
 
-  /**
-   * Handles the sealed epochs that a peer sends in answer to a request.
-   * @throws the errors of `HistorySync.onHistory`
-   */
-  onHistory(from: number, message: MessageOf<'history-response'>): void {
+  /** Handles the sealed epochs that a peer sends in answer to a request. */
+  onHistory(from: number, message: MessageOf<'history-response'>): RefusalCode | null {
+    const error = refusalOf(() => {
+      const synced = this.#history.onHistory(from, message);
+      if (synced) this.#onSynced(from, synced);
+    });
+    return error?.code ?? null;
+  }
+
+  /** Adopts a peer's verified epochs, or gives the running epoch time to finish, and asks for more. */
+  #onSynced(from: number, synced: SyncedEpochs): void {
     const { wal } = this.context;
-    const synced = this.#history.onHistory(from, message);
-    if (!synced) return;
     const { length } = synced.epochs;
     // If the following epoch is sealed too, the other banks have moved on, so skip ahead without a grace
     // period.

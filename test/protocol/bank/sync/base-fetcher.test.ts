@@ -1,4 +1,4 @@
-import { beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { Outbox } from '../../../../src/consortium/machine/effects.js';
 import { joinBytes } from '../../../../src/crypto/encoding/bytes.js';
 import { layerAbove } from '../../../../src/crypto/merkle/layers.js';
@@ -16,6 +16,7 @@ import {
 import type { Output } from '../../../../src/protocol/effects/effects.js';
 import type { BasePartMessage, BaseRequestMessage } from '../../../../src/protocol/wire/base-messages.js';
 import { MessageSender } from '../../../../src/protocol/wire/message-sender.js';
+import type { RefusalCode } from '../../../../src/protocol/wire/refusal-code.js';
 import { consortium, DELTA, type Fixture } from '../../fixtures/network.js';
 
 const schema = defineSchema({
@@ -74,7 +75,9 @@ type Behaviour = (part: BasePartMessage, peer: number) => BasePartMessage | null
 class Client {
   readonly store = memoryBases(fixture.manifest);
   readonly #context = contextOf(0);
-  readonly fetcher = new BaseFetcher(this.#context, this.store);
+  readonly #setTimer = vi.spyOn(this.#context.outbox, 'timer');
+  readonly #onFetched = vi.fn();
+  readonly fetcher = new BaseFetcher(this.#context, this.store, this.#onFetched);
   readonly asked: number[] = [];
   readonly verdicts: string[] = [];
   /** The lengths of the timers that fired, in units of Δ. */
@@ -90,15 +93,25 @@ class Client {
     return this;
   }
 
+  /** Passes a part to the fetcher, and returns what became of it. A part that counts sets or ends the timer. */
+  receive(from: number, part: BasePartMessage): RefusalCode | 'ignored' | 'taken' | 'complete' {
+    this.#setTimer.mockClear();
+    this.#onFetched.mockClear();
+    const refusal = this.fetcher.onPart(from, part);
+    if (refusal) return refusal;
+    if (this.#onFetched.mock.calls.length > 0) return 'complete';
+    return this.#setTimer.mock.calls.length > 0 ? 'taken' : 'ignored';
+  }
+
   #step(): void {
     const { send, timers, output } = this.#context.outbox.take();
     this.outputs.push(...output);
     const request = send.at(-1);
     const part = request && this.#answer(request.to, fixture.decode(request.bytes) as BaseRequestMessage);
     if (part) {
-      const verdict = this.fetcher.onPart(request.to, part);
+      const verdict = this.receive(request.to, part);
       this.verdicts.push(verdict);
-      if (part.height === 4 && verdict !== 'invalid') this.leaves += part.children.flat().length;
+      if (part.height === 4 && verdict !== 'base-part-invalid') this.leaves += part.children.flat().length;
       if (verdict !== 'ignored') return;
     }
     this.waits.push(timers.findLast(({ id }) => id === BASE_FETCH_TIMER)!.after! / DELTA);
@@ -162,7 +175,7 @@ describe('a bank that lacks a base', () => {
   ])('refuses %s, and goes on with another peer at once', (_, lie) => {
     const client = new Client((part, peer) => (peer === 1 ? part : lie(part, peer))).fetch(first);
     client.expectToHold(first);
-    expect(client.verdicts).toContain('invalid');
+    expect(client.verdicts).toContain('base-part-invalid');
     expect(client.waits).toEqual([]);
   });
 
@@ -186,8 +199,8 @@ describe('a bank that lacks a base', () => {
       late = part;
       return null;
     }).fetch(first, 1);
-    expect(client.fetcher.onPart(3, late!)).toBe('ignored');
-    expect(client.fetcher.onPart(1, late!)).toBe('taken');
+    expect(client.receive(3, late!)).toBe('ignored');
+    expect(client.receive(1, late!)).toBe('taken');
   });
 
   it('pauses for longer and longer while nobody has the base, and never gives up', () => {
