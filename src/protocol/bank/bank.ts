@@ -486,12 +486,13 @@ export class Bank {
     return this.#stopBefore === this.next.epoch;
   }
 
-  /** Joins the epoch's consensus in order to stop before it (stop rule 2). */
+  /** Joins the epoch's consensus in order to stop before it (rule 2 of "Stopping" in protocol.md). */
   #pursueStop(): void {
     const { base } = this;
     if (this.#epoch?.finished) this.#leaveEpoch(this.next);
     if (!this.#epoch && base && !this.#wal.hasAmnesia) {
-      // Stop rule 3: a bank that has not begun joins in run 0, without claims and already withdrawn.
+      // Rule 3 of "Stopping" in protocol.md: a bank that has not begun joins in run 0, without claims and
+      // already withdrawn.
       const { epoch } = this.#chain;
       if (this.#withdrawn.epoch !== epoch) this.#withdrawn = { epoch, run: 0 };
       const records = Dataset.fromRecords(this.options.manifest.schema, []);

@@ -255,8 +255,8 @@ export class WriteAheadLog {
 
   /**
    * Whether a reconfiguration may be signed: the epoch is unsealed, no other is pending, and neither its
-   * result nor anything later is signed (stop rule 7). Votes in the epoch do not matter, because a seal takes
-   * q results.
+   * result nor anything later is signed (rule 7 of "Stopping" in protocol.md). Votes in the epoch do not
+   * matter, because a seal takes q results.
    */
   #mayReconfigureAt(epoch: number): boolean {
     if (

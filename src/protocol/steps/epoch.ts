@@ -327,8 +327,8 @@ export class Epoch implements ConsensusApplication {
 
   /** Proposes or votes to stop, now that a quorum consents. */
   onStopWanted(): void {
-    // Stop rule 2: after a long halt a view lasts for hours, so the timeouts start again. That happens only
-    // once, because a Byzantine bank can make the quorum of consents come and go.
+    // Rule 2 of "Stopping" in protocol.md: after a long halt a view lasts for hours, so the timeouts start
+    // again. That happens only once, because a Byzantine bank can make the quorum of consents come and go.
     if (this.#current && !this.#hasWantedStop) this.#consensus.resetBackoff();
     this.#hasWantedStop = true;
     this.#current?.onStopWanted();
@@ -406,7 +406,7 @@ export class Epoch implements ConsensusApplication {
     this.#current?.end();
     this.#state = { stage: 'closing', decision: certificate, accepted: this.#current?.decoded ?? null };
     this.#slices.close();
-    // Stop rule 6: the epoch ends here, so none of its slices is released.
+    // Rule 6 of "Stopping" in protocol.md: the epoch ends here, so none of its slices is released.
     if (equalBytes(value, STOP)) {
       outbox.output({ type: 'stop-decided', epoch: chain.epoch });
       return;
@@ -514,7 +514,7 @@ export class Epoch implements ConsensusApplication {
    * Whether the current view waits for a later run, because this bank has neither records for it nor a
    * prepared value to finish. Such a view would fail however fast the network is, so it must not raise the
    * timeouts. The bank still leaves it together with f + 1 others. A stop needs no records, so a bank that
-   * wants one does not pause (stop rule 2).
+   * wants one does not pause (rule 2 of "Stopping" in protocol.md).
    */
   get #isPaused(): boolean {
     const lacksRecords = this.#current?.usesRecords === false && this.context.isWithdrawn();
@@ -547,8 +547,8 @@ export class Epoch implements ConsensusApplication {
     if (!contents || this.finalizer.decoded) return;
     const run = runOf(contents.draft.header);
     const isCommitted = this.context.wal.committedRuns(this.chain.epoch).includes(run);
-    // Stop rule 3: without claims of its own, a bank can fetch only so many of the common ones. With more, it
-    // waits for a run, as if it had not joined.
+    // Rule 3 of "Stopping" in protocol.md: without claims of its own, a bank can fetch only so many of the
+    // common ones. With more, it waits for a run, as if it had not joined.
     if (this.onlyVotes) this.runs.advance();
     const isTooMany = contents.draft.header.commonRecords > this.context.manifest.parameters.maxDifferences;
     if (this.onlyVotes && !isCommitted && isTooMany) return;

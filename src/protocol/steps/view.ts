@@ -171,7 +171,8 @@ export class View {
     if (this.#mayHaveLedOtherRun && !justification?.certificate) return;
     this.#usesRecords = true;
     const { consensus, activeBanks } = this.parts;
-    // Stop rule 4: a reproposal needs no commitment, and a bank in run 0 has no records to commit to.
+    // Rule 4 of "Stopping" in protocol.md: a reproposal needs no commitment, and a bank in run 0 has no
+    // records to commit to.
     const commitment = justification?.certificate ? null : this.parts.commitment();
     const newView = proveView(context, number);
     const proposer = new Proposer(context, consensus, this.#attester, activeBanks, number, newView);
@@ -197,7 +198,7 @@ export class View {
 
   /**
    * Leader only: sends `stop` in place of the new-view message, if a lock or else the consents call for it
-   * (stop rule 4).
+   * (rule 4 of "Stopping" in protocol.md).
    */
   #proposeStopIfDue(): void {
     const { context, number: view, justification } = this;
@@ -210,9 +211,9 @@ export class View {
   }
 
   /**
-   * Casts a prepare vote for STOP (stop rule 5). Unless the justification requires that value, consensus
-   * signs it only if this bank vouches for it. A Byzantine leader could otherwise stop the chain without any
-   * consent.
+   * Casts a prepare vote for STOP (rule 5 of "Stopping" in protocol.md). Unless the justification requires
+   * that value, consensus signs it only if this bank vouches for it. A Byzantine leader could otherwise stop
+   * the chain without any consent.
    */
   #voteToStop(): void {
     const { context, parts, number: view } = this;

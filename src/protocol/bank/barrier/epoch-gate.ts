@@ -287,9 +287,9 @@ export class EpochGate {
   }
 
   /**
-   * Rule 7 of the linear start: the run's time limit does not pass while an honest bank still waits to begin
-   * it. A relay could otherwise let f banks begin, and keep the others waiting for a Byzantine bank until
-   * those f have withdrawn.
+   * Rule 7 of "The linear start" in protocol.md: the run's time limit does not pass while an honest bank
+   * still waits to begin it. A relay could otherwise let f banks begin, and keep the others waiting for a
+   * Byzantine bank until those f have withdrawn.
    */
   #measureLead(now: Instant): void {
     const { offer, options } = this;
@@ -338,8 +338,8 @@ export class EpochGate {
       .map((bank) => board.statuses.get(bank)!.wish)
       .map((wish) => (wish <= now.wall + MAX_SKEW_MS ? wish : requestedRun(now.wall)));
     this.ownWish = Math.max(due, isRequested ? requestedRun(now.wall) : 0, ...followed);
-    // Rule 1 of the linear start: a signed wish is not taken back, unless a wrong clock named it. The relay
-    // could otherwise use the signature to let the others read while this bank is idle.
+    // Rule 1 of "The linear start" in protocol.md: a signed wish is not taken back, unless a wrong clock
+    // named it. The relay could otherwise use the signature to let the others read while this bank is idle.
     if (Math.abs(this.signedWish - now.wall) <= MAX_SKEW_MS) this.ownWish ||= this.signedWish;
     if (this.rounding.name === 'rounded') this.ownWish = Math.min(this.ownWish, requestedRun(this.ownWish));
     const isAbandoned = this.#isAbandoned(this.selection.since, now);
@@ -419,9 +419,9 @@ export class EpochGate {
   }
 
   /**
-   * Rule 5 of the linear start: the time by which the relay may have delayed a bank that still prepares its
-   * records. It binds every bank that has signed the wish, with or without the aggregate, because one honest
-   * `go` and f Byzantine ones end the wait.
+   * Rule 5 of "The linear start" in protocol.md: the time by which the relay may have delayed a bank that
+   * still prepares its records. It binds every bank that has signed the wish, with or without the aggregate,
+   * because one honest `go` and f Byzantine ones end the wait.
    */
   get #extraWaitMs(): number {
     const isPossible = this.signedWish > 0 && this.#countIn('waiting', 'evaluating') > 0;
@@ -429,9 +429,9 @@ export class EpochGate {
   }
 
   /**
-   * Returns whether the bank keeps from saying `go` first, and times that (stop rule 8). A Byzantine leader
-   * could otherwise get a draft decided in every epoch, and so put the change off. An agreed epoch cannot be
-   * stopped, and its seal may need a bank that waits for a later run.
+   * Returns whether the bank keeps from saying `go` first, and times that (rule 8 of "Stopping" in
+   * protocol.md). A Byzantine leader could otherwise get a draft decided in every epoch, and so put the
+   * change off. An agreed epoch cannot be stopped, and its seal may need a bank that waits for a later run.
    */
   #withholdsGo(wantsStop: boolean, isWaitOver: boolean, now: Instant): boolean {
     const { thresholds, delta } = this.options;

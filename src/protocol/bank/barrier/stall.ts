@@ -117,7 +117,8 @@ export class StallDetector {
       const clock = this.clocks.get(bank);
       return {
         isPresent: this.board.present.includes(bank),
-        // Rule 8 of the linear start: until this bank broadcasts, a diagnosis says nothing about the others.
+        // Rule 8 of "The linear start" in protocol.md: until this bank broadcasts, a diagnosis says nothing
+        // about the others.
         ...(this.board.isRelayed && bank !== this.options.self && { isUnheard: true }),
         status: isUnselected ? { ...status, run: 0 } : status,
         clockOffsetMs: clock === undefined ? null : Math.round(clock + now.elapsed - now.wall),

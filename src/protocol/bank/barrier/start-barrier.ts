@@ -4,8 +4,8 @@
  *
  * Each bank repeats its whole status (`status.ts`) instead of sending each message once. `epoch-gate.ts`
  * takes a bank into one epoch, and `handshake.ts` into a successor manifest. This file connects them. The
- * choice between the two is made by the epoch's consensus; the numbered stop rules are those of "Stopping" in
- * the same document. In a large consortium, `relay.ts` replaces the broadcasts of a calm epoch.
+ * choice between the two is made by the epoch's consensus. In a large consortium, `relay.ts` replaces the
+ * broadcasts of a calm epoch.
  */
 
 import { Outbox, type StepEffects } from '../../../consortium/machine/effects.js';
@@ -120,7 +120,7 @@ export class StartBarrier {
     return this.epoch > this.options.firstEpoch;
   }
 
-  /** Whether the bank proposes and votes to stop before its epoch (stop rule 1). */
+  /** Whether the bank proposes and votes to stop before its epoch (rule 1 of "Stopping" in protocol.md). */
   get wantsStop(): boolean {
     const { board, epoch } = this;
     // A stopped bank stays in the consensus, so that it can tell the others the decision.
@@ -129,7 +129,10 @@ export class StartBarrier {
     return this.isReplaceable && !isSealed && board.hasQuorumOfConsents();
   }
 
-  /** Whether the wish to stop has held up a due epoch for longer than a stop takes (stop rule 8). */
+  /**
+   * Whether the wish to stop has held up a due epoch for longer than a stop takes (rule 8 of "Stopping" in
+   * protocol.md).
+   */
   get isStopOverdue(): boolean {
     return this.gate.isStopOverdue && !this.hasStopped;
   }
@@ -270,7 +273,10 @@ export class StartBarrier {
     this.#publish();
   }
 
-  /** Stop rule 6: one of f + 1 banks that announce a stop is honest. A stopped bank begins no run. */
+  /**
+   * Rule 6 of "Stopping" in protocol.md: one of f + 1 banks that announce a stop is honest. A stopped bank
+   * begins no run.
+   */
   #adoptStop(): void {
     const { board, epoch } = this;
     const { thresholds } = this.options;
@@ -290,8 +296,8 @@ export class StartBarrier {
     const isEarly = now.wall <= this.options.schedule.closedUntil;
     const mayEnter =
       tick.mayEnter && !isEarly && !this.isStopped && !this.forwarder.hasSuccessor && !this.isCatchingUp;
-    // Rule 6 of the linear start: a bank that read again while the others begin would be left out, so it asks
-    // them first.
+    // Rule 6 of "The linear start" in protocol.md: a bank that read again while the others begin would be
+    // left out, so it asks them first.
     const keepsRecords = tick.isExportChanged && this.relay.mayOthersHaveBegun(gate.epoch, now);
     if (keepsRecords) this.relay.onTrouble();
     const isExportChanged = tick.isExportChanged && !keepsRecords;
@@ -398,12 +404,12 @@ export class StartBarrier {
   /** Passes the status to the relay. Returns false if it must be broadcast instead. */
   #report(relay: Relay, now: Instant): boolean {
     const { gate, stalls } = this;
-    // Rule 4 of the linear start: a warning needs fresh statuses, which take 2Δ to fetch.
+    // Rule 4 of "The linear start" in protocol.md: a warning needs fresh statuses, which take 2Δ to fetch.
     const soon = { ...now, elapsed: now.elapsed + 2 * this.options.delta };
     if (!gate.isStarted && (stalls.isBehind || stalls.current(soon))) this.relay.onTrouble();
     const route = this.relay.advance(this.#statusToAnnounce(), relay, now);
-    // Rule 1: the wish is persisted before its signature is sent, even if the bank broadcasts in the same
-    // tick.
+    // Rule 1 of "The linear start" in protocol.md: the wish is persisted before its signature is sent, even
+    // if the bank broadcasts in the same tick.
     gate.signedWish = this.relay.signedWish(gate.epoch) || gate.signedWish;
     if (route === 'broadcast') return false;
     this.announced = null;

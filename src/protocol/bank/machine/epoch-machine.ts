@@ -113,8 +113,9 @@ export class EpochMachine {
   }
 
   /**
-   * The reason why the bank announces no consent now, or null (stop rule 1). Without its log or its base it
-   * could not vote to stop, and the others would wait for that vote instead of running the epoch.
+   * The reason why the bank announces no consent now, or null (rule 1 of "Stopping" in protocol.md). Without
+   * its log or its base it could not vote to stop, and the others would wait for that vote instead of running
+   * the epoch.
    */
   get obstacleToChange(): 'log-lost' | 'base-missing' | null {
     const { bank } = this.parts;
@@ -258,7 +259,10 @@ export class EpochMachine {
     }
   }
 
-  /** Rule 4 of the linear start: a bank that the relay has kept from beginning needs this bank's `go`. */
+  /**
+   * Rule 4 of "The linear start" in protocol.md: a bank that the relay has kept from beginning needs this
+   * bank's `go`.
+   */
   #endLinearStart(): void {
     if (this.parts.bank.relay) this.#tellBarrier({ type: 'trouble' });
   }
@@ -414,7 +418,8 @@ export class EpochMachine {
     this.#cancelSupersededRead(core.status.run);
     for (const each of output) if (each.type !== 'store') this.#perform(each);
     if ('snapshot' in state.records && !core.hasRecords) state.records = { name: 'none' };
-    // Stop rule 2. The input is repeated, because a bank that lacks its base or its log cannot act on it yet.
+    // Rule 2 of "Stopping" in protocol.md. The input is repeated, because a bank that lacks its base or its
+    // log cannot act on it yet.
     const isWanted = core.wantsStop;
     if (isWanted || bank.wantsStop) this.#stepBank({ type: 'want-stop', epoch: state.epoch, isWanted });
   }
