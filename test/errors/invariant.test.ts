@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { isConcordatError } from '../../../src/errors/error.js';
-import { invariant } from '../../../src/errors/invariant.js';
-import { consortium, Net, sampleDataset } from '../../protocol/fixtures/network.js';
+import { isConcordatError } from '../../src/errors/error.js';
+import { invariant } from '../../src/errors/invariant.js';
+import { consortium, Net, sampleDataset } from '../protocol/fixtures/network.js';
 
 it('a broken invariant throws a descriptive error that cannot be mistaken for a refused message', () => {
   expect(() => invariant(true, 'all is well')).not.toThrow();
