@@ -104,10 +104,7 @@ export interface BankCoreOptions {
 
 /** The timer that fires when banks that are behind have had time to fetch the data of a large epoch. */
 const RELEASE_TIMER = 'release-epoch';
-/**
- * An epoch with this many claims is dropped from memory on {@link RELEASE_TIMER}, and not only after the next
- * one.
- */
+/** An epoch with this many claims is freed on {@link RELEASE_TIMER}, and not only after the next one. */
 const MANY_CLAIMS = 100_000;
 
 /** Timers that outlive an epoch. The ids of all others are prefixed with the epoch number. */
@@ -606,10 +603,7 @@ export class Bank {
     this.#resetEpochState();
   }
 
-  /**
-   * Frees the records of a large finished epoch. A bank that is still behind fetches its seal and its base
-   * instead.
-   */
+  /** Frees the records of a large finished epoch. A bank that is behind then fetches its seal and base. */
   #releaseLargeEpoch(): void {
     if (isLargeAndFinished(this.#epoch)) this.#leaveEpoch(this.next);
     if (isLargeAndFinished(this.#previous)) this.#previous = null;
@@ -620,8 +614,7 @@ export class Bank {
   }
 
   /**
-   * Refuses claims against another base. Every key without a claim would be a vote that the bank did not
-   * cast.
+   * Refuses claims against another base. Each key without a claim would be a vote that the bank never cast.
    */
   #expectBase(claims: Claims): void {
     const { base } = this;
@@ -850,8 +843,7 @@ export class Bank {
   }
 
   /**
-   * Runs an action, and reports a typed error as a refused message from `from`. Any other error is a bug and
-   * propagates.
+   * Runs an action, and reports a typed error as a refusal of `from`. Other errors are bugs, and propagate.
    */
   #guard(from: number, action: () => void): void {
     const refusal = refusalOf(action);

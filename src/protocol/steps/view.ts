@@ -180,10 +180,7 @@ export class View {
     this.#state = { phase: 'awaiting-new-view', role: { kind: 'leader', proposer } };
   }
 
-  /**
-   * Proposes or votes to stop, if the view still allows it. The consents may arrive after the leader's
-   * proposal.
-   */
+  /** Proposes or votes to stop, if the view still allows it. The consents may arrive after the proposal. */
   onStopWanted(): void {
     if (this.leads) this.#proposeStopIfDue();
     if (this.#isStopProposed) this.#voteToStop();

@@ -52,10 +52,7 @@ export interface KeyClassification {
   readonly class: KeyClass;
   /** The number of the winning version, 0 if absence won, or null if the key is not settled. */
   readonly winner: number | null;
-  /**
-   * The number of inputs that have a vote: all of them if absence is a vote, otherwise the holders of the
-   * key.
-   */
+  /** The number of inputs that vote: all of them if absence is a vote, otherwise the holders of the key. */
   readonly voterCount: number;
   /** The number of inputs that hold the key in any version. */
   readonly holderCount: number;
@@ -102,10 +99,7 @@ function existence(holders: number, inputs: number, { faults, absence }: ClassRu
   return inputs - holders >= bound ? false : null;
 }
 
-/**
- * Returns whether an authority holds another record than `winner`. Existence is a vote, also for an
- * authority.
- */
+/** Returns whether an authority holds a record other than `winner`. On existence, it only has a vote. */
 function outvotesAuthority(column: readonly number[], winner: number, { authorities }: ClassRule): boolean {
   if (winner === 0 || !authorities) return false;
   return authorities.some((trusted) => {

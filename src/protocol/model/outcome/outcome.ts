@@ -53,10 +53,7 @@ export interface Outcome {
   readonly base: Result['base'];
   /** @internal The rows and undecided keys that are not in the base. */
   readonly list: Result['list'];
-  /**
-   * The result root, 32 bytes, which commits to the rows, the undecided keys, the totals and the opened
-   * statistics.
-   */
+  /** The result root, 32 bytes. It commits to the rows, undecided keys, totals and opened statistics. */
   readonly root: Uint8Array;
   /**
    * @internal The salt from which those of the list and of the base's new leaves derive, 32 bytes. It is as
@@ -65,10 +62,7 @@ export interface Outcome {
   readonly salt: Uint8Array;
   /** The number of keys in each class. */
   readonly totals: Totals;
-  /**
-   * @internal The number of keys on which this bank ran the built-in rules. The root does not depend on
-   * it.
-   */
+  /** @internal The number of keys on which the built-in rules ran. The root does not depend on it. */
   readonly reconcileCalls?: number;
   /**
    * The column totals, or null if there are none. Without proofs they are as declared by the banks.
@@ -90,10 +84,7 @@ export interface Outcome {
    * network, an honest bank's slices can also arrive too late to be listed in the attestations.
    */
   readonly unopened?: readonly UnopenedVersions[];
-  /**
-   * @internal The records of inputs that were not compared. `notComparedIn` adds the banks that were left
-   * out.
-   */
+  /** @internal The records of inputs that were not compared. `notComparedIn` adds the excluded banks. */
   readonly uncomparedInputs: readonly NotCompared[];
   /**
    * @internal OPRF elements of other banks' records. If this bank adopts those records, it need not request
@@ -127,10 +118,7 @@ export function reconcileByRules(request: ReconcileRequest): Outcome {
 
 type OpenedVersions = readonly (Entry | null)[];
 
-/**
- * @internal The decisions that the banks of a dry run have in common, each with the versions from which it
- * follows.
- */
+/** @internal The decisions that the banks of a dry run share, each with the versions that it follows from. */
 export type SharedDecisions = Map<
   ConflictRow,
   { readonly versions: OpenedVersions; readonly result: RowDecision }
@@ -305,10 +293,7 @@ function decideRow(request: ReconcileRequest, row: ConflictRow, shared?: SharedD
 const areSameVersions = (row: ConflictRow, a: OpenedVersions, b: OpenedVersions): boolean =>
   row.digests.every((_, v) => equalOrAbsent(a[v]?.digest ?? null, b[v]?.digest ?? null));
 
-/**
- * An OPRF element that came with another bank's record and is known to be true. Pass it to
- * `OprfElementCache.add`.
- */
+/** A true OPRF element that came with another bank's record. Pass it to `OprfElementCache.add`. */
 export interface LearnedElement {
   /** The plain digest of a key or a record, 32 bytes. */
   readonly digest: Uint8Array;

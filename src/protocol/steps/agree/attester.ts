@@ -96,10 +96,7 @@ interface PendingProposal {
 type AttesterState =
   /** Nothing asks for this bank's vote. */
   | { readonly stage: 'idle' }
-  /**
-   * The banks that a partial draft leaves out have 2Δ to request inclusion, and 2Δ more if they ask for the
-   * draft.
-   */
+  /** Banks that a partial draft omits have 2Δ to request inclusion, and 2Δ more if they ask for the draft. */
   | { readonly stage: 'awaiting-inclusion'; readonly pending: PendingDraft; isExtended: boolean }
   /** The dealers' slices, or their proofs, may still arrive. */
   | { readonly stage: 'awaiting-slices'; readonly pending: PendingDraft }

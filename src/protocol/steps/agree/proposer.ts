@@ -69,10 +69,7 @@ interface SlicesProposed {
   readonly draft: OwnDraft;
   /** The banks whose acknowledgements are in the last proposal. */
   acknowledged: readonly number[];
-  /**
-   * Whether the leader had stopped waiting for all attestations, so that its proposals list the missing
-   * banks.
-   */
+  /** Whether the leader had stopped waiting for attestations, so that it lists the missing banks. */
   readonly listsNonAttesters: boolean;
   /** Whether refusals from honest banks may still arrive: see `AcknowledgementTracker`. */
   acceptsRefusals: boolean;
@@ -224,10 +221,7 @@ export class Proposer {
     this.#proposeSlices(state);
   }
 
-  /**
-   * Drafts again with the banks that were wrongly left out, if any bank refused the draft. Returns whether it
-   * did.
-   */
+  /** If any bank refused the draft, drafts again with those wrongly left out. Returns whether it did. */
   #draftAgain({ header, refusing }: OwnDraft): boolean {
     const leftOut = this.attester.inclusion.wronglyLeftOut();
     if (refusing.size === 0 || leftOut.length === 0) return false;

@@ -29,10 +29,7 @@ import type { SketchCollector } from './sketch-exchange.js';
 /** An unsigned draft, with the rows of its conflict table. */
 export type BuiltDraft = Omit<DraftMessage, 'signature'> & { readonly rows: readonly ConflictRow[] };
 
-/**
- * Chooses the inputs and builds a draft from the sketches that the leader collected. `CompareLeader` decides
- * when.
- */
+/** Chooses the inputs and builds a draft from the collected sketches. `CompareLeader` decides when. */
 export class DraftBuilder {
   /** The requests of the banks that drafts of this view include by request, by bank. */
   readonly #inclusionRequests = new Map<number, InclusionRequest>();
@@ -57,10 +54,7 @@ export class DraftBuilder {
     this.#inclusionRequests.set(request.commitment.bank, request);
   }
 
-  /**
-   * Builds an unsigned draft of as many candidates as fit, and returns it with the rows of its conflict
-   * table.
-   */
+  /** Builds an unsigned draft of as many candidates as fit, and returns it with its conflict table's rows. */
   draft(slot: Slot, candidates: readonly number[]): BuiltDraft {
     const { chain, own, manifest } = this.context;
     const { inputs, table, encodedTable } = this.#tableOf(candidates);
@@ -139,10 +133,7 @@ export class DraftBuilder {
   }
 }
 
-/**
- * A conflict table with fewer bytes than this is sent whole, not shortened for each receiver: see
- * `sendDraft`.
- */
+/** A conflict table with fewer bytes is sent whole, not shortened for each receiver: see `sendDraft`. */
 const MIN_ABRIDGED_BYTES = 200;
 
 /**

@@ -31,18 +31,12 @@ import { MAX_PARTS, makeSketchPart, SketchCollector, type SketchProgress } from 
 /** Fires when commitments or parts of sketches are overdue. */
 export const COLLECT_TIMER = 'collect';
 
-/**
- * The most times that the leader waits 2Δ for commitments and sketch parts, however late Byzantine banks send
- * theirs.
- */
+/** The most times that the leader waits 2Δ for commitments and sketch parts, however late they arrive. */
 const MAX_COLLECT_WAITS = 4;
 
 /** The leader waits for the banks' commitments and sketches. */
 interface Collecting {
-  /**
-   * The banks whose opening has been checked. That costs a multiplication for each value, so each gets one
-   * attempt.
-   */
+  /** The banks whose opening was checked. Each gets one attempt, because a value costs a multiplication. */
   readonly openingsChecked: Set<number>;
   /** The number of times that the collection timer has fired. */
   waits: number;

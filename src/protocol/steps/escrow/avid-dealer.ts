@@ -86,10 +86,7 @@ export interface DealtSlices {
  */
 const MAX_REVEALED_BYTES = 64 << 20;
 
-/**
- * Returns whether the dealer opens a payload of `length` bytes itself. Otherwise its slices are released
- * unasked.
- */
+/** Returns whether the dealer opens a payload of `length` bytes. If not, its slices are released unasked. */
 export const isRevealed = ({ size }: Pick<Manifest, 'size'>, length: number): boolean =>
   size * length <= MAX_REVEALED_BYTES;
 

@@ -52,20 +52,14 @@ export class SliceStore {
   readonly #expected = new Map<string, ExpectedDispersals>();
   /** The valid slices, by draft digest (hex) and then by dealer. */
   readonly #held = new Map<string, Map<number, HeldSlices>>();
-  /**
-   * This bank's reveals, by draft digest (hex). They are not logged: after a restart, the slices serve
-   * instead.
-   */
+  /** This bank's reveals, by draft digest (hex). They are not logged: after a restart, the slices serve. */
   readonly #reveals = new Map<string, Reveal>();
   /**
    * Slices that arrived before their draft, by slot and dealer. Each dealer's buffer space limits their size.
    */
   readonly #early = new Map<string, Map<number, SlicesMessage>>();
 
-  /**
-   * The proofs of statistics. If they are required, slices count as held only once their dealer's proof is
-   * verified.
-   */
+  /** The proofs of statistics. If they are required, slices count as held only with a verified proof. */
   readonly proofs: ProofExchange;
 
   constructor(private readonly context: EpochContext) {
@@ -249,10 +243,7 @@ export class SliceStore {
     return null;
   }
 
-  /**
-   * Returns the reason for refusing a share of the statistics, or null. A signed wrong share becomes
-   * evidence.
-   */
+  /** Returns why a share of the statistics is refused, or null. A signed wrong share becomes evidence. */
   #checkShare(
     accepted: AcceptedSlices,
     part: SlicesHeaderPart,

@@ -42,8 +42,7 @@ const MAX_ROUNDS = 4;
  */
 const MAX_PAUSES = 8;
 /**
- * The maximum time spent on one holder, in units of Δ. Each single request must be answered within a third of
- * it.
+ * The maximum time spent on one holder, in units of Δ. Each request must be answered within a third of it.
  */
 export const HOLDER_TIMEOUT_DELTAS = 12;
 
@@ -201,10 +200,7 @@ export class CommonRecordsSync {
     else this.#tryNextHolder(holder);
   }
 
-  /**
-   * Continues once it is known which items this bank has in addition to the common records, and which it
-   * lacks.
-   */
+  /** Continues once it is known which of this bank's items are not common, and which common ones it lacks. */
   #onDifference(
     holder: number,
     extraItems: readonly Uint8Array[],

@@ -247,10 +247,7 @@ export class Finalizer {
     }
   }
 
-  /**
-   * Requests the seal from a bank that is already in the next epoch. The rate limiter spaces out repeated
-   * requests.
-   */
+  /** Requests the seal from a bank that is already in the next epoch. Repeated requests are rate-limited. */
   onPeerAhead(bank: number): void {
     const { rateLimiter, chain } = this.context;
     const cost = { to: bank, resource: `asked/${chain.epoch}`, burst: 1, isPolling: true };
@@ -378,8 +375,7 @@ export class Finalizer {
   }
 
   /**
-   * Stores a seal that passed {@link isValidSeal} or that this bank assembled. A later copy may add a
-   * resolution.
+   * Stores a seal that passed {@link isValidSeal} or was assembled here. A later copy may add a resolution.
    */
   adoptSeal(seal: Seal): void {
     invariant(seal.header.epoch === this.context.chain.epoch, 'an epoch ends with its own seal');

@@ -182,10 +182,7 @@ export class SealBuilder {
     this.#armTimer();
   }
 
-  /**
-   * Sends the vote to the collector, and to the executors that may be unable to compute the result
-   * themselves.
-   */
+  /** Sends the vote to the collector, and to the executors that may be unable to compute the result. */
   #send(vote: MessageOf<'result'>): void {
     const { inputs } = this.#decided!.header;
     const excluded = this.#executors.filter((bank) => !inputs.includes(bank));

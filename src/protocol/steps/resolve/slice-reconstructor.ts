@@ -106,10 +106,7 @@ export class SliceReconstructor {
     own.opening = opening && this.#openOnce(own, () => opening);
   }
 
-  /**
-   * The banks of a dry run share one opening, normally the dealer's own records. The root determines the
-   * payload.
-   */
+  /** The banks of a dry run share one opening, normally the dealer's records. The root fixes the payload. */
   #openOnce<T>({ dealer, root }: DispersalState, open: () => T): T {
     return computeOnce(this.context.suite, `payload/${dealer}`, [this.options.decoded.digest, root], open);
   }
@@ -190,10 +187,7 @@ export class SliceReconstructor {
     return this.context.manifest.quorum - this.context.manifest.faults;
   }
 
-  /**
-   * Returns whether a dealer is to open its payload itself. A payload whose header is unknown counts as
-   * short.
-   */
+  /** Returns whether a dealer is to open its payload itself. One whose header is unknown counts as short. */
   #isRevealed(dealer: number): boolean {
     return isRevealed(this.context.manifest, this.#dispersals.get(dealer)?.part?.dispersal?.length ?? 0);
   }
@@ -223,19 +217,13 @@ export class SliceReconstructor {
     this.#advance();
   }
 
-  /**
-   * Returns whether a slice has the right length or, while the header is unknown, fits into its sender's
-   * buffer.
-   */
+  /** Returns whether a slice has the right length or, without its header, fits into its sender's buffer. */
   #canKeep({ accepted }: DispersalState, from: number, slice: Slice): boolean {
     if (!accepted) return sliceSize(slice) <= this.context.bufferSpaceFor(from);
     return slice.fragment.length === accepted.dispersal?.fragmentLength;
   }
 
-  /**
-   * Returns the bytes of a bank's reveal and slices that cannot be checked yet, because their header is
-   * unknown.
-   */
+  /** Returns the bytes of a bank's reveal and slices that cannot be checked until their header is known. */
   bufferedBytes(bank: number): number {
     let total = revealSize(this.#dispersals.get(bank)?.reveal);
     for (const { accepted, slices } of this.#dispersals.values()) {
@@ -342,8 +330,7 @@ export class SliceReconstructor {
   }
 
   /**
-   * Returns this bank's portion of an agreed dispersal. One under another header would make this bank look
-   * faulty.
+   * Returns this bank's portion of an agreed dispersal. One under another header would make it look faulty.
    */
   #heldFragment(dealer: number): HeldSlices['fragment'] | null {
     const mine = this.options.held.get(dealer);
