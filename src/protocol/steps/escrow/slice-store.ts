@@ -66,14 +66,20 @@ export class SliceStore {
     this.proofs = new ProofExchange(context);
   }
 
-  /** Starts accepting slices under this draft, beginning with those that arrived early. */
+  /**
+   * Starts accepting slices under this draft, beginning with those that arrived early. Bad ones among those
+   * are reported here, because their handler has already returned.
+   */
   expect(decoded: DecodedDraft): void {
     if (decoded.dealers.length === 0) return;
     const { slot } = decoded.draft.header;
     this.proofs.begin(decoded);
     this.#expected.set(slotKey(slot), expectedUnder(decoded));
     if (!this.#held.has(toHex(decoded.digest))) this.#held.set(toHex(decoded.digest), new Map());
-    for (const [dealer, message] of this.#early.get(slotKey(slot)) ?? []) this.#take(dealer, message);
+    for (const [dealer, message] of this.#early.get(slotKey(slot)) ?? []) {
+      const code = this.#take(dealer, message);
+      if (code) this.context.outbox.output({ type: 'refused', from: dealer, code });
+    }
     this.#early.delete(slotKey(slot));
   }
 

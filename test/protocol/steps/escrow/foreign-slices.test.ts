@@ -25,6 +25,42 @@ beforeAll(async () => {
 
 const opened = (net: Net, bank: number): boolean => net.output(bank, 'reconcile').length > 0;
 
+describe.each([
+  ['after', 1],
+  ['before', 500],
+])('a dealt slice that arrives %s its draft', (_, draftDelay) => {
+  /** Returns a dealer, and the refusals of a bank that gets its slice with each byte changed by `mask`. */
+  function dealtWith(mask: number) {
+    const leader = new Net(fixture).leader(0);
+    const [dealer, bank] = others(fixture, leader) as [number, number];
+    const net = new Net(fixture, {
+      datasets,
+      delay: ({ to, message }) => (to === bank && message.type === 'draft' ? draftDelay : 100),
+      byzantine: {
+        [dealer]: (packet) => {
+          const { message, to } = packet;
+          if (message.type !== 'slices' || to !== bank) return [packet];
+          const slice = message.envelope.slice!;
+          const fragment = slice.fragment.map((byte) => byte ^ mask);
+          const envelope = { ...message.envelope, slice: { ...slice, fragment } };
+          return [{ ...packet, message: { ...message, envelope } }];
+        },
+      },
+    }).start();
+    net.run(40 * DELTA);
+    return { dealer, refused: net.output(bank, 'refused') };
+  }
+
+  it('is reported once if it is wrong', () => {
+    const { dealer, refused } = dealtWith(1);
+    expect(refused).toEqual([{ type: 'refused', from: dealer, code: 'wrong-slice' }]);
+  });
+
+  it('is not reported if it is right', () => {
+    expect(dealtWith(0).refused).toEqual([]);
+  });
+});
+
 describe('a released slice', () => {
   it('counts only if its own holder sends it, even if it is valid', () => {
     const byzantine = 0;

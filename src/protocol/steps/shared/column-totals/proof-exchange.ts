@@ -93,9 +93,12 @@ export class ProofExchange {
 
   constructor(private readonly context: EpochContext) {}
 
-  /** Starts proving, and accepting proofs, under a draft that this bank has checked and is an input of. */
+  /**
+   * Starts proving, and accepting proofs, under a draft that this bank has checked and is an input of. Bad
+   * proofs that arrived early are reported here, because their handler has already returned.
+   */
   begin(decoded: DecodedDraft): void {
-    const { manifest, own, self } = this.context;
+    const { manifest, own, self, outbox } = this.context;
     const name = slotKey(decoded.draft.header.slot);
     if (!manifest.proofs || this.#rounds.has(name)) return;
     const round: Round | null = areProofsDue(manifest, decoded)
@@ -108,7 +111,10 @@ export class ProofExchange {
       : null;
     this.#rounds.set(name, round);
     if (round) this.#prove(round);
-    for (const [dealer, message] of this.#early.get(name) ?? []) this.onMessage(dealer, message);
+    for (const [dealer, message] of this.#early.get(name) ?? []) {
+      const code = this.onMessage(dealer, message);
+      if (code) outbox.output({ type: 'refused', from: dealer, code });
+    }
     this.#early.delete(name);
   }
 

@@ -186,6 +186,23 @@ it('a proof that comes before its draft is kept if there is room', () => {
   }
 });
 
+it.each([
+  ['is malformed', { proof: SECRET }, 'proof-invalid'],
+  ['names another draft', { draftDigest: SECRET }, 'proof-unasked'],
+  ['is valid', {}, null],
+])('a proof that %s gets the same verdict before its draft as after it', (_, forged, code) => {
+  const message = { ...proofOf().message, ...forged };
+  const late = verifier();
+  late.proofs.begin(decoded);
+  expect(late.proofs.onMessage(1, message)).toBe(code);
+
+  const early = verifier();
+  expect(early.proofs.onMessage(1, message)).toBeNull();
+  early.proofs.begin(decoded);
+  const refused = early.outbox.take().output.filter(({ type }) => type === 'refused');
+  expect(refused).toEqual(code ? [{ type: 'refused', from: 1, code }] : []);
+});
+
 it('a bank makes a limited number of proofs per epoch, and reports when it reaches the limit', () => {
   const { outbox, proofs } = verifier();
   for (let i = 0; i < 25; i++) {
