@@ -93,7 +93,7 @@ export type RowDecision =
   /** The key was decided field by field, possibly only in part. */
   | { readonly type: 'decided'; readonly decision: KeyDecision }
   /** Nothing was decided. */
-  | { readonly type: 'open' };
+  | { readonly type: 'undecided' };
 
 /** The breaks and tolerated differences of one row. */
 export interface RowFindings {
@@ -107,7 +107,7 @@ export interface RowFindings {
  * abstentions, and missing keys if absence is an abstention.
  */
 export function differencesIn(request: ContestedRequest, row: ConflictRow, result: RowDecision): RowFindings {
-  if (result.type === 'open') return { breaks: [openBreak(request, row)], tolerated: [] };
+  if (result.type === 'undecided') return { breaks: [undecidedBreak(request, row)], tolerated: [] };
   if (result.type === 'absent') return { breaks: [absentBreak(request, row)], tolerated: [] };
   const found = new RowComparison(request, row, result);
   return { breaks: found.breaks, tolerated: found.tolerated };
@@ -160,7 +160,7 @@ export const unquotedReason = ({ cause, reason }: Pick<Break, 'cause' | 'reason'
   cause === 'function' ? LEFT_BY_FUNCTION : reason;
 
 /** Returns the break for a row of which nothing was decided. */
-function openBreak(request: ContestedRequest, row: ConflictRow): Break {
+function undecidedBreak(request: ContestedRequest, row: ConflictRow): Break {
   const { classification } = row;
   const { banks, faults } = request;
   const common = {

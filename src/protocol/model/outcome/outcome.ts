@@ -63,7 +63,7 @@ export interface Outcome {
   /** The number of keys in each class. */
   readonly totals: Totals;
   /** @internal The number of keys on which the built-in rules ran. The root does not depend on it. */
-  readonly reconcileCalls?: number;
+  readonly keysDecidedByRules?: number;
   /**
    * The column totals, or null if there are none. Without proofs they are as declared by the banks.
    * @internal
@@ -133,18 +133,19 @@ export function* outcomeInSteps(request: ReconcileRequest, shared?: SharedDecisi
   const undecidedRows: UndecidedKey[] = [];
   const decisions = new Map<ConflictRow, RowDecision>();
   const totals = { unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
-  let reconcileCalls = 0;
+  let keysDecidedByRules = 0;
 
   for (const row of table.rows) {
     const keyClass = request.closed.has(row) ? 'disputed' : row.classification.class;
     const result = decideRow(request, row, shared);
     // The rules run on a key exactly when `decideFields` returns a decision, even one that leaves fields
     // unresolved.
-    if (result.type === 'decided') reconcileCalls++;
+    if (result.type === 'decided') keysDecidedByRules++;
     decisions.set(row, result);
     totals[keyClass]++;
     const isUnresolved =
-      result.type === 'open' || (result.type === 'decided' && result.decision.values.includes(undefined));
+      result.type === 'undecided' ||
+      (result.type === 'decided' && result.decision.values.includes(undefined));
     if (keyClass === 'disputed' && isUnresolved) totals.unresolved++;
 
     const baseRow = request.baseRows.get(row);
@@ -181,7 +182,7 @@ export function* outcomeInSteps(request: ReconcileRequest, shared?: SharedDecisi
     list,
     salt,
     totals,
-    reconcileCalls,
+    keysDecidedByRules,
     statistics,
     decisions,
     ...(learnedElements.length > 0 && { learnedElements }),
@@ -274,18 +275,18 @@ function explanationsOf(
 
 function decideRow(request: ReconcileRequest, row: ConflictRow, shared?: SharedDecisions): RowDecision {
   const { classification } = row;
-  if (request.closed.has(row)) return { type: 'open' };
+  if (request.closed.has(row)) return { type: 'undecided' };
   if (classification.exists === false) return { type: 'absent' };
   const versions = request.versions.get(row) ?? [];
   if (classification.class === 'settled') {
     const winner = versions[classification.winner! - 1];
-    return winner ? { type: 'settled', winner } : { type: 'open' };
+    return winner ? { type: 'settled', winner } : { type: 'undecided' };
   }
-  if (!isOpened(classification)) return { type: 'open' };
+  if (!isOpened(classification)) return { type: 'undecided' };
   const known = shared?.get(row);
   if (known && areSameVersions(row, known.versions, versions)) return known.result;
   const decision = decideFields(request, row, versions);
-  const result: RowDecision = decision ? { type: 'decided', decision } : { type: 'open' };
+  const result: RowDecision = decision ? { type: 'decided', decision } : { type: 'undecided' };
   shared?.set(row, { versions, result });
   return result;
 }
