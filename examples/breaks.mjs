@@ -116,7 +116,7 @@ async function runEpoch() {
     const { send, output } = bank.core.step(input);
     for (const { to, bytes } of send) queue.push([banks[to], { type: 'message', from: bank.index, bytes }]);
     for (const event of output)
-      if (event.type === 'reconcile')
+      if (event.type === 'reconcile-by-rules')
         queue.push([
           bank,
           { type: 'reconciled', epoch: event.epoch, outcome: reconcileByRules(event.request) },

@@ -73,7 +73,7 @@ function setTimer(id, after) {
 }
 
 function onOutput(event) {
-  if (event.type === 'reconcile') {
+  if (event.type === 'reconcile-by-rules') {
     // The result goes back in a later step. For a large table, compute it in another thread.
     const outcome = reconcileByRules(event.request);
     setImmediate(() => handle({ type: 'reconciled', epoch: event.epoch, outcome }));

@@ -254,7 +254,7 @@ export function recordOutput(
     running.someoneAgreed ||= isHonest;
     running.delays[bank] = delays;
   }
-  if (output.type === 'reconcile') running.requests[bank] = output.request;
+  if (output.type === 'reconcile-by-rules') running.requests[bank] = output.request;
   if (output.type === 'sealed') {
     running.sealed[bank] = output;
     running.sealDelays[bank] ??= delays;

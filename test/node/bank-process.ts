@@ -52,7 +52,7 @@ export async function main(directory: string, bank: number, log: 'new' | 'existi
     },
     onOutput: (output) => {
       // The first transaction follows this output at once, so a microtask runs after it.
-      if (output.type === 'reconcile' && diesInPause) queueMicrotask(dieUnlessStored);
+      if (output.type === 'reconcile-by-rules' && diesInPause) queueMicrotask(dieUnlessStored);
       if (output.type === 'amnesia' || output.type === 'evidence') failed(output.type);
       if (output.type === 'refused' && output.code === 'WAL_CONFLICT') failed(output.code);
     },

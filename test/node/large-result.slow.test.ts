@@ -31,7 +31,7 @@ it('closing a node interrupts its first base, which it writes after a restart', 
   const failures: unknown[] = [];
   const node = await cluster.open(0, {
     log: 'new',
-    onOutput: ({ type }) => type === 'reconcile' && queueMicrotask(() => void node.close()),
+    onOutput: ({ type }) => type === 'reconcile-by-rules' && queueMicrotask(() => void node.close()),
     onFailure: (failure) => failures.push(failure),
   });
   await expect(Promise.all([node.reconcile(dataset), cluster.run()])).rejects.toMatchObject({

@@ -173,7 +173,7 @@ function expectBankOptions(options: BankCoreOptions): void {
  *   for (const { to, bytes } of send) queue.push([to, { type: 'message', from: index, bytes }]);
  *   for (const event of output) {
  *     if (event.type === 'sealed') results.push(JSON.stringify(sealedTable(manifest, event).rows));
- *     if (event.type === 'reconcile')
+ *     if (event.type === 'reconcile-by-rules')
  *       queue.push([index, {
  *         type: 'reconciled', epoch: event.epoch, outcome: reconcileByRules(event.request),
  *       }]);

@@ -71,7 +71,7 @@ export type Input =
   | { readonly type: 'message'; readonly from: number; readonly bytes: Uint8Array }
   /** A timer that the bank set has expired. */
   | { readonly type: 'timer'; readonly id: string }
-  /** The answer to a `reconcile` output of this epoch. */
+  /** The answer to a `reconcile-by-rules` output of this epoch. */
   | { readonly type: 'reconciled'; readonly epoch: number; readonly outcome: Outcome }
   /**
    * Asks the other banks for the epochs that were sealed while this one was offline. Hosts send it at
@@ -193,8 +193,8 @@ export interface HistoryRequest {
 }
 
 /**
- * An event that a bank reports to its host, told apart by `type`. The host must answer `reconcile`, and
- * `records-request` if it names runs. It should answer `history-request`. The other events only inform it.
+ * An event that a bank reports to its host, told apart by `type`. The host must answer `reconcile-by-rules`,
+ * and `records-request` if it names runs. It should answer `history-request`. Other events only inform it.
  *
  * @category Hosting a bank
  * @experimental
@@ -221,7 +221,7 @@ export type Output =
    * Asks the host to run `reconcileByRules` on the request, outside `step`, and to answer with a `reconciled`
    * input.
    */
-  | { readonly type: 'reconcile'; readonly epoch: number; readonly request: ReconcileRequest }
+  | { readonly type: 'reconcile-by-rules'; readonly epoch: number; readonly request: ReconcileRequest }
   /**
    * The epoch is over. `outcome` is null if the bank has the seal but not the data, and `inputs` are the
    * indices of the banks whose records were reconciled. Store the event with `encodeSealedEpoch`, for banks

@@ -40,7 +40,7 @@ export class BaseCoverage {
     }
     if (output.type === 'refused' && output.code === 'base-part-invalid')
       this.seen.add('a refused part of a base');
-    if (output.type === 'reconcile') this.#bases.set(output.epoch, output.request.common.base);
+    if (output.type === 'reconcile-by-rules') this.#bases.set(output.epoch, output.request.common.base);
     if (output.type === 'sealed') this.#onSealed(bank, output);
   }
 

@@ -46,7 +46,7 @@ export async function sealEpoch(banks = 4) {
     parameters: { statistics: 'none', reconcileFunction: { name: 'model', version: 1, timeLimitMs: 1000 } },
     callFunction: () => ({ after: 0, take: () => 'error' }),
     onOutput(_, output) {
-      if (output.type === 'reconcile') request = output.request;
+      if (output.type === 'reconcile-by-rules') request = output.request;
     },
   });
   const { seal } = simulation.runEpoch().sealed[0]!;

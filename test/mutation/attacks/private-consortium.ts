@@ -107,7 +107,7 @@ export async function createPrivateConsortium(changes: Partial<Parameters<typeof
         if (message) queue.push([to, { type: 'message', from, bytes: encode(codec, message) }]);
       }
       seen.sealed[from] ??= effects.output.find((each) => each.type === 'sealed');
-      for (const { request } of effects.output.filter((each) => each.type === 'reconcile')) {
+      for (const { request } of effects.output.filter((each) => each.type === 'reconcile-by-rules')) {
         seen.requests[from] = request;
         queue.push([from, { type: 'reconciled', epoch: 0, outcome: reconcileByRules(request) }]);
       }

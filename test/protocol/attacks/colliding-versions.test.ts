@@ -33,7 +33,7 @@ it('all banks take the first dealer’s record if two disputed records have one 
   const net = new Net(fixture, { datasets: [2, 3, 1, 4].map(datasetOf) }).start().run();
   expect(net.sealed(others(fixture))).toBe(true);
   for (const bank of others(fixture)) {
-    const [versions] = net.output(bank, 'reconcile')[0]!.request.versions.values();
+    const [versions] = net.output(bank, 'reconcile-by-rules')[0]!.request.versions.values();
     expect(versions!.map((entry) => entry!.values[1]).sort()).toEqual([2n, 3n, 4n]);
   }
 });

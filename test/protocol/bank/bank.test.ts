@@ -82,7 +82,8 @@ describe('a bank', () => {
       const repeated = twins[bank]!.step(input);
       expect(repeated).toEqual(effects);
       // Computing the result stores the next base, as the first bank's host did.
-      for (const output of repeated.output) if (output.type === 'reconcile') reconcileByRules(output.request);
+      for (const output of repeated.output)
+        if (output.type === 'reconcile-by-rules') reconcileByRules(output.request);
     }
     expect(recorded.length).toBeGreaterThan(50);
   });

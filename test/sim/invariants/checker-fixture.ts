@@ -154,7 +154,11 @@ export function violationsIn({ facts, datasets, request, rows, early, late }: Fa
   late?.(checker);
   for (const bank of [0, 1, 2, 3]) {
     const right = requestOf(all, datasets, bank);
-    checker.onOutput(bank, { type: 'reconcile', epoch: 0, request: request?.(right, bank) ?? right });
+    checker.onOutput(bank, {
+      type: 'reconcile-by-rules',
+      epoch: 0,
+      request: request?.(right, bank) ?? right,
+    });
     // Under a reconcile function the checker computes the root, for which it needs a whole list.
     const list = { ...(all.functionTimeLimitMs && reconcileByRules(right).list), rows: rows(bank) };
     const outcome = { base: right.common.base, list, breaks: [] };

@@ -138,7 +138,7 @@ export function run(datasets: readonly Dataset[], setup: Setup = {}): Ran {
 
 /** Returns the reconcile request among a bank's outputs. */
 export function requestOf(outputs: readonly Output[]) {
-  for (const output of outputs) if (output.type === 'reconcile') return output.request;
+  for (const output of outputs) if (output.type === 'reconcile-by-rules') return output.request;
   throw new Error('nothing to reconcile');
 }
 

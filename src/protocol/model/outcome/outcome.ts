@@ -103,8 +103,9 @@ export interface Outcome {
 export type OutcomeDescription = Pick<Outcome, 'breaks' | 'tolerated' | 'explanations'>;
 
 /**
- * Computes the result of an epoch, to answer a bank's `reconcile` output. Records on which enough banks agree
- * are kept. Disputed ones are decided field by field, by the schema's rules. All other keys stay undecided.
+ * Computes the result of an epoch, to answer a bank's `reconcile-by-rules` output. Records on which enough
+ * banks agree are kept. Disputed ones are decided field by field, by the schema's rules. All other keys stay
+ * undecided.
  *
  * It is deterministic, and takes time in proportion to what changed since the last epoch. It writes the new
  * table to the bank's store before it returns.

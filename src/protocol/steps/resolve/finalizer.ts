@@ -435,7 +435,7 @@ export class Finalizer {
     const { outbox, chain } = this.context;
     const { request, proofs } = collected;
     this.#state = { stage: 'computing', decided, request, proofs };
-    outbox.output({ type: 'reconcile', epoch: chain.epoch, request });
+    outbox.output({ type: 'reconcile-by-rules', epoch: chain.epoch, request });
   }
 
   /** Returns the host's input for computing the result, or null while some data is missing. */

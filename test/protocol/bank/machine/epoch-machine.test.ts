@@ -65,7 +65,7 @@ function runEpoch() {
       for (const { to, bytes } of send) queue.push([to, { type: 'message', channel, from: bank, bytes }]);
       if (timers.some(({ after }) => after === 5)) queue.push([bank, { type: 'decide' }]);
       for (const each of output) {
-        if (each.type === 'reconcile')
+        if (each.type === 'reconcile-by-rules')
           queue.push([bank, { type: 'reconciled', epoch: 0, outcome: reconcileByRules(each.request) }]);
         if (each.type !== 'read') continue;
         const snapshot = {

@@ -119,7 +119,7 @@ describe('a bank fetches the sealed base', () => {
     const step = bank.step.bind(bank);
     bank.step = (input) => {
       if (input.type !== 'reconciled') return step(input);
-      const { request } = net.output(victim, 'reconcile')[0]!;
+      const { request } = net.output(victim, 'reconcile-by-rules')[0]!;
       return step({ ...input, outcome: reconcileByRules({ ...request, salt: new Uint8Array(32) }) });
     };
     const { seal, outcome } = net.start().run().output(victim, 'sealed')[0]!;

@@ -23,7 +23,7 @@ beforeAll(async () => {
   datasets = Array.from({ length: N }, (_, i) => sampleDataset({ 20: i < 2 ? 1 : 2 }));
 });
 
-const opened = (net: Net, bank: number): boolean => net.output(bank, 'reconcile').length > 0;
+const opened = (net: Net, bank: number): boolean => net.output(bank, 'reconcile-by-rules').length > 0;
 
 describe.each([
   ['after', 1],

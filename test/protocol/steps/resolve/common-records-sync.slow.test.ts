@@ -93,7 +93,7 @@ describe('a bank that was left out', () => {
   it('gets the records that the inputs agree on, drops those they do not, and has their result', () => {
     const net = run();
     expectCaughtUp(net);
-    const { request } = net.output(behind, 'reconcile')[0]!;
+    const { request } = net.output(behind, 'reconcile-by-rules')[0]!;
     expect(request.common.records.size).toBe(100);
     const fetched = net.packets('fetch').filter(({ from }) => from === behind);
     expect(fetched.every(({ to }) => to === holder)).toBe(true);

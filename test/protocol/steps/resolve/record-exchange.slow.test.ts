@@ -192,7 +192,7 @@ describe('the rate limit on what a bank can be made to disclose', () => {
       const net = await epoch(rateLimit);
       const roots = new Set<string>();
       for (const bank of others(net.fixture)) {
-        const { request } = net.output(bank, 'reconcile')[0]!;
+        const { request } = net.output(bank, 'reconcile-by-rules')[0]!;
         expect(request.closed.size).toBe(3 - open);
         for (const row of request.closed.keys())
           expect(request.versions.get(row)!.every((version) => version === null)).toBe(true);

@@ -81,7 +81,7 @@ describe('slices', () => {
   it('open the disputed versions and the totals, alike for everybody', () => {
     const net = run();
     for (const bank of others(fixture)) {
-      const { request } = net.output(bank, 'reconcile')[0]!;
+      const { request } = net.output(bank, 'reconcile-by-rules')[0]!;
       expect(request.statistics!.banks).toHaveLength(N);
       const disputed = request.table.rows.filter(
         ({ classification: standing }) => standing.class === 'disputed',
@@ -127,7 +127,7 @@ describe('slices', () => {
     net.run(until);
     for (const bank of others(fixture)) {
       expect(net.output(bank, 'agreed')).toHaveLength(1);
-      expect(net.output(bank, 'reconcile')).toEqual([]);
+      expect(net.output(bank, 'reconcile-by-rules')).toEqual([]);
     }
     net.run(100 * DELTA, () => net.sealed(others(fixture)));
     expect(net.packets('release-request').length).toBeGreaterThan(0);
@@ -191,7 +191,7 @@ describe('slices', () => {
     });
     expect(askAgain(net, from, to, commit).released).toContain(from);
     // The reveals came before the decision, and were kept.
-    expect(net.output(to, 'reconcile')).toHaveLength(1);
+    expect(net.output(to, 'reconcile-by-rules')).toHaveLength(1);
   });
 
   it('are resent to a bank at most twice in a burst', () => {
@@ -212,7 +212,9 @@ describe('slices', () => {
     expect(copies.some(({ message }) => message.dispersals.some((each) => each.dealer === dealer))).toBe(
       true,
     );
-    expect(net.output(lacking, 'reconcile')[0]!.request.statistics!.banks).toContain(`bank-${dealer}`);
+    expect(net.output(lacking, 'reconcile-by-rules')[0]!.request.statistics!.banks).toContain(
+      `bank-${dealer}`,
+    );
   });
 
   it('still open if one bank supplies a false header, by using the next bank’s copy', () => {
