@@ -25,8 +25,9 @@ describe('docs/explanation/one-epoch.md', () => {
   });
 
   it('names only messages that exist', () => {
-    const rows = page.match(/^\|[\w ]+\| \d+ \|.*/gm)!;
-    const named = rows.flatMap((row) => row.match(/(?<=`)[a-z-]+(?=`)/g)!);
+    const rows = page.match(/^\|.*/gm)!;
+    const named = rows.flatMap((row) => row.match(/(?<=`)[a-z-]+(?=`)/g) ?? []);
+    expect(named).toEqual(expect.arrayContaining(['draft', 'proposal']));
     expect(Object.keys(ROUTES)).toEqual(expect.arrayContaining(named));
   });
 });
