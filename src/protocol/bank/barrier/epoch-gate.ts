@@ -10,7 +10,7 @@
  * overtake that minute at once, so banks that fail to meet also round their own wishes down to the minute.
  *
  * Banks then begin the run together, with the f + 1 and 2f + 1 thresholds of Bracha's reliable broadcast
- * ("Asynchronous Byzantine Agreement Protocols", 1987). docs/explanation/architecture.md draws the stages. It
+ * ("Asynchronous Byzantine Agreement Protocols", 1987). docs/reference/states.md draws the stages. It
  * omits three transitions, which start from several stages:
  *
  * - The bank drops its records before it begins, because the export has changed or grown stale, and returns
