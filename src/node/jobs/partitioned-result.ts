@@ -8,7 +8,7 @@ import { manifestDocument } from '../../consortium/manifest/documents.js';
 import { runOf, scheduledTimeOf } from '../../consortium/signing/run.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../errors/error.js';
-import { isCleanResult, type NotCompared } from '../../protocol/model/outcome/not-compared.js';
+import { isCleanResult } from '../../protocol/model/outcome/not-compared.js';
 import { resultRoot } from '../../protocol/model/outcome/result-tree.js';
 import { readSeal, sealDocument } from '../../protocol/model/seal/documents.js';
 import {
@@ -19,7 +19,6 @@ import {
 import { configurationAt } from '../../protocol/model/seal/reconfiguration-document.js';
 import { resultRootOf } from '../../protocol/model/seal/seal.js';
 import type { ReportedOutcome } from '../../report/model/outcome-details.js';
-import type { KeyCounts } from '../../report/model/report.js';
 import { type SealedPartition, tableFindings } from '../../report/model/whole-table.js';
 import type { TableReport } from '../../report/terminal/table-summary.js';
 import { asVerification } from '../../report/text/not-verified.js';
@@ -32,6 +31,7 @@ import { partitionConfig } from '../service/partition-nodes.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
 import { epochFolder, folderWithSeal } from '../storage/result-folders.js';
 import { readNode } from './read-node.js';
+import type { TableSummary } from './table-summary.js';
 
 /** A node's sealed epoch, with the manifest that was then in force. */
 export interface StoredEpoch extends SealedPartition {
@@ -108,73 +108,6 @@ export async function readPartitions(
   const verified = checkPartitionSeals(parts[0]!.manifest, partitions, suite);
   const document: PartitionsDocument = { ...partitionsSummary(verified), partitions };
   return { parts, document };
-}
-
-/**
- * The verdict on an epoch of a whole partitioned table, as one bank sees it. `isClean`, `keys`, `differences`
- * and `notCompared` mean what they do in `concordat reconcile --for BANK --json`.
- *
- * @category Temporal
- * @experimental
- */
-export interface TableSummary {
-  /**
-   * Whether the table has no break, everything was compared, and this bank has the result of every partition.
-   */
-  readonly isClean: boolean;
-  /** The number of keys in each class, as the seals state them. */
-  readonly keys: KeyCounts;
-  /**
-   * The totals of the rows and the breaks, without the partitions in `incomplete`. They quote no key and no
-   * value.
-   */
-  readonly differences: {
-    /** The number of rows in the table. */
-    readonly rows: number;
-    /** The number of breaks. A key has one for each field that differs. */
-    readonly breaks: number;
-    /** The number of keys with a break of any kind. */
-    readonly keys: number;
-    /** The number of keys for which no rule decided some field, or the whole record. */
-    readonly unresolved: number;
-    /** The number of keys that too few banks hold. */
-    readonly unvouched: number;
-    /** The number of keys on which some bank differs from a decision. */
-    readonly divergent: number;
-    /**
-     * For each field, the numbers of keys with an undecided and a decided break. A `field` of null means
-     * whole records.
-     */
-    readonly byField: readonly {
-      readonly field: string | null;
-      readonly open: number;
-      readonly decided: number;
-    }[];
-    /**
-     * For each bank that differs from a decision, the number of such keys in all and in each field, most keys
-     * first.
-     */
-    readonly byBank: readonly {
-      readonly bank: string;
-      readonly keys: number;
-      readonly fields: readonly { readonly name: string; readonly keys: number }[];
-    }[];
-  };
-  /**
-   * The records that were not compared. An entry with a `partition` covers only that, even if it says `all`.
-   */
-  readonly notCompared: readonly (NotCompared & { readonly partition?: number })[];
-  /**
-   * The partitions of which this bank has the seal but not the sealed result, usually because it was late.
-   */
-  readonly incomplete: readonly number[];
-  /** The partitions that were sealed without this bank's records, so that those were not compared. */
-  readonly leftOut: readonly number[];
-  /**
-   * The partitions whose export dates from before the previous cut, although that of another partition is
-   * newer.
-   */
-  readonly notRewritten: readonly number[];
 }
 
 /**
