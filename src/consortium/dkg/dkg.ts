@@ -29,6 +29,7 @@ import {
   type DkgPlan,
   dkgDealingCodec,
   dkgEvidenceCodec,
+  isDealingFault,
   MAX_DEALING_LENGTH,
   planCodec,
   throwDkgError,
@@ -194,7 +195,7 @@ export class Dkg {
     const all = this.dealers.map((dealer) => {
       const dealing = dealings[dealer] ?? new Uint8Array();
       const dealt = this.#readDealing(dealer, dealing);
-      if (typeof dealt === 'string') this.#throwBadDealing(dealer, dealing, dealt, null);
+      if (isDealingFault(dealt)) this.#throwBadDealing(dealer, dealing, dealt, null);
       return { dealer, dealing, dealt };
     });
     const weights = kept
@@ -240,7 +241,7 @@ export class Dkg {
     if (!dkg.dealers.includes(dealer)) refuseEvidence('the accused was not a dealer');
     const dealt = dkg.#readDealing(dealer, dealing);
     const verdict = { accused: accused.id, context: plan.context };
-    if (typeof dealt === 'string') return { ...verdict, fault: dealt };
+    if (isDealingFault(dealt)) return { ...verdict, fault: dealt };
     const offer = complaint && dkg.#offers[complaint.bank];
     if (!complaint || !offer) refuseEvidence('the dealing is well formed, and no bank complains');
     const { bank, shared, proof } = complaint;

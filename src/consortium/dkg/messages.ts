@@ -80,6 +80,10 @@ export const dkgEvidenceCodec = struct({
 /** The faults that a signed dealing can have. */
 export type DkgDealingFault = 'malformed' | 'other-secret' | 'unproven-key' | 'wrong-share';
 
+/** Returns whether a dealing has been rejected. */
+export const isDealingFault = (result: DkgDealing | DkgDealingFault): result is DkgDealingFault =>
+  typeof result === 'string';
+
 /** A description of each fault, to follow the dealer's name in a sentence. */
 export const DEALING_FAULTS: Readonly<Record<DkgDealingFault, string>> = {
   malformed: 'signed a dealing that is malformed',
