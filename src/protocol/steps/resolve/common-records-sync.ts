@@ -61,17 +61,18 @@ interface Comparing {
   requestedSymbols: number;
   /** The number of symbol requests sent to the holder. */
   rounds: number;
+  /** The records that have been fetched since this bank turned to the holder. */
+  readonly fetched: Entry[];
+  /** The numbers of the rows that, according to the holder, all inputs removed and this bank did not. */
+  readonly removed: number[];
 }
 
-/** The difference between this bank's claims and the common ones, according to a holder. */
-interface Difference {
-  readonly holder: number;
+/** This bank knows its differences from the holder, and waits for the records that it lacks. */
+interface Fetching {
+  readonly stage: 'fetching';
+  readonly comparing: Comparing;
   /** The common records that this bank still lacks: the sketch item by version digest (hex). */
   readonly missing: Map<string, Uint8Array>;
-  /** The common records that have arrived. */
-  readonly fetched: Entry[];
-  /** The numbers of the rows that all inputs removed and this bank did not. */
-  readonly removed: readonly number[];
   /** The key ids (hex) of this bank's claims that are not common. */
   readonly extra: readonly string[];
 }
@@ -81,7 +82,7 @@ interface Difference {
  *
  * ```text
  * idle ──▶ comparing ──▶ fetching ──▶ complete
- *              ▲─────────────┘ the next holder
+ *              ▲─────────────┘ the root is wrong, or the time is up
  * ```
  *
  * A bank that holds the common claims is `complete` from the start. Pausing and giving up are not stages,
@@ -90,7 +91,7 @@ interface Difference {
 type SyncState =
   | { readonly stage: 'idle' }
   | Comparing
-  | { readonly stage: 'fetching'; readonly difference: Difference }
+  | Fetching
   | { readonly stage: 'complete'; readonly common: CommonSet };
 
 /**
@@ -154,13 +155,21 @@ export class CommonRecordsSync {
     const holder = inputs[(self + this.#attempt++) % inputs.length]!;
     this.#sketch ??= commonSketch(this.context, this.decoded);
     const decoder = new SketchDecoder(this.#sketch, this.#maxSymbols());
-    const state: Comparing = { stage: 'comparing', holder, decoder, requestedSymbols: 0, rounds: 0 };
+    const state: Comparing = {
+      stage: 'comparing',
+      holder,
+      decoder,
+      requestedSymbols: 0,
+      rounds: 0,
+      fetched: [],
+      removed: [],
+    };
     this.#state = state;
     this.context.outbox.timer(HOLDER_TIMER, HOLDER_TIMEOUT_DELTAS * manifest.parameters.delta);
     // Only a partial draft carries symbols, and the inputs have checked them. They are used only in the first
     // pass over the inputs.
     if (this.#attempt <= inputs.length) decoder.add(this.#draftSymbols());
-    if (decoder.complete) this.#onDifference(holder, decoder.localOnly, decoder.remoteOnly);
+    if (decoder.complete) this.#onDifference(state, decoder.localOnly, decoder.remoteOnly);
     else this.#requestSymbols(state);
   }
 
@@ -176,7 +185,7 @@ export class CommonRecordsSync {
     if (from !== holder || decoder.complete || message.from !== decoder.received) return;
     try {
       if (message.listed) {
-        this.#onList(holder, message.symbols);
+        this.#onList(state, message.symbols);
         return;
       }
       decoder.add(message.symbols);
@@ -187,45 +196,42 @@ export class CommonRecordsSync {
     }
     const mayAskAgain = state.rounds < MAX_ROUNDS;
     if (decoder.received !== message.from + state.requestedSymbols) this.#tryNextHolder(holder);
-    else if (decoder.complete) this.#onDifference(holder, decoder.localOnly, decoder.remoteOnly);
+    else if (decoder.complete) this.#onDifference(state, decoder.localOnly, decoder.remoteOnly);
     else if (this.#nextSymbolCount(state) > 0 && mayAskAgain) this.#requestSymbols(state);
     else this.#tryNextHolder(holder);
   }
 
   /** Handles a list of the items of all common records, sent in place of symbols. */
-  #onList(holder: number, bytes: Uint8Array): void {
+  #onList(state: Comparing, bytes: Uint8Array): void {
     const own = this.#sketch!.items;
     const theirs = SketchItems.fromList(own.key, bytes, this.decoded.draft.header.commonRecords);
-    if (theirs) this.#onDifference(holder, own.without(theirs), theirs.without(own));
-    else this.#tryNextHolder(holder);
+    if (theirs) this.#onDifference(state, own.without(theirs), theirs.without(own));
+    else this.#tryNextHolder(state.holder);
   }
 
   /** Continues once it is known which of this bank's items are not common, and which common ones it lacks. */
   #onDifference(
-    holder: number,
+    comparing: Comparing,
     extraItems: readonly Uint8Array[],
     missingItems: readonly Uint8Array[],
   ): void {
     const { key } = this.#sketch!.items;
     const extra = extraItems.map((item) => toHex(item.subarray(0, KEY_ID_LENGTH)));
     const missing = new Map<string, Uint8Array>();
-    const removed: number[] = [];
     for (const item of missingItems) {
       const row = isReserved(item, item.subarray(KEY_ID_LENGTH)) ? key.baseRowNumber(item) : null;
       if (row === null) missing.set(toHex(item.subarray(KEY_ID_LENGTH)), item);
-      else removed.push(row);
+      else comparing.removed.push(row);
     }
-    const difference: Difference = { holder, missing, fetched: [], removed, extra };
-    if (missing.size === 0) this.#finish(difference);
-    else this.#requestRecords(difference);
+    if (missing.size === 0) this.#finish(comparing, extra);
+    else this.#requestRecords({ stage: 'fetching', comparing, missing, extra });
   }
 
   /** Stores the fetched records that match a missing item. */
   onRecords({ records }: MessageOf<'records'>): void {
     const state = this.#state;
     if (state.stage !== 'fetching') return;
-    const { missing, fetched } = state.difference;
-    if (missing.size === 0) return;
+    const { comparing, missing, extra } = state;
     const { key } = this.context.own.keyed(this.decoded.newView.sketchKey);
     for (const record of records) {
       const entry = decodeWireRecord(this.context.manifest, record);
@@ -234,9 +240,11 @@ export class CommonRecordsSync {
       const wanted = missing.get(digest);
       if (!wanted || !isRecordOfItem(key, entry, wanted)) continue;
       missing.delete(digest);
-      fetched.push(entry);
+      comparing.fetched.push(entry);
     }
-    if (missing.size === 0) this.#finish(state.difference);
+    if (missing.size > 0) return;
+    this.#state = comparing;
+    this.#finish(comparing, extra);
   }
 
   /**
@@ -327,11 +335,11 @@ export class CommonRecordsSync {
     outbox.timer(CATCH_UP_TIMER, 4 * manifest.parameters.delta);
   }
 
-  #requestRecords(difference: Difference): void {
+  #requestRecords(state: Fetching): void {
     const { outbox, manifest } = this.context;
-    this.#state = { stage: 'fetching', difference };
-    const ids = [...difference.missing.values()].map((item) => item.subarray(0, KEY_ID_LENGTH));
-    requestRecords(this.context, difference.holder, this.value, ids);
+    this.#state = state;
+    const ids = [...state.missing.values()].map((item) => item.subarray(0, KEY_ID_LENGTH));
+    requestRecords(this.context, state.comparing.holder, this.value, ids);
     outbox.timer(CATCH_UP_TIMER, 4 * manifest.parameters.delta);
   }
 
@@ -339,7 +347,7 @@ export class CommonRecordsSync {
    * Combines own and fetched records, and accepts them if they have the agreed common root. Otherwise tries
    * the next holder.
    */
-  #finish({ holder, fetched, removed, extra }: Difference): void {
+  #finish({ holder, fetched, removed }: Comparing, extra: readonly string[]): void {
     const { own, outbox } = this.context;
     const keyed = own.keyed(this.decoded.newView.sketchKey);
     const mine = keyed.without([...this.decoded.rows.keys(), ...extra]);

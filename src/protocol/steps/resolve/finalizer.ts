@@ -90,6 +90,16 @@ type Finalizing =
   /** The result is here, and the seal or the output of the reconcile function is not. */
   | ({ readonly stage: 'computed'; readonly decided: Decided; readonly outcome: Outcome } & Collected);
 
+/** The epoch has ended, with or without a result. */
+interface Finished {
+  readonly stage: 'finished';
+  readonly decided: Decided;
+  /** Whether the host still computes. The data can arrive after the bank has given up on it. */
+  isComputing: boolean;
+  /** The cached result of {@link Finalizer.next}, which is called at every step. */
+  next: ChainState | null;
+}
+
 /**
  * The stage of the finalizer, with the state that exists only in that stage.
  *
@@ -100,11 +110,7 @@ type Finalizing =
  *
  * The seal is not a stage, because it can arrive from another bank in any of them.
  */
-type FinalizerState =
-  | AwaitingDraft
-  | Finalizing
-  /** `next` caches the result of {@link Finalizer.next}, which is called at every step. */
-  | { readonly stage: 'finished'; readonly decided: Decided; next: ChainState | null };
+type FinalizerState = AwaitingDraft | Finalizing | Finished;
 
 /** The timers that may still run when an epoch ends. */
 const TIMERS = [
@@ -157,12 +163,11 @@ export class Finalizer {
 
   /** True while the host has been asked for the result and has not returned it. */
   get computing(): boolean {
-    return this.#state.stage === 'computing';
+    const state = this.#state;
+    return state.stage === 'finished' ? state.isComputing : state.stage === 'computing';
   }
 
-  /**
-   * True while the bank waits for a certified output of the reconcile function, which takes a bounded time.
-   */
+  /** True during the bounded wait for a certified output of the reconcile function. */
   get resolving(): boolean {
     return this.#certifier?.isOver === false;
   }
@@ -321,6 +326,7 @@ export class Finalizer {
   /** Handles the result that the host has computed. */
   onReconciled(outcome: Outcome): void {
     const state = this.#state;
+    if (state.stage === 'finished') state.isComputing = false;
     if (state.stage !== 'computing') return;
     this.#state = { ...state, stage: 'computed', outcome };
     const { root, totals } = outcome;
@@ -525,7 +531,7 @@ export class Finalizer {
     decided.reconstructor.onSeal();
     if (needsResolution(this.context.manifest, this.#seal)) this.#advanceResolution(state, this.#seal);
     if (awaitsResult(state) || this.resolving) return;
-    this.#state = { stage: 'finished', decided, next: null };
+    this.#state = { stage: 'finished', decided, isComputing: state.stage === 'computing', next: null };
 
     const certifier = this.#certifier;
     const outcome = state.stage === 'computed' ? state.outcome : null;

@@ -1,7 +1,12 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '../../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../../src/data/records/dataset.js';
+import type { Entry } from '../../../../src/data/records/entry.js';
+import { verifyDraftProofs } from '../../../../src/protocol/model/draft/new-view.js';
+import { reconcileByRules } from '../../../../src/protocol/model/outcome/outcome.js';
 import { symbolsForBound } from '../../../../src/protocol/model/sketch/sketch-estimate.js';
+import { SketchItems } from '../../../../src/protocol/model/sketch/sketch-items.js';
+import { SketchKey } from '../../../../src/protocol/model/sketch/sketch-key.js';
 import { HOLDER_TIMEOUT_DELTAS } from '../../../../src/protocol/steps/resolve/common-records-sync.js';
 import type { Message, MessageOf } from '../../../../src/protocol/wire/messages.js';
 import { commonSketchRequestStatement } from '../../../../src/protocol/wire/statements.js';
@@ -238,6 +243,57 @@ describe('a bank that was left out', () => {
     const isLost = ({ message }: Packet, now: number) =>
       now < lost * DELTA && ['common-sketch', 'records'].includes(message.type);
     expectCaughtUp(run({ delay: (packet, now) => (isLost(packet, now) ? null : 100) }, 3 * lost * DELTA));
+  });
+});
+
+describe('a late list of the last input that a bank asked', () => {
+  /** Makes that input list these records as the common ones. Returns the input's index. */
+  function sendList(net: Net, entries: readonly Entry[]): number {
+    const { to: from, message } = net.packets('common-sketch-request').at(-1)!;
+    const context = { ...fixture, chain: net.banks[behind]!.chain };
+    const { sketchKey } = verifyDraftProofs(context, net.packets('draft')[0]!.message.draft)!;
+    const symbols = SketchItems.fromRecords(new SketchKey(sketchKey), entries).list();
+    const { epoch, value } = message;
+    const bytes = fixture.encode({ type: 'common-sketch', epoch, value, from: 0, listed: true, symbols });
+    net.input(behind, { type: 'message', from, bytes });
+    return from;
+  }
+
+  it('counts in the pause after records that did not have the agreed root', () => {
+    const net = run({ delay: ({ message }) => (message.type === 'common-sketch' ? null : 100) }, 0);
+    net.run(200 * DELTA, () => net.packets('common-sketch-request').length === 2 * inputs.length);
+    const common = datasets[holder]!.entries;
+    const extra = datasets[behind]!.entries.find(({ values }) => values[0] === 105n)!;
+    sendList(net, common.with(0, extra));
+    net.run(DELTA);
+    expect(net.packets('fetch')).toHaveLength(1);
+    expect(net.packets('records')).not.toEqual([]);
+
+    sendList(net, common);
+    expect(net.packets('fetch')).toHaveLength(2);
+  });
+
+  it('counts after the bank gave up, and its host gets time to compute even if the seal ends the epoch', () => {
+    const lost = ['common-sketch', 'records', 'result', 'seal', 'compact-seal', 'history-response'];
+    const isLost = ({ to, message }: Packet) => to === behind && lost.includes(message.type);
+    const net = run({ delay: (packet) => (isLost(packet) ? null : 100) }, 1200 * DELTA);
+    const from = sendList(net, datasets[holder]!.entries);
+    net.run(DELTA);
+
+    // The network would answer `reconcile-by-rules` at once, so the bank is stepped without it.
+    const bank = net.banks[behind]!;
+    const deliver = (message: Message) =>
+      bank.step({ type: 'message', from, bytes: fixture.encode(message) });
+    const { output } = deliver(net.packets('records').at(-1)!.message);
+    const { request } = output.find((each) => each.type === 'reconcile-by-rules')!;
+    const { seal } = net.output(from, 'sealed')[0]!;
+    expect(deliver({ type: 'seal', seal }).output).toMatchObject([{ type: 'sealed', outcome: null }]);
+
+    deliver({ ...net.packets('common-sketch-request')[0]!.message, epoch: 1 });
+    const endGracePeriod = () => bank.step({ type: 'timer', id: 'behind' }).timers.map(({ id }) => id);
+    expect(endGracePeriod()).toContain('behind');
+    bank.step({ type: 'reconciled', epoch: 0, outcome: reconcileByRules(request) });
+    expect(endGracePeriod()).not.toContain('behind');
   });
 });
 
