@@ -99,6 +99,8 @@ function mayBeOneTime(field: Field, values: readonly (Value | undefined)[]): boo
 
 /** The offsets of time zones, and whole days, are multiples of this. */
 const QUARTER_HOUR_MS = 900_000n;
+/** The most by which daylight saving time or a slow clock changes the distance between two banks' times. */
+const HOUR_MS = 3_600_000n;
 /** The fewest different times that show that a field belongs to the record, and not to the load. */
 const MIN_TIMES = 3;
 
@@ -106,13 +108,10 @@ const MIN_TIMES = 3;
  * Returns whether the banks' times are the same distance apart in most breaks, but not in all. Suppose that
  * north writes each payment's day of booking, and south the day after. A payment that is a month apart is
  * then an error.
- * @param disputes the times of each break, in milliseconds
+ * @param disputes the different times of each break, in milliseconds and in ascending order
  */
 function hasExceptionToShift(disputes: readonly (readonly bigint[])[]): boolean {
-  const sorted = disputes.map((times) => [...new Set(times)].sort((a, b) => Number(a - b)));
-  if (new Set(sorted.map(([earliest]) => earliest)).size < MIN_TIMES) return false;
-
-  const shifts = sorted
+  const shifts = disputes
     .map((times) => times.map((time) => time - times[0]!))
     .filter((offsets) => offsets.every((offset) => offset % QUARTER_HOUR_MS === 0n));
   const counts = countOccurrences(shifts.map(String));
@@ -120,8 +119,41 @@ function hasExceptionToShift(disputes: readonly (readonly bigint[])[]): boolean 
 }
 
 /**
- * Returns whether most breaks of a field have days or times, which are neither one time in two notations nor
- * in two zones.
+ * Returns whether the banks' times are about the same distance apart in most breaks, and off by a day or
+ * more in another. This finds the exception among clocks that differ by a few seconds, or in summer time.
+ * @param disputes the different times of each break, in milliseconds and in ascending order
+ */
+function hasOutlier(disputes: readonly (readonly bigint[])[]): boolean {
+  const distances = disputes.map((times) => times.at(-1)! - times[0]!).sort(ascending);
+  const median = distances[distances.length >> 1]!;
+  const deviations = distances.map((distance) => (distance < median ? median - distance : distance - median));
+  const usual = deviations.filter((deviation) => deviation <= HOUR_MS);
+  return 2 * usual.length > disputes.length && deviations.some((deviation) => deviation >= DAY_MS - HOUR_MS);
+}
+
+const ascending = (a: bigint, b: bigint): number => Number(a - b);
+
+/**
+ * Returns whether one bank has all times of another, or all but one, in other rows. That happens when a
+ * column is sorted apart from its rows, or pasted a row too low.
+ */
+function hasTimesInOtherRows(field: Field, f: number, breaks: readonly Break[]): boolean {
+  const sides = breaks.flatMap((each) => each.sides);
+  const timesOf = (bank: string | undefined): Set<bigint> => {
+    const own = sides.filter(({ banks }) => banks.some((each) => each === bank));
+    return new Set(own.flatMap(({ entry }) => millisecondsOf(field, entry?.values[f]) ?? []));
+  };
+
+  const [one, other] = breaks[0]!.sides.filter(({ entry }) => entry).map(({ banks }) => banks[0]);
+  const otherTimes = timesOf(other);
+  const shared = [...timesOf(one)].filter((time) => otherTimes.has(time));
+  return shared.length >= MIN_TIMES && shared.length >= otherTimes.size - 1;
+}
+
+/**
+ * Returns whether most breaks of a field have days or times, and nothing suggests that these belong to the
+ * records. Such signs are one time in two notations, an exception to the usual distance between the banks'
+ * times, and times that stand in the wrong rows.
  */
 export function looksLikeLoadTime({ fields }: Schema, breaks: readonly Break[], name: string): boolean {
   const f = fields.findIndex((each) => each.name === name);
@@ -133,7 +165,10 @@ export function looksLikeLoadTime({ fields }: Schema, breaks: readonly Break[], 
     const times = values.flatMap((value) => millisecondsOf(field, value) ?? []);
     if (times.length < values.length) continue;
     if (mayBeOneTime(field, values)) return false;
-    disputes.push(times);
+    disputes.push([...new Set(times)].sort(ascending));
   }
-  return 2 * disputes.length > own.length && !hasExceptionToShift(disputes);
+  if (2 * disputes.length <= own.length) return false;
+
+  if (new Set(disputes.map(([earliest]) => earliest)).size < MIN_TIMES) return true;
+  return !hasExceptionToShift(disputes) && !hasOutlier(disputes) && !hasTimesInOtherRows(field, f, own);
 }

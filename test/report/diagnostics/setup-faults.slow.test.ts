@@ -89,8 +89,28 @@ describe.each(['string', 'date'])('a %s that differs in most rows', (type) => {
       booked,
       days('03-14 03-15 03-16 04-27 03-18 03-19'),
     ],
+    ['two loads overlap', true, booked, days('03-15 03-16 03-17 03-18 03-19 03-20')],
+    ['one bank has the days in the wrong rows', false, booked, days('03-18 03-16 03-13 03-17 03-14 03-15')],
   ])('where %s may be a load time: %s', async (_, mayBeLoadTime, a, b) => {
     expect((await faultsOf(type, [a, b])).disputeCause).toMatchObject({ field: 'v', mayBeLoadTime });
+  });
+});
+
+describe.each(['string', 'timestamp'])('a %s with a time in each month', (type) => {
+  const HOUR = 3600;
+  const MONTH = 30 * 24 * HOUR;
+  /** Returns times that are later than the first bank's by these numbers of seconds. */
+  const laterBy = (seconds: readonly number[]): string =>
+    seconds.map((delay, i) => new Date(Date.UTC(2030, i, 13, 9, i, 7 + delay)).toISOString()).join(' ');
+
+  it.each([
+    ['summer time, and a month in one row', false, [1, 1, 1, 2, 2, 2 + 30 * 24].map((hours) => hours * HOUR)],
+    ['a few seconds, and a month in one row', false, [2, 5, 1, 3 + MONTH, 4, 2]],
+    ['a few seconds or minutes', true, [2, 500, 1, 30, 4, 2]],
+    ['the time until one later load', true, [6, 5, 4, 3, 2, 1].map((months) => months * MONTH + months)],
+  ])('that differs by %s may be a load time: %s', async (_, mayBeLoadTime, delays) => {
+    const columns = [laterBy(delays.map(() => 0)), laterBy(delays)];
+    expect((await faultsOf(type, columns)).disputeCause).toMatchObject({ field: 'v', mayBeLoadTime });
   });
 });
 
