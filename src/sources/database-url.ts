@@ -6,6 +6,7 @@
 import { throwSourceError } from './source-error.js';
 
 const FORM = 'postgres://user@host:port/database';
+const PASSWORD_REMEDY = 'use "passwordFile" in a .source.json file, or PGPASSWORD';
 
 /** The parameters that take effect with any value. */
 const FREE_PARAMETERS = [
@@ -39,7 +40,8 @@ const RESTRICTED_PARAMETERS = new Map<string, readonly [RegExp, string]>([
 export function databaseUrl(name: string): URL {
   const url = URL.canParse(name) ? new URL(name) : null;
   if (/:\/\/[^:]*:.*@|(pass(word)?|pwd)=/is.test(name) || url?.searchParams.has('password')) {
-    throwInvalidUrl('it must not hold a password: use "passwordFile" in a .source.json file, or PGPASSWORD');
+    const otherCause = /\?.*@/s.test(name) ? '; write an @ in a parameter as %40' : '';
+    throwInvalidUrl(`it must not hold a password: ${PASSWORD_REMEDY}${otherCause}`);
   }
   if (!url || !/^postgres(ql)?:\/\//.test(name)) throwInvalidUrl(`it is not ${FORM}`);
   if (/[?&]\w+=/.test(url.hash)) {
@@ -69,10 +71,13 @@ function unknownParameterFaults({ searchParams, hash }: URL): string[] {
   const schema = find(/schema|search_?path/i);
   if (schema) {
     const table = hash.slice(1).split('.').at(-1) || 'table';
-    const qualified = `${searchParams.get(schema) || 'schema'}.${table}`;
+    // A search path may list several schemas, of which only the user knows the right one.
+    const named = /^[^,]+$/.exec(searchParams.get(schema)!)?.[0] ?? 'schema';
+    const qualified = `${named}.${table}`;
     faults.push(`write the schema before the table, as in ${hash ? '#' : ''}${qualified}`);
   }
   if (find(/^(db|database)/i)) faults.push(`name the database as in ${FORM}`);
+  if (find(/^passfile$/)) faults.push(`for the password, ${PASSWORD_REMEDY}`);
   if (find(/ssl|tls/i)) faults.push('TLS is set by sslmode, sslrootcert, sslcert and sslkey');
   if (find(/^(statement|query|lock)_timeout$/)) {
     faults.push('"timeoutSeconds" in a .source.json file limits the time of a query');

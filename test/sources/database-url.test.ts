@@ -19,10 +19,18 @@ describe('the URL of a database', () => {
     );
   });
 
+  it('is told how to write an @ that looks like the end of a password', () => {
+    const withUser = (user: string) => () => databaseUrl(`postgres://db.example:5432/north?user=${user}`);
+    expect(withUser('reader@north')).toThrow('as %40');
+    expect(withUser('reader%40north')).not.toThrow();
+  });
+
   it.each([
     ['?schema=books#accounts', 'as in #books.accounts'],
     ['?currentSchema=books#public.accounts', 'as in #books.accounts'],
     ['?search_path=books', 'as in books.table'],
+    ['?search_path=books,public#accounts', 'as in #schema.accounts'],
+    ['?passfile=secret.txt', '"passwordFile"'],
     ['?dbname=live', 'name the database'],
     ['?ssl_mode=require', 'TLS is set by sslmode'],
     ['?statement_timeout=5', '"timeoutSeconds"'],
