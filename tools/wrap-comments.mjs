@@ -1,7 +1,8 @@
 // Keeps the comments of `src` within the formatter's line width, which Biome applies only to code.
 //
-// `node tools/wrap-comments.mjs` prints each paragraph that is too wide, and exits with 1 if there is any. With
-// `--write`, it wraps them. It leaves alone code blocks, tables, directives, and comments that follow code.
+// `node tools/wrap-comments.mjs` prints each paragraph that is too wide, and exits with 1 if there is any.
+// With `--write`, it wraps them. It leaves alone code blocks, tables, directives, and comments that follow
+// code. Tests name another folder of sources as an argument.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -17,7 +18,7 @@ const WORD = /(?:`[^`]*`|\{@[^}]*\}|\S)+/g;
 /** A word that would begin a list, a heading, a quotation or a tag if it began a line. */
 const MARKUP = /^([-+*>|#]|\d+[.)]|@.*)$/;
 /** An operator in a formula such as `n − f`, which stays on one line with both its operands. */
-const OPERATOR = /^[+−×·=<>≤≥]$/;
+const OPERATOR = /^[+−×·/=<>≤≥]$/;
 
 /** Wraps a text. Its first line gets the margin `first`, and the others `rest`. */
 function wrap(text, first, rest) {
@@ -72,9 +73,10 @@ function wrapComments(code, onChange) {
 }
 
 const isWriting = process.argv.includes('--write');
-const names = readdirSync(join(ROOT, 'src'), { recursive: true });
+const folder = process.argv.slice(2).find((each) => each !== '--write') ?? join(ROOT, 'src');
+const names = readdirSync(folder, { recursive: true });
 for (const name of names.filter((each) => each.endsWith('.ts') && !GENERATED.test(each))) {
-  const path = join(ROOT, 'src', name);
+  const path = join(folder, name);
   const code = readFileSync(path, 'utf8');
   const wrapped = wrapComments(code, (line) => {
     if (isWriting) return;
