@@ -7,7 +7,7 @@ export type SourceError = {
    * - `SOURCE_PACKAGE_MISSING`: an optional package is missing, has an unsupported version, or fails to load.
    * - `SOURCE_INVALID`: the name or options are incomplete or wrong.
    * - `SOURCE_UNREADABLE`: the source is missing, damaged, refused by its server, or changed while it was
-   * read.
+   *   read.
    * - `SOURCE_TOO_LARGE`: the source exceeds a limit.
    * - `SOURCE_COLUMN_TYPE`: a needed column has a type without exact values.
    */

@@ -17,8 +17,8 @@ import type { ProofCost } from './epoch-record.js';
 import type { Random } from './random.js';
 
 /**
- * The prover of a dry run, which uses the development keys. For real proofs pass `await openProver({ keys:
- * 'development' })` of `concordat/zk`.
+ * The prover of a dry run, which uses the development keys. For real proofs pass
+ * `await openProver({ keys: 'development' })` of `concordat/zk`.
  *
  * `'stand-in'` checks the circuit's relation in plain arithmetic, makes a proof with the keys' trapdoor, and
  * verifies it by making it again. That tests the protocol, but neither the circuit nor the cost of proofs.

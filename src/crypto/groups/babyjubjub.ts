@@ -68,10 +68,11 @@ export function decodePoint(bytes: Uint8Array): GroupPoint {
  * Hashes a public label to a point whose discrete logarithm to any other point is unknown, by try and
  * increment.
  *
- * For counter = 0, 1, …, it reduces the 64 bytes `hash('generator', label, counter, 0) ‖ hash('generator',
- * label, counter, 1)`, big-endian, modulo p to get y. The counter takes 8 bytes and the last part one. For
- * the first y that has an x, it takes the point with even x and multiplies it by the cofactor 8; if that
- * gives the neutral element, it continues. The running time depends on the label.
+ * For counter = 0, 1, …, it reduces the 64 bytes
+ * `hash('generator', label, counter, 0) ‖ hash('generator', label, counter, 1)`, big-endian, modulo p to get
+ * y. The counter takes 8 bytes and the last part one. For the first y that has an x, it takes the point with
+ * even x and multiplies it by the cofactor 8; if that gives the neutral element, it continues. The running
+ * time depends on the label.
  */
 export function hashToGroup(label: string): GroupPoint {
   // UTF-8 encoding would replace a lone surrogate, so different labels would give the same point.

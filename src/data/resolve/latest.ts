@@ -26,9 +26,9 @@ const byNewest = (a: Dated, b: Dated): number =>
  * The date of a value is the (f + 1)-th newest date among its supporters. One of those f + 1 is honest, so
  * with at most f Byzantine banks:
  * - an honest bank supports the decided value with at least that date, so Byzantine banks can neither push
- * their own value nor make an old one look newer;
+ *   their own value nor make an old one look newer;
  * - a value that f + 1 honest banks date t or later has a date of at least t, so Byzantine banks cannot make
- * it look older. A value with fewer honest supporters has no such lower bound.
+ *   it look older. A value with fewer honest supporters has no such lower bound.
  *
  * A newer value with at most f supporters loses to an older one, or leaves the field unresolved. That is the
  * price of not trusting any single bank's clock. Ties go to more supporters, then to more exact claimants; a

@@ -140,7 +140,7 @@ export function formatDecimal(value: bigint, scale: number): string {
  * otherwise.
  *
  * - Integers and decimals: an optional sign (the minus may be U+2212) and ASCII digits. Nothing is rounded,
- * so digits beyond the scale must be zeros.
+ *   so digits beyond the scale must be zeros.
  * - Booleans: true, false, yes, no, their first letters, 1 or 0, in any case.
  * - Dates: `yyyy-MM-dd` or the field's formats. A text that two formats read as different dates is refused.
  * - Timestamps: ISO 8601 with a zone.

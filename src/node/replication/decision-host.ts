@@ -107,8 +107,8 @@ export interface VoteOptions {
    */
   readonly attempt?: number | undefined;
   /**
-   * States that the bank did not vote on this id before it lost its log. A host that was opened with `log:
-   * 'lost'` requires this for its first vote on each id, because it cannot know.
+   * States that the bank did not vote on this id before it lost its log. A host that was opened with
+   * `log: 'lost'` requires this for its first vote on each id, because it cannot know.
    */
   readonly neverVoted?: boolean | undefined;
 }

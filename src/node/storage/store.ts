@@ -39,8 +39,8 @@ import { HistoryFile } from './history.js';
  * - `existing`: the log exists, and the bank resumes from it.
  * - `new`: there is no log, because the bank has never signed under this manifest.
  * - `init`: `existing` if there is a log, and otherwise `new`, so that a service can always start the same
- * way. If the disk was lost or is not mounted, the bank notices only at the first seal with its own
- * signature, and may have contradicted itself in the current epoch.
+ *   way. If the disk was lost or is not mounted, the bank notices only at the first seal with its own
+ *   signature, and may have contradicted itself in the current epoch.
  * - `lost`: the log is missing or damaged. Its remains are moved aside.
  */
 export type LogState = 'existing' | 'new' | 'init' | 'lost';

@@ -160,7 +160,8 @@ function expectBankOptions(options: BankCoreOptions): void {
  *
  * const fields = { id: { type: 'integer' } } as const;
  * const schema = defineSchema({ name: 'ids', version: 1, absence: 'vote', key: ['id'], fields });
- * const { manifest, secrets } = await createTestManifest({ banks: ['north', 'south', 'east', 'west'], schema });
+ * const names = ['north', 'south', 'east', 'west'];
+ * const { manifest, secrets } = await createTestManifest({ banks: names, schema });
  * const suite = await loadSuite();
  * const banks = secrets.map((own, index) => new Bank({ manifest, index, secrets: own, suite }));
  *

@@ -200,8 +200,8 @@ export type EngineInput =
 /** An event that an engine reports to the operations log. */
 export type EngineOutput =
   /**
-   * The payload is final at this index. An engine instance reports each index once, in order, from `applied +
-   * 1`.
+   * The payload is final at this index. An engine instance reports each index once, in order, from
+   * `applied + 1`.
    */
   | { readonly type: 'committed'; readonly index: number; readonly payload: Uint8Array }
   /**

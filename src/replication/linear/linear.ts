@@ -8,7 +8,7 @@
  * The combination is our own, and differs from HotStuff as follows:
  *
  * - There are two voting phases, not three. A new leader justifies its proposal with a timeout certificate,
- * and a view change takes O(n²) unsigned wishes.
+ *   and a view change takes O(n²) unsigned wishes.
  * - Heights are not pipelined. A block carries many payloads instead.
  * - The leader stays until the operations log finds that it censors a bank or is too slow.
  *
@@ -60,8 +60,8 @@ import { LEADER_TIMER, ViewSynchronizer } from './view-synchronizer.js';
 /** The options of {@link linear}. */
 export interface LinearOptions extends LinearKeys, Partial<LinearSettings> {
   /**
-   * Returns this replica's 96-byte BLS signature over a 32-byte digest, such as `(digest) =>
-   * bls.sign(secretKey, digest)`.
+   * Returns this replica's 96-byte BLS signature over a 32-byte digest, such as
+   * `(digest) => bls.sign(secretKey, digest)`.
    */
   readonly sign: (digest: Uint8Array) => Uint8Array;
 }

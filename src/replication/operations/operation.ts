@@ -112,8 +112,8 @@ export const MAX_BATCH = 1 << 17;
 const MAX_REGIMES = 8;
 
 /**
- * The number of batches that a bank may have in flight. The result of batch k is kept until batch k +
- * `BATCH_WINDOW` is executed; until then, retries are recognized and answered.
+ * The number of batches that a bank may have in flight. The result of batch k is kept until batch
+ * k + `BATCH_WINDOW` is executed; until then, retries are recognized and answered.
  */
 export const BATCH_WINDOW = 64;
 

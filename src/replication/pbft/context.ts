@@ -14,8 +14,8 @@ import {
 import { PbftWal } from './wal.js';
 
 /**
- * The timeouts and sizes of PBFT. Times are in milliseconds, and all except `retransmit` double with every f
- * + 1 failed views. The "next index" is the first that is not committed yet.
+ * The timeouts and sizes of PBFT. Times are in milliseconds, and all except `retransmit` double with every
+ * f + 1 failed views. The "next index" is the first that is not committed yet.
  */
 export type PbftSettings = Readonly<typeof PBFT_DEFAULTS>;
 

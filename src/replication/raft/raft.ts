@@ -5,13 +5,13 @@
  *
  * - A snapshot message names only a checkpoint. The operations log fetches its state from any replica.
  * - A follower that needs a snapshot is probed again after each election timeout, because no transport
- * reports a lost one.
+ *   reports a lost one.
  * - A follower logs a snapshot before it requests the state, because the store and the log are not written
- * atomically.
+ *   atomically.
  * - A replica that kept its log but lost its state asks the leader for a checkpoint, or all replicas if there
- * is no leader. It neither leads nor executes until it has the state.
+ *   is no leader. It neither leads nor executes until it has the state.
  * - A replica that lost its log rejoins under the same index: it follows like a learner until a nonce of its
- * own is committed without it. See "Why rejoining is safe" in docs/explanation/replication-security.md.
+ *   own is committed without it. See "Why rejoining is safe" in docs/explanation/replication-security.md.
  * - Read leases, learners and membership changes are left out.
  */
 

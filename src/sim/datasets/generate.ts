@@ -43,8 +43,8 @@ export interface GenerateOptions {
    */
   readonly noise?: number;
   /**
-   * The number of tolerated faults, f, which determines how many banks settle a key. The default is ⌊(n −
-   * 1)/3⌋.
+   * The number of tolerated faults, f, which determines how many banks settle a key. The default is
+   * ⌊(n − 1)/3⌋.
    */
   readonly faults?: number;
   /** The meaning of a missing record. The default is `vote`. */

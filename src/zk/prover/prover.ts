@@ -25,8 +25,8 @@ export interface ProverOptions {
   /**
    * The proving key: a file, or `'development'`. The file must be the `proving.zkey` of a ceremony that this
    * bank has verified, because proofs under a malicious key may leak their witnesses. Under the development
-   * key anybody can prove anything. That key is not in the published package: generate it with `concordat
-   * ceremony development-key`.
+   * key anybody can prove anything. That key is not in the published package: generate it with
+   * `concordat ceremony development-key`.
    */
   readonly keys:
     | 'development'

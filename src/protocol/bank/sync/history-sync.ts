@@ -35,8 +35,8 @@ export interface SyncedEpochs {
 }
 
 /**
- * Returns how many peers must have sent their whole history before a bank that lost its log may sign again: n
- * − q + f + 1.
+ * Returns how many peers must have sent their whole history before a bank that lost its log may sign again:
+ * n − q + f + 1.
  *
  * These include an honest signer of the commit certificate of every sealed epoch. At least q − 1 of its q
  * signers are peers, so at least q − 1 + (n − q + f + 1) − (n − 1) = f + 1 signers have answered.

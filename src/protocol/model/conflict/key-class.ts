@@ -70,8 +70,9 @@ export interface KeyClassification {
  * Returns the number of votes that one version needs to settle a key with h voters: ⌈(h + f + 1)/2⌉, and more
  * than f.
  *
- * With b ≤ f Byzantine voters, s supporters include at least s − b of the h − b honest voters. From s > (h +
- * f)/2 ≥ (h + b)/2 it follows that s − b > (h − b)/2, so the winner has more than half of the honest voters.
+ * With b ≤ f Byzantine voters, s supporters include at least s − b of the h − b honest voters. From
+ * s > (h + f)/2 ≥ (h + b)/2 it follows that s − b > (h − b)/2, so the winner has more than half of the honest
+ * voters.
  */
 export function settledBound(voters: number, faults: number): number {
   return Math.max(Math.ceil((voters + faults + 1) / 2), faults + 1);

@@ -146,10 +146,7 @@ function verifyAcknowledgement(
  * attestation of a draft.
  */
 export interface EpochVote extends SignedBallot {
-  /**
-   * The slices that an attester holds, which with the draft determine the vote's `value`; null in other
-   * votes.
-   */
+  /** The slices that an attester holds, or null in other votes. With the draft they determine `value`. */
   readonly holdings: readonly Holding[] | null;
 }
 

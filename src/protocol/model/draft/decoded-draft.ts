@@ -21,10 +21,7 @@ import type { ClaimedVersions } from '../slices/slice-header.js';
 import { type DraftProposal, draftDigest, maxTableRows, tableRule } from './draft.js';
 import type { VerifiedNewView } from './new-view.js';
 
-/**
- * A draft with its decoded conflict table and everything that follows from it. It is not yet validated: see
- * `checkDraft`.
- */
+/** A draft with its decoded conflict table and all that follows from it. Only `checkDraft` validates it. */
 export interface DecodedDraft {
   readonly draft: DraftProposal;
   /** The `draftDigest` of its header. */

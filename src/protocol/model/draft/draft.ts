@@ -345,10 +345,7 @@ export const holdingCodec: Codec<Holding> = struct<Holding>({ dealer: u16, root:
 export const holdingsCodec = list(holdingCodec, MAX_BANKS, 'holdings');
 const dealersCodec = list(u16, MAX_BANKS, 'dealers');
 
-/**
- * The part of the agreed value that concerns dispersal: which slices are available, and whose statistics are
- * summed.
- */
+/** The part of the agreed value that says which slices are available, and whose statistics are summed. */
 export interface AgreedSlices {
   /** The slices that a quorum of banks holds, so that f + 1 honest banks can release each of them. */
   readonly holdings: readonly Holding[];

@@ -90,7 +90,7 @@ function faultOf(
  * - `wrong-count`: there are not exactly k slices.
  * - `incomplete`: some slices are not of this dispersal.
  * - `no-fault`: nothing is wrong, the fault is of another kind, or a list is longer than this consortium can
- * need.
+ *   need.
  */
 export type SliceRefusal =
   'not-its-own' | 'signature' | 'header-refused' | 'other-claims' | 'wrong-count' | 'incomplete' | 'no-fault';

@@ -50,10 +50,7 @@ export interface KeyDecision {
     readonly field: string;
     /** A human-readable reason. */
     readonly reason: string;
-    /**
-     * @internal Set if the reconcile function chose to leave the field unresolved, so that `reason` has its
-     * words.
-     */
+    /** @internal Set if the reconcile function left the field unresolved, so that `reason` has its words. */
     readonly isLeftByFunction?: true;
   }[];
 }

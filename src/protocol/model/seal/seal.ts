@@ -302,7 +302,7 @@ export interface VerifiedSeal {
  * - a quorum of the manifest's banks decided these inputs;
  * - a quorum signed this result root, so no other root can be sealed;
  * - at least one honest bank computed the root, because an honest bank signs only what it computed or
- * what q − f executors signed.
+ *   what q − f executors signed.
  *
  * Any quorum may sign. Only executors vote, but two quorums share an honest bank whoever their members are.
  *

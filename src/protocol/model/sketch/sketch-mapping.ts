@@ -2,13 +2,14 @@ import { copyInto } from '../../../data/records/record-store.js';
 
 /**
  * The mapping from items to coded symbols, following Yang, Gilad and Alizadeh, "Practical Rateless Set
- * Reconciliation" (SIGCOMM 2024), §4. Symbol i holds each item independently with probability ρ(i) = 1/(1 +
- * i/2). Every item is therefore in symbol 0, and in about 2·ln(m/2) of the first m symbols.
+ * Reconciliation" (SIGCOMM 2024), §4. Symbol i holds each item independently with probability
+ * ρ(i) = 1/(1 + i/2). Every item is therefore in symbol 0, and in about 2·ln(m/2) of the first m symbols.
  *
- * After symbol i, an item's next symbol lies beyond i + x with probability ∏ (1 − ρ(i+k)) = (i+1)(i+2) /
- * ((i+x+1)(i+x+2)). Setting this equal to a uniform V gives next = ⌈√((i+1)(i+2)/V + ¼) − 3/2⌉, which is the
- * exact distribution rather than an approximation. IEEE 754 rounds products, quotients and square roots
- * correctly, unlike powers and logarithms, so every platform computes the same indexes, even above 2^32.
+ * After symbol i, an item's next symbol lies beyond i + x with probability
+ * ∏ (1 − ρ(i+k)) = (i+1)(i+2) / ((i+x+1)(i+x+2)). Setting this equal to a uniform V gives
+ * next = ⌈√((i+1)(i+2)/V + ¼) − 3/2⌉, which is the exact distribution rather than an approximation. IEEE 754
+ * rounds products, quotients and square roots correctly, unlike powers and logarithms, so every platform
+ * computes the same indexes, even above 2^32.
  */
 
 /** Returns the fraction ρ(i) of items that symbol i holds. */

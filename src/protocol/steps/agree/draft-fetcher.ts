@@ -173,10 +173,7 @@ export class DraftFetcher {
     return decision !== null && equalBytes(decision.value, value);
   }
 
-  /**
-   * Returns whether the draft of a value is here and, if the value is decided, the headers of all its agreed
-   * dispersals.
-   */
+  /** Returns whether a value's draft is here and, if it is decided, the headers of all agreed dispersals. */
   #holdsAll(value: Uint8Array): boolean {
     const { drafts, finalizer } = this.host;
     return drafts.has(value) && (!this.#isDecided(value) || finalizer.headersKnown);

@@ -111,10 +111,7 @@ export const ACKNOWLEDGE_TIMER = 'acknowledge/';
 /** A draft that this bank has yet to acknowledge. */
 interface PendingAcknowledgement {
   readonly decoded: Pick<DecodedDraft, 'draft' | 'digest' | 'dealers'>;
-  /**
-   * The banks that asked for the acknowledgement; null if it goes to all, because this bank was included by
-   * request.
-   */
+  /** The banks that asked for the acknowledgement; null for all, if this bank was included by request. */
   readonly askers: Set<number> | null;
   /** Whether the wait of 2Δ for slices is over. */
   overdue: boolean;

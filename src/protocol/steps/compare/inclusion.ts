@@ -120,10 +120,7 @@ export class InclusionTracker {
     return [...this.#askers].some((bank) => !this.#valid.has(bank));
   }
 
-  /**
-   * Starts collecting requests for this draft, if this bank can check them, and drops those for the previous
-   * one.
-   */
+  /** Starts collecting requests for this draft, if this bank can check them, and drops earlier ones. */
   expect(decoded: DecodedDraft): void {
     const { inputs } = decoded.draft.header;
     const { manifest, self } = this.context;

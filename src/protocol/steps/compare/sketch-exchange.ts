@@ -176,10 +176,7 @@ export function estimateDifferingKeys({ estimate, surplus }: { estimate: number;
   return Math.ceil((Math.max(estimate, surplus) + surplus) / 2);
 }
 
-/**
- * Returns an unsigned part of this bank's sketch: `count` symbols starting at `from`, or the list of all its
- * items.
- */
+/** Returns an unsigned part of this bank's sketch: `count` symbols from index `from`, or all its items. */
 export function sketchPart(
   context: EpochContext,
   newView: VerifiedNewView,
@@ -199,15 +196,9 @@ export function makeSketchPart(...[context, ...which]: Parameters<typeof sketchP
   return { ...unsigned, signature: context.wal.sign(sketchStatement(unsigned)) };
 }
 
-/**
- * The reaction to a sketch request: the next part, or a refusal code, which is null if the request is ignored
- * silently.
- */
+/** The reaction to a sketch request: the next part, or a refusal code, which is null if it is ignored. */
 export type SketchResponse =
-  /**
-   * `differences` is a lower bound on the number of keys on which the leader claims to differ from this
-   * bank.
-   */
+  /** `differences` is a lower bound on the keys on which the leader claims to differ from this bank. */
   | { readonly part: SketchPart; readonly differences: number }
   | { readonly refused: RefusalCode | null; readonly suspected?: string };
 

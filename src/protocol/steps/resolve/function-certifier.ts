@@ -130,10 +130,7 @@ export class FunctionCertifier {
       });
   }
 
-  /**
-   * Returns the outcome under the certificate, or null if this bank lacks the sealed outcome or the certified
-   * output.
-   */
+  /** Returns the outcome under the certificate, or null without the sealed outcome or certified output. */
   resolved(): Outcome | null {
     const output = this.#outputs.get(toHex(this.#certificate!.claim.digest));
     return this.#computed && output
@@ -229,10 +226,7 @@ export class FunctionCertifier {
     this.#fetch(certificate);
   }
 
-  /**
-   * Answers a request for an output or for this bank's vote. The finalizer sends the certificate, inside the
-   * seal.
-   */
+  /** Answers a request for an output or this bank's vote. The finalizer sends the certificate in the seal. */
   onRequest(from: number, { epoch, digest }: MessageOf<'resolution-request'>): void {
     const { rateLimiter, sender, self } = this.context;
     const output = digest && this.#outputs.get(toHex(digest));
@@ -285,10 +279,7 @@ export class FunctionCertifier {
     this.#poll();
   }
 
-  /**
-   * Asks f + 1 signers, of which one is honest, for the wanted output, or else asks all banks for a vote or a
-   * certificate.
-   */
+  /** Asks f + 1 signers, one of them honest, for the output, or else all banks for a vote or certificate. */
   #poll(): void {
     const { chain, manifest, outbox, self, sender } = this.context;
     const wanted = this.#wanted;

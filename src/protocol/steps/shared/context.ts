@@ -44,10 +44,7 @@ export interface EpochContext extends BankContext {
   readonly isWithdrawn: () => boolean;
   /** Returns whether the bank has joined for a stop, and has no records of its own yet. */
   readonly onlyVotes: () => boolean;
-  /**
-   * Returns whether the bank wants to stop before this epoch, because a quorum consents to a successor
-   * manifest.
-   */
+  /** Returns whether the bank wants to stop before this epoch, because a quorum consents to a successor. */
   readonly wantsStop: () => boolean;
   /** Returns whether f + 1 banks, and so an honest one, are known to be past this epoch. */
   readonly isOvertaken: () => boolean;
@@ -85,10 +82,7 @@ export interface EpochContext extends BankContext {
   readonly sendEvidence: (accused: number, to: number) => void;
 }
 
-/**
- * Verifies that `bank` signed the statement with its identity key, and if so passes it to the equivocation
- * detector.
- */
+/** Verifies a statement under the identity key of `bank`. A valid one goes to the equivocation detector. */
 export function verifyAndObserve(
   context: Pick<EpochContext, 'manifest' | 'suite' | 'observe'>,
   bank: number,

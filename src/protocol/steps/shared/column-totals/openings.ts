@@ -19,10 +19,7 @@ import type { Commitment, OpeningScalars } from '../../../model/commitment/commi
 import { type DraftProposal, minSummedBanks } from '../../../model/draft/draft.js';
 import type { EpochContext } from '../context.js';
 
-/**
- * Returns the opening that this bank sends with its commitment. It is empty unless totals go through the
- * leader.
- */
+/** Returns the opening for this bank's commitment. It is empty unless totals go through the leader. */
 export function ownOpening({ manifest, own }: Pick<EpochContext, 'manifest' | 'own'>): OpeningScalars {
   if (manifest.totalsRoute !== 'leader') return [];
   const { values, blinding } = own.statistics('on');

@@ -30,10 +30,7 @@ import {
   rowsHeldBy,
 } from './rows.js';
 
-/**
- * The values, computed from a bank's own records, against which it checks other dealers' proofs under one
- * draft.
- */
+/** The values from a bank's own records against which it checks other dealers' proofs under one draft. */
 export interface ProofCheckContext {
   readonly decoded: DecodedDraft;
   readonly own: OwnData;

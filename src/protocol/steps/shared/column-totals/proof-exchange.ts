@@ -34,10 +34,7 @@ import { areProofsDue, namedRowsDigest, ownRows, proofSubjectOf } from './rows.j
  */
 const maxProofAttempts = (faults: number): number => 2 * (faults + 11);
 
-/**
- * Builds the message for a well-formed proof, and signs each of its claims (the Groth16 proof of one chunk of
- * rows).
- */
+/** Builds the message for a well-formed proof, and signs each claim (the Groth16 proof of one chunk). */
 export function proofMessage(
   subject: ProofSubject,
   { draft: { header }, digest }: DecodedDraft,
@@ -64,10 +61,7 @@ interface Round extends ProofCheckContext {
    * later be checked against records.
    */
   readonly proven: Map<number, Uint8Array>;
-  /**
-   * The dealers whose slices are valid, each with the digest in its header and the callback that stores its
-   * slices.
-   */
+  /** The dealers with valid slices, each with the digest in its header and a callback that stores them. */
   readonly waiting: Map<number, { readonly namedRows: Uint8Array; readonly hold: () => void }>;
 }
 

@@ -58,10 +58,7 @@ export const areProofsDue = ({ proofs, schema }: Manifest, decoded: DecodedDraft
 /** The results of {@link areBaseVersionsProvable}, which decodes records. */
 const provable = new WeakMap<DecodedDraft, boolean>();
 
-/**
- * Returns whether all numbers have at most 64 bits in those versions of the base that inputs hold in the
- * table.
- */
+/** Returns whether all numbers have at most 64 bits in the base's versions that inputs hold in the table. */
 function areBaseVersionsProvable(schema: Schema, decoded: DecodedDraft): boolean {
   return getOrInsert(provable, decoded, () =>
     [...decoded.baseRows].every(
@@ -131,10 +128,7 @@ export function ownRows(own: OwnData, decoded: DecodedDraft, self: number): (Hel
   });
 }
 
-/**
- * Returns the digest (32 bytes) of a dealer's commitments to its named rows, which goes into its slices
- * header.
- */
+/** Returns the 32-byte digest of a dealer's commitments to its named rows, for its slices header. */
 export const namedRowsDigest = (commitments: readonly Uint8Array[]): Uint8Array =>
   hash('proving', utf8('named'), joinBytes(commitments));
 
