@@ -20,7 +20,7 @@ import { differenceFacts, keyLines, resultFacts, titleLines } from './summary.js
 export interface TableReport extends TableFindings {
   readonly bank: string;
   readonly partitions: readonly SealedPartition[];
-  /** The root of the seal over seals. */
+  /** The root of the combined seal. */
   readonly root: string;
   readonly keys: KeyCounts;
   /** The partitions of which the bank lacks the result. */
@@ -31,15 +31,9 @@ export interface TableReport extends TableFindings {
 
 /**
  * Returns the summary of a partitioned table, for a terminal of 80 columns.
- * @param firstSteps the steps that precede those which follow from the result
  * @param lastFacts the facts that end the summary, such as where its files are
  */
-export function tableSummaryLines(
-  table: TableReport,
-  paint: Paint,
-  firstSteps: readonly string[],
-  lastFacts: readonly Fact[],
-): string[] {
+export function tableSummaryLines(table: TableReport, paint: Paint, lastFacts: readonly Fact[]): string[] {
   const { partitions, incomplete, keys } = table;
   const { manifest, seal } = partitions[0]!;
   const isComplete = incomplete.length === 0;
@@ -68,7 +62,7 @@ export function tableSummaryLines(
     ...labelledLines(facts, paint),
     ...tableBreakLines(table, manifest, paint),
     ...labelledLines(differenceFacts(report, findings), paint),
-    ...labelledLines(listed('Next', [...firstSteps, ...steps]), paint),
+    ...labelledLines(listed('Next', steps), paint),
     ...(keys.total > 0 ? keyLines(keys, true, paint) : []),
     ...labelledLines([['Notices', staleInWords(table)], ['Root hash', table.root], ...lastFacts], paint),
   ];

@@ -236,12 +236,16 @@ describe('two banks with an export for each partition', { timeout: 300_000 }, ()
     for (const limit of ['1', '39%']) expect(await codeWith(` --max-breaks ${limit}`), limit).toBe(1);
   });
 
+  it('a cut on a day that does not exist is refused', async () => {
+    const run = await consortium.run(`${RUN.replace('03-31', '04-31')} 0`);
+    expect(refusal(run, 2)).toContain('That day does not exist');
+  });
+
   it('the command that the summary names writes a table that verifies only unchanged, and with all trees', async () => {
-    const next = factOf((await consortium.run(`${RUN} 0`)).stdout, 'Next')!;
-    expect(next).toContain('run the next epoch');
-    expect(await consortium.run(/`npx concordat (.*?)`/.exec(next)![1]!.replaceAll("'", ''))).toMatchObject({
-      code: 0,
-    });
+    const page = (await consortium.run(`${RUN} 0`)).stdout;
+    expect(factOf(page, 'Next')).toContain('run the next epoch');
+    const command = /`npx concordat (.*?)`/.exec(factOf(page, 'Export')!)![1]!.replaceAll("'", '');
+    expect(await consortium.run(command)).toMatchObject({ code: 0 });
     expect((await consortium.run(VERIFY)).stdout).toContain('is the sealed result: 5 rows');
 
     const table = consortium.text('out/reconciled.csv');
@@ -315,6 +319,10 @@ describe('two banks with an export for each partition', { timeout: 300_000 }, ()
     expect(await summaryOf(4)).toMatchObject({ isClean: true, notRewritten: [] });
   });
 
+  it('a clean table has no next step', async () => {
+    expect(factOf((await consortium.run(`${RUN} 4`)).stdout, 'Next')).toMatch(/^Nothing: [^;]*$/);
+  });
+
   it('a bank that lacks the result of a partition is not clean, fails the run, and exports nothing', async () => {
     const folder = 'east/partitions/1/results/000004';
     consortium.alter(`${folder}/epoch.json`, { state: 'seal-only' });
@@ -326,6 +334,7 @@ describe('two banks with an export for each partition', { timeout: 300_000 }, ()
       expect.stringMatching(/^!.*partition 1$/),
       undefined,
     ]);
+    expect(factOf(stdout, 'Export')).toBeUndefined();
     expect(stderr).toContain('lacks the sealed result of partition 1');
     expect(refusal(await consortium.run(`${EXPORT} --out none`), 2)).toContain('epoch 4 in partition 1');
     expect(existsSync(consortium.at('none'))).toBe(false);
