@@ -298,3 +298,12 @@ describe('a boolean that another file writes in other words', () => {
     expect((await new Exports([table('N', 'N'), table('F', 'F')]).infer()).keys).toEqual(['K0', 'K1']);
   });
 });
+
+it('gives a remedy for a stray delimiter, and says what skipping its row would lose', async () => {
+  const folder = new Folder();
+  onTestFinished(() => folder.remove());
+  folder.write('a.csv', 'id,town\n1,Bonn\n2,Kiel\n3,Halle, Saale\n');
+  const { questions } = inferSchema('x', [await readSample('a', folder.at('a.csv'), 10, [])]);
+  const asked = questions.map(({ question }) => question).join('\n');
+  expect(asked).toMatch(/Line 4 .* enclose it in quotes\..* not compared/);
+});
