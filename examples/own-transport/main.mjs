@@ -50,6 +50,7 @@ const open = (name) =>
 
 await Promise.all(names.map(setUp));
 const banks = await Promise.all(names.map(open));
+// These banks are new, so none is behind. A program that ends after one epoch every night calls `runOnce`.
 const [epoch] = await Promise.all(banks.map((bank) => bank.requestEpoch()));
 const results = await Promise.all(banks.map((bank) => bank.result(epoch)));
 
