@@ -1,8 +1,12 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { defaultDelta } from '../../../src/consortium/manifest/parameters.js';
+import { decodeFrame, encodeFrame } from '../../../src/host/transport/channels.js';
 import { runOnce } from '../../../src/node/bank/run-once.js';
 import type { RunningBank } from '../../../src/node/bank/running-bank.js';
+import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/bank/barrier/status.js';
+import { textOf } from '../../package/documents.js';
 import { EmbeddedWorld, ROWS } from './embedded-world.js';
-import { TableCluster } from './table-cluster.js';
+import { SCHEMA, TableCluster } from './table-cluster.js';
 
 describe('runOnce', () => {
   async function optionsOfLoneBank() {
@@ -41,6 +45,20 @@ describe('runOnce', () => {
       ).rejects.toBe(reason);
     }
   });
+
+  it('stops waiting for the other banks when its signal aborts', async () => {
+    const reason = new Error('out of time');
+    const controller = new AbortController();
+    const events: string[] = [];
+    const log = (_: object, event: string) => {
+      events.push(event);
+      if (event === 'in service') setTimeout(() => controller.abort(reason), 300);
+    };
+    const logger = { debug: log, info: log, warn: log, error: log };
+    const running = runOnce({ ...(await optionsOfLoneBank()), logger }, { signal: controller.signal });
+    await expect(running).rejects.toBe(reason);
+    expect(events.at(-1)).toBe('stopped');
+  });
 });
 
 describe('the one result of a bank', () => {
@@ -66,6 +84,50 @@ describe('the one result of a bank', () => {
       detail: { code: 'EPOCH_HALTED', epoch: 1, cause: 'not-requested' },
     });
     expect(cluster.about('d', 0)).not.toBeNull();
+  });
+
+  it('is refused after the time that the guide states, if such a late bank has the defaults', {
+    tags: 'long',
+  }, async () => {
+    const cluster = new TableCluster({ records, delta: defaultDelta(SCHEMA), config: { epochs: {} } });
+    await cluster.start('abc');
+    await cluster.request(0, 'abc');
+    await cluster.node('a').handle!.result(0);
+    const startedAt = cluster.scheduler.now;
+    await expect((await startOnce(cluster, 'd')).onlyResult()).rejects.toMatchObject({
+      code: 'EPOCH_HALTED',
+    });
+    const minutes = Math.round((cluster.scheduler.now - startedAt) / 60_000);
+    expect(textOf('docs/guides/run-a-node.md').match(/fails after about (\d+) minutes/)?.[1]).toBe(
+      `${minutes}`,
+    );
+  });
+
+  it('is not replaced by an epoch that the services seal while the bank lingers', async () => {
+    const cluster = new TableCluster({ records, banks: 'abcdef', delta: 1000 });
+    // Bank f keeps telling bank a that it is in epoch 0, so a stays open to serve it.
+    const lingering = cluster.generations[0]!.manifest.indexOf('a');
+    cluster.node('f').wrapLinks = (links) => {
+      const send = links.send.bind(links);
+      links.send = (to, frame) => {
+        const { channel, message } = decodeFrame(frame);
+        const status = to === lingering && channel === 'start-barrier' ? decodeBarrierStatus(message) : null;
+        if (!status) return send(to, frame);
+        return send(
+          to,
+          encodeFrame('start-barrier', encodeBarrierStatus({ ...status, epoch: 0 }, status.sentAt)),
+        );
+      };
+      return links;
+    };
+    await cluster.start('bcdef');
+    const bank = await startOnce(cluster, 'a');
+    // A bank that is one epoch behind waits for the rows. Once it is two behind, it takes the seal at once.
+    for (const epoch of [0, 1, 2]) await cluster.seal(epoch, 'bcdef');
+
+    expect(await bank.onlyResult()).toMatchObject({ epoch: 0, isClean: true });
+    expect(await cluster.node('a').outcome).toBe(true);
+    expect(cluster.about('a', 1).notCompared).toMatchObject([{ bank: 'a', cause: 'left-out' }]);
   });
 
   it('is refused with the true cause if the bank learns that it is no longer a member', async () => {

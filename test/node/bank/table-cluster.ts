@@ -15,7 +15,7 @@ export const SIZE = 40;
 export const BASES = 'state/from-0/bases';
 
 const fields = { k: { type: 'integer' }, v: { type: 'string' } } as const;
-const SCHEMA = defineSchema({ name: 'x', version: 1, absence: 'vote', key: ['k'], fields });
+export const SCHEMA = defineSchema({ name: 'x', version: 1, absence: 'vote', key: ['k'], fields });
 const simulatedSignatures = await loadCryptography();
 const POLL_MS = 20;
 const PATIENCE_MS = 60_000;
