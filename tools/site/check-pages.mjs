@@ -195,7 +195,8 @@ test('no example wraps on the screen of a laptop or a wider one', async () => {
   const paths = ['documents', 'functions', 'classes', 'modules'].flatMap((folder) =>
     readdirSync(resolve(SITE, folder)).map((name) => `${folder}/${name}`),
   );
-  const hasExample = (path) => /<code class="[tj]s">/.test(readFileSync(resolve(SITE, path), 'utf8'));
+  const hasExample = (path) =>
+    /<code class="(ts|js|typescript)">/.test(readFileSync(resolve(SITE, path), 'utf8'));
   const wrapped = [];
   for (const path of ['index.html', ...paths.filter(hasExample)]) {
     await open(path);
@@ -204,7 +205,7 @@ test('no example wraps on the screen of a laptop or a wider one', async () => {
     // These are the narrowest screens of the two layouts.
     for (const width of [1280, 1520]) {
       await page.setViewportSize({ width, height: 800 });
-      const overflows = await page.$$eval('pre:has(> code:is(.ts, .js))', (blocks) =>
+      const overflows = await page.$$eval('pre:has(> code:is(.ts, .js, .typescript))', (blocks) =>
         blocks.some((block) => block.scrollWidth > block.clientWidth),
       );
       if (overflows) wrapped.push(`${path} at ${width} pixels`);
