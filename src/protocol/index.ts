@@ -1,6 +1,7 @@
 /**
- * The protocol without IO, for a program that hosts a {@link Bank} itself or checks evidence. It also runs in
- * a browser. To create a consortium, or to run a bank in a Node.js service, use `concordat/node` instead.
+ * The protocol without IO, for a program that hosts a bank itself or checks evidence. Its main class is
+ * {@link Bank}, which also runs in a browser. To create a consortium, or to run a bank in a Node.js service,
+ * use `concordat/node` instead.
  *
  * This entry point is experimental, apart from the types that it shares with `concordat` and `concordat/sim`.
  *
