@@ -87,7 +87,7 @@ describe('the prover', () => {
   });
 
   it('without its optional packages is loaded, and says in one line what to install', () => {
-    for (const path of ['dist/zk', 'dist/crypto', 'dist/system', 'package.json'])
+    for (const path of ['dist/zk', 'dist/errors', 'dist/crypto', 'dist/system', 'package.json'])
       cpSync(inPackage(path), folder.at(path), { recursive: true });
     mkdirSync(folder.at('node_modules'));
     for (const path of ['node_modules/@noble', 'node_modules/valibot'])
