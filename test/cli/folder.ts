@@ -1,4 +1,14 @@
-import { cpSync, mkdtempSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  lstatSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statfsSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -53,6 +63,11 @@ export class Folder {
   copy(): Folder {
     const folder = new Folder();
     cpSync(this.path, folder.path, { recursive: true });
+    // Node.js 24 copies the modes of files but not of folders, and a node refuses state that others can read.
+    for (const name of readdirSync(this.path, { recursive: true, encoding: 'utf8' })) {
+      const stats = lstatSync(this.at(name));
+      if (stats.isDirectory()) chmodSync(folder.at(name), stats.mode);
+    }
     return folder;
   }
 

@@ -289,8 +289,8 @@ describe('two banks with an export for each partition', { timeout: 300_000 }, ()
     ] as const) {
       for (const [partition, data] of [{}, {}, last].entries())
         copy.alter(consortium.configOf('east', partition), { data: { source, ...data } });
-      const { code } = await concordat(copy.at('east/partitions/0'), 'node', 'check');
-      expect(code === 0, JSON.stringify(last)).toBe(isValid);
+      const { code, stderr } = await concordat(copy.at('east/partitions/0'), 'node', 'check');
+      expect(code === 0, `${JSON.stringify(last)} ${stderr}`).toBe(isValid);
     }
   });
 
