@@ -113,7 +113,8 @@ describe.skipIf(!POSTGRES_BIN)('a PostgreSQL server', () => {
       };
       create('authority', folder.at('ca'));
       create('localhost', join(data, 'server'), '-CA', authority, '-CAkey', folder.at('ca.key'));
-      chownSync(join(data, 'server.key'), statSync(data).uid, statSync(data).gid);
+      const { uid, gid } = statSync(data);
+      for (const file of ['server.key', 'server.crt']) chownSync(join(data, file), uid, gid);
       await sql('ALTER SYSTEM SET ssl = on');
       await server.restart();
     }, 120_000);
