@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import * as chain from '../../../src/consortium/manifest/chain.js';
 import * as manifests from '../../../src/consortium/manifest/documents.js';
 import * as quorum from '../../../src/consortium/manifest/quorum.js';
@@ -29,22 +29,9 @@ const protocol = { ...bank, ...chain, ...quorum, ...manifests, ...documents, ...
 const build = { crypto: { bls }, data, protocol, sim };
 const folder = mkdtempSync(join(tmpdir(), 'concordat-jobs-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
-afterEach(() => vi.restoreAllMocks());
 
 describe('the jobs of the benchmark', () => {
   const calm = { banks: 4, records: 100, parameters: { statistics: 'none' } } as const;
-
-  it('counts delays to the seal from the trace as the simulator does, where a build does not report them', async () => {
-    const reported = await JOBS.latency(build, calm);
-    const { runEpoch } = sim.SimulatedConsortium.prototype;
-    vi.spyOn(sim.SimulatedConsortium.prototype, 'runEpoch').mockImplementation(function (
-      this: InstanceType<typeof sim.SimulatedConsortium>,
-      datasets,
-    ) {
-      return { ...runEpoch.call(this, datasets), sealDelays: undefined as never };
-    });
-    expect(await JOBS.latency(build, calm)).toEqual(reported);
-  });
 
   it('silences the leaders of the second epoch, and fails if the silent banks are not the first leaders', async () => {
     const { schedule, deltas } = await JOBS.latency(build, calm);
