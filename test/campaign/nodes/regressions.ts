@@ -56,7 +56,7 @@ const runNight = (type: Night['type']): Promise<void> =>
     mistaken: null,
     changes: [],
     faults: [],
-    night: { type, share: 0.5, hours: 24 },
+    night: { type, share: 0.8, hours: 24 },
   });
 
 /** Runs some nights of a bank that starts before the schedule of three services. */
