@@ -7,7 +7,8 @@ import { Random } from '../../../src/virtual/random.js';
 import { concordat, refusal } from '../built.js';
 import { PartitionedConsortium } from './partitioned-consortium.js';
 
-const BANKS = ['east', 'north', 'south', 'west', 'alpine', 'coastal'];
+/** The names are sorted, as a consortium sorts them, because `reconcile` keeps the order of its files. */
+const BANKS = ['east', 'north', 'south', 'west', 'wharf', 'york'];
 const BOUNDS = ['K030', 'K060', 'zz'];
 const HEADER = 'id,owner,balance';
 const RUN = 'partitions run --folder east --cut 2026-03-31T18:00Z --epoch';
