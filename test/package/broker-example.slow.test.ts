@@ -92,12 +92,19 @@ async function startProxy(broker: Mosquitto, copies: (packet: Buffer) => number)
   return { url: `mqtt://127.0.0.1:${(server.address() as AddressInfo).port}`, cut };
 }
 
-/** Links the banks a and b. The latter reaches the broker through a proxy. */
+/**
+ * Links the banks a and b. The latter reaches the broker through a proxy. Until they are linked, the proxy drops a's dials:
+ * banks that dial each other at once give up one of the two streams later, together with the chunks that are on their way.
+ */
 async function startPair(broker: Mosquitto, copies: (packet: Buffer) => number = () => 1) {
-  const proxy = await startProxy(broker, copies);
+  let isLinked = false;
+  const proxy = await startProxy(broker, (packet) =>
+    !isLinked && packet.includes('/open/') ? 0 : copies(packet),
+  );
   const [a, b] = [await startBank('a', broker.url), await startBank('b', proxy.url)];
   a.send('first');
   await expect.poll(() => b.received).toEqual(['first']);
+  isLinked = true;
   b.received.length = 0;
   return { a, b, proxy };
 }
