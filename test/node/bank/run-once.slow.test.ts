@@ -103,8 +103,8 @@ describe('the one result of a bank', () => {
     );
   });
 
-  it('is not replaced by an epoch that the services seal while the bank lingers', async () => {
-    const cluster = new TableCluster({ records, banks: 'abcdef', delta: 1000 });
+  it('is neither replaced nor pruned if the services seal further epochs while the bank lingers', async () => {
+    const cluster = new TableCluster({ records, banks: 'abcdef', delta: 1000, config: { keepResults: 1 } });
     // Bank f keeps telling bank a that it is in epoch 0, so a stays open to serve it.
     const lingering = cluster.generations[0]!.manifest.indexOf('a');
     cluster.node('f').wrapLinks = (links) => {
