@@ -96,16 +96,16 @@ export async function readPartitions(
   { folder, count }: { folder: string; count: number },
   epoch: number,
 ): Promise<StoredTable> {
-  const parts: StoredEpoch[] = [];
-  for (let partition = 0; partition < count; partition++) {
+  const first = await readNode(partitionConfig(folder, 0));
+  const parts = [storedEpoch(first, epoch)];
+  for (let partition = 1; partition < count; partition++) {
     parts.push(storedEpoch(await readNode(partitionConfig(folder, partition)), epoch));
   }
-  const { suite } = await readNode(partitionConfig(folder, 0));
   const partitions = parts.map(({ manifest, seal }) => ({
     manifest: manifestDocument(manifest),
     seal: sealDocument(manifest, seal),
   }));
-  const verified = checkPartitionSeals(parts[0]!.manifest, partitions, suite);
+  const verified = checkPartitionSeals(parts[0]!.manifest, partitions, first.suite);
   const document: PartitionsDocument = { ...partitionsSummary(verified), partitions };
   return { parts, document };
 }
