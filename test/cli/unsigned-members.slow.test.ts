@@ -95,7 +95,7 @@ describe.each([
   { kind: 'seal', line: 'shown.json', old: solo, shown: sealIn(solo, EPOCH), check: verifySeal },
   { kind: 'receipt', line: 'shown.json --receipt', old: solo, shown: receipt, check: verifyReceipt },
   {
-    kind: 'seal over seals',
+    kind: 'combined seal',
     line: 'shown.json --partitions',
     old: parts[0]!,
     shown: seals,
@@ -136,7 +136,7 @@ describe.each([
   });
 });
 
-it('each seal in a seal over seals of a skipped epoch is marked too', async () => {
+it('each seal in a combined seal of a skipped epoch is marked too', async () => {
   const successors = [recover(parts[0]!, EPOCH + 1)];
   const whole = await verifyPartitions(folder.json('manifest.json'), seals, {
     successors,

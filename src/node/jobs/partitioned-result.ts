@@ -41,7 +41,7 @@ export interface StoredEpoch extends SealedPartition {
   readonly folder: string;
 }
 
-/** An epoch of all partitions of a bank, by index, and the seal over their seals. */
+/** An epoch of all partitions of a bank, by index, and their combined seal. */
 export interface StoredTable {
   readonly parts: readonly StoredEpoch[];
   readonly document: PartitionsDocument;

@@ -1,6 +1,6 @@
 /**
- * A large table can be reconciled as several partitions of its keys. A "seal over seals" combines their seals
- * into one document.
+ * A large table can be reconciled as several partitions of its keys. A combined seal holds their seals in
+ * one document.
  */
 
 import { type ManifestDocument, matchesJson, readManifest } from '../../../consortium/manifest/documents.js';
@@ -33,7 +33,7 @@ export type PartitionsError =
   | { readonly code: 'PARTITION_CUT'; readonly partition: number; readonly cut: number | null };
 
 /**
- * A seal over seals as JSON. It has no signature of its own, so anybody can build it from the seals.
+ * A combined seal as JSON. It has no signature of its own, so anybody can build it from the seals.
  *
  * @category Partitions
  * @experimental
@@ -64,7 +64,7 @@ export interface PartitionsDocument {
 }
 
 /**
- * The contents of a verified seal over seals.
+ * The contents of a verified combined seal.
  *
  * @category Partitions
  * @experimental
@@ -162,7 +162,7 @@ function commonCut(seals: readonly VerifiedSeal[]): number {
   return cuts[0]!;
 }
 
-/** Returns the members of a seal over seals other than `partitions`. */
+/** Returns the members of a combined seal other than `partitions`. */
 export const partitionsSummary = ({
   epoch,
   cut,
@@ -178,7 +178,7 @@ export const partitionsSummary = ({
 });
 
 /**
- * Verifies a seal over seals offline. Every partition must have one valid seal, all of the same epoch and
+ * Verifies a combined seal offline. Every partition must have one valid seal, all of the same epoch and
  * cut, so that every key is covered exactly once. It does not show that the same banks are inputs of all
  * partitions, or that a bank's exports at the cut came from one snapshot of its books.
  *

@@ -186,7 +186,7 @@ function deferErrorsOf(stream: unknown): void {
 }
 
 /**
- * Verifies the seals of all partitions of a table, and combines them into one document, a seal over seals. It
+ * Verifies the seals of all partitions of a table, and puts them into one document, a combined seal. It
  * trusts the first manifest; {@link verifyPartitions} verifies the result against a manifest that you trust.
  *
  * @param parts the parsed JSON documents of each partition, by index
@@ -206,13 +206,13 @@ export async function sealOverSeals(
 }
 
 /**
- * Verifies a seal over seals, offline. Every partition must have one valid seal, all of the same epoch and
+ * Verifies a combined seal, offline. Every partition must have one valid seal, all of the same epoch and
  * cut, so that each key is covered exactly once. It does not show that the same banks are inputs of all
  * partitions, or that a bank read them all from one state of its dataset. A valid document may be of any
  * epoch or of a dry run, so check `epoch` and `dryRun` yourself.
  *
  * @param manifest the parsed JSON manifest of any one partition, from a source that you trust
- * @param document the parsed JSON of a seal over seals, such as the `file` that `runEpoch` of
+ * @param document the parsed JSON of a combined seal, such as the `file` that `runEpoch` of
  * `concordat/temporal` names
  * @param options `successors` are those of the partition whose manifest is given
  * @throws a `ConcordatError` with a code: `PARTITIONS_…`, `PARTITION_…`, or a code of `verifySeal` with the

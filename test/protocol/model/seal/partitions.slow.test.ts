@@ -102,7 +102,7 @@ function sealed(schema: Schema, id: bigint, { epochs = 1, seed = 1, run = CUT } 
   };
 }
 
-describe('the seal over seals', () => {
+describe('the combined seal', () => {
   const [low, high] = partition(whole, 2, ['10']) as [Schema, Schema];
   let [a, b] = [] as unknown as [ReturnType<typeof sealed>, ReturnType<typeof sealed>];
   let document: PartitionsDocument;
