@@ -28,9 +28,11 @@ const TIMEOUT_MS = 600_000;
 const run = promisify(execFile);
 const until = <T>(find: () => T) => vi.waitUntil(find, { timeout: TIMEOUT_MS, interval: 20 });
 
-/** Returns 200 payments. Every twentieth amount is multiplied by `factor`. */
-const payments = (factor: number): string =>
-  `id,amount\n${Array.from({ length: 200 }, (_, id) => `${id},${(id + 1) * (id % 20 ? 1 : factor)}.00\n`).join('')}`;
+/** Returns 100 payments for each of these partitions. Every twentieth amount is multiplied by `factor`. */
+function payments(factor: number, partitions = [0, 1]): string {
+  const ids = partitions.flatMap((partition) => Array.from({ length: 100 }, (_, i) => 100 * partition + i));
+  return `id,amount\n${ids.map((id) => `${id},${(id + 1) * (id % 20 ? 1 : factor)}.00\n`).join('')}`;
+}
 
 /** Returns a cut that follows all exports written so far. */
 const newCut = (): Date => new Date(1000 * Math.ceil(Date.now() / 1000));
@@ -205,11 +207,11 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
     // West stays away from now on, so the others must not wait for it.
     const live = BANKS.slice(0, 3);
     const fileOf = (bank: string, index: number) => `${bank}/partitions/${index}/node.json`;
-    const configure = (index: number, source: (bank: string) => string): void => {
+    const configure = (index: number, source: string): void => {
       for (const bank of live)
         folder.write(fileOf(bank, index), {
           ...folder.json(fileOf(bank, index)),
-          data: { source: folder.at(source(bank)) },
+          data: { source: folder.at(source) },
           epochs: { gatherMs: 0 },
           stopMs: 5000,
         });
@@ -218,11 +220,12 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
       runEpoch({ folder: folder.at(bank), address, epoch, cut, heartbeatTimeoutMs: 10_000 });
 
     // The export of partition 1 is written after the cut, so only partition 0 seals epoch 1.
+    folder.write('timely.csv', payments(1, [0]));
     const first = newCut();
     await until(() => Date.now() > first.getTime() + 100);
-    folder.write('late.csv', payments(2));
-    configure(0, (bank) => `${bank}.csv`);
-    configure(1, () => 'late.csv');
+    folder.write('late.csv', payments(2, [1]));
+    configure(0, 'timely.csv');
+    configure(1, 'late.csv');
     lines.length = 0;
     const cancelled = live.map((bank) => request(bank, 1, first).catch((error) => error));
     for (const bank of live) {
