@@ -141,6 +141,34 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
     folder.remove();
   }, TIMEOUT_MS);
 
+  describe('the worker’s command ends with the cause', { timeout: 120_000 }, () => {
+    const failureOf = (options: string) =>
+      concurrently(folder.path, ...`partitions worker ${options}`.split(' ')).catch((failure) => failure);
+
+    it('if its nodes could not start', async () => {
+      cpSync(folder.at('north'), folder.at('mistaken'), { recursive: true });
+      folder.alter('mistaken/partitions/0/node.json', { stopMs: 'soon' });
+      const failure = await failureOf(`--folder mistaken --address ${address}`);
+      expect(failure).toMatchObject({ code: 2, stderr: expect.stringContaining('stopMs') });
+    });
+
+    it('if its address is a URL', async () => {
+      const failure = await failureOf(`--folder north --address http://${address}`);
+      expect(failure).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining('cannot be used: Invalid address'),
+      });
+    });
+
+    it('if the service lacks its namespace', async () => {
+      const failure = await failureOf(`--folder north --address ${address} --namespace other`);
+      expect(failure).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining('cannot be used: Namespace other'),
+      });
+    });
+  });
+
   it('partitions on two workers a bank give one verified seal, although a bank is late and a worker hangs', async () => {
     const create = vi.spyOn((await import('@temporalio/worker')).Worker, 'create');
     northWorkers.push(startWorkerCommand('north'), startWorkerCommand('north'));
