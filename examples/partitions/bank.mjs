@@ -1,4 +1,4 @@
-// Runs one epoch of a bank's eight partitions on two Temporal workers, and prints the root over their seals.
+// Runs one epoch of a bank's eight partitions on two Temporal workers, and prints the combined seal's root.
 // It needs Temporal's packages and a server, such as `temporal server start-dev`. For each of the four banks in
 // consortium.json, with a file that has the columns id and amount, run at the same time:
 //
