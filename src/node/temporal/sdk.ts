@@ -68,6 +68,16 @@ export function withPackages<T>(load: () => Promise<T>): Promise<T> {
   });
 }
 
+/**
+ * Sends the log of Temporal's native core to stderr, for the whole process. By default its warnings go to
+ * stdout as plain text, among the worker's JSON lines.
+ * @throws `TEMPORAL_PACKAGE_MISSING`
+ */
+export async function forwardNativeLog(): Promise<void> {
+  const { Runtime } = await withPackages(() => import('@temporalio/worker'));
+  Runtime.install({ telemetryOptions: { logging: { forward: {} } } });
+}
+
 /** Returns the options of a connection, as Temporal's clients and workers take them. */
 export const connectionOptions = ({ address = 'localhost:7233', apiKey, tls }: TemporalOptions) => ({
   address,

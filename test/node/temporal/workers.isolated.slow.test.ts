@@ -141,9 +141,13 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
     folder.remove();
   }, TIMEOUT_MS);
 
-  describe('the worker’s command ends with the cause', { timeout: 120_000 }, () => {
+  describe('the worker’s command ends with the cause', () => {
     const failureOf = (options: string) =>
-      concurrently(folder.path, ...`partitions worker ${options}`.split(' ')).catch((failure) => failure);
+      run(process.execPath, [BUNDLED_CLI, ...`partitions worker ${options}`.split(' ')], {
+        cwd: folder.path,
+        timeout: 120_000,
+        killSignal: 'SIGKILL',
+      }).catch((failure) => failure);
 
     it('if its nodes could not start', async () => {
       cpSync(folder.at('north'), folder.at('mistaken'), { recursive: true });
@@ -166,6 +170,15 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
         code: 1,
         stderr: expect.stringContaining('cannot be used: Namespace other'),
       });
+    });
+  });
+
+  it('a worker names the service as the cause if that goes away during its start', async () => {
+    const { TransportError, Worker } = await import('@temporalio/worker');
+    vi.spyOn(Worker, 'create').mockRejectedValueOnce(new TransportError('connection refused'));
+    await expect(runWorker({ folder: folder.at('north'), address })).rejects.toMatchObject({
+      code: 'TEMPORAL_UNAVAILABLE',
+      message: expect.stringContaining('connection refused'),
     });
   });
 
