@@ -174,8 +174,9 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
   });
 
   it('a worker names the service as the cause if that goes away during its start', async () => {
-    const { TransportError, Worker } = await import('@temporalio/worker');
-    vi.spyOn(Worker, 'create').mockRejectedValueOnce(new TransportError('connection refused'));
+    const { Worker } = await import('@temporalio/worker');
+    const failure = Object.assign(new Error('connection refused'), { name: 'TransportError' });
+    vi.spyOn(Worker, 'create').mockRejectedValueOnce(failure);
     await expect(runWorker({ folder: folder.at('north'), address })).rejects.toMatchObject({
       code: 'TEMPORAL_UNAVAILABLE',
       message: expect.stringContaining('connection refused'),
