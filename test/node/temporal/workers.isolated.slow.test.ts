@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { LogFields } from '../../../src/node/service/logger.js';
 import { readPartitionedBank } from '../../../src/node/setup/partitions.js';
 import { runEpoch, runWorker } from '../../../src/node/temporal/index.js';
@@ -142,17 +142,18 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
   }, TIMEOUT_MS);
 
   describe('the worker’s command ends with the cause', () => {
-    const failureOf = (options: string) =>
+    const failureOf = (options: string, cwd = folder.path) =>
       run(process.execPath, [BUNDLED_CLI, ...`partitions worker ${options}`.split(' ')], {
-        cwd: folder.path,
+        cwd,
         timeout: 120_000,
         killSignal: 'SIGKILL',
       }).catch((failure) => failure);
 
     it('if its nodes could not start', async () => {
-      cpSync(folder.at('north'), folder.at('mistaken'), { recursive: true });
-      folder.alter('mistaken/partitions/0/node.json', { stopMs: 'soon' });
-      const failure = await failureOf(`--folder mistaken --address ${address}`);
+      const mistaken = folder.copy();
+      onTestFinished(() => mistaken.remove());
+      mistaken.alter('north/partitions/0/node.json', { stopMs: 'soon' });
+      const failure = await failureOf(`--folder north --address ${address}`, mistaken.path);
       expect(failure).toMatchObject({ code: 2, stderr: expect.stringContaining('stopMs') });
     });
 
