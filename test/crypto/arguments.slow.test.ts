@@ -11,7 +11,6 @@ import { nobleBls } from '../../src/crypto/bls/noble.js';
 import * as encoding from '../../src/crypto/encoding/encoding.js';
 import * as group from '../../src/crypto/groups/babyjubjub.js';
 import { hash, keyedHash } from '../../src/crypto/hashes/hash.js';
-import { ell2 } from '../../src/crypto/hashes/vrf.js';
 import {
   createBankKeystore,
   openBankKeystore,
@@ -49,6 +48,7 @@ import * as shamir from '../../src/crypto/sharing/shamir.js';
 import * as sharing from '../../src/crypto/sharing/verifiable-sharing.js';
 import * as erasure from '../../src/crypto/slices/erasure.js';
 import * as slices from '../../src/crypto/slices/slices.js';
+import { ell2 } from '../../src/crypto/vrf/vrf.js';
 import { isConcordatError } from '../../src/errors/error.js';
 import { randomness } from './fixtures/sharing-fixture.js';
 import {

@@ -1,7 +1,7 @@
 import { createPrivateKey, createPublicKey, sign as nativeSign, verify as nativeVerify } from 'node:crypto';
-import { ell2 } from '../../src/crypto/hashes/vrf.js';
 import { identity } from '../../src/crypto/keys/identity.js';
 import { blinding, commit } from '../../src/crypto/sharing/pedersen.js';
+import { ell2 } from '../../src/crypto/vrf/vrf.js';
 import { randomBytes } from './random-bytes.js';
 import { type Row, type Table, timedRow, timedRows } from './table.js';
 

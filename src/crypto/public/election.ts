@@ -4,10 +4,10 @@ import { ConcordatError } from '../../errors/error.js';
 import { copyBytes, equalBytes, toHex, uint64 } from '../encoding/bytes.js';
 import { type Decoded, encode, fixed, list, struct, u16, u53 } from '../encoding/encoding.js';
 import { hash } from '../hashes/hash.js';
-import { firstSchedule, nextSchedule } from '../hashes/leader-schedule.js';
-import { ell2 } from '../hashes/vrf.js';
 import { expectRandom } from '../keys/entropy.js';
 import { edwardsKeyFault } from '../keys/public-key.js';
+import { firstSchedule, nextSchedule } from '../vrf/leader-schedule.js';
+import { ell2 } from '../vrf/vrf.js';
 import { domainBytes, expectInteger, expectOptions, findRepeat } from './arguments.js';
 
 /**

@@ -1,7 +1,7 @@
 import { expectAnyBytes, expectBytes } from '../encoding/bytes.js';
 import { keyedHash } from '../hashes/hash.js';
-import { ell2 } from '../hashes/vrf.js';
 import { expectRandom } from '../keys/entropy.js';
+import { ell2 } from '../vrf/vrf.js';
 import { randomBytes } from './random.js';
 
 export { type Election, type ElectionOptions, startElection } from './election.js';

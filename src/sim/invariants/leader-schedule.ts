@@ -1,6 +1,6 @@
 import { compareBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { ell2 } from '../../crypto/hashes/vrf.js';
+import { ell2 } from '../../crypto/vrf/vrf.js';
 import { getOrInsert } from '../../data/maps.js';
 import type { Seal } from '../../protocol/model/seal/seal.js';
 import { GuaranteeChecker } from './facts.js';

@@ -2,8 +2,8 @@
 import { ED25519_TORSION_SUBGROUP, ed25519 } from '@noble/curves/ed25519.js';
 import { numberToBytesLE } from '@noble/curves/utils.js';
 import { concatBytes, fromHex, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
-import { ell2 } from '../../../src/crypto/hashes/vrf.js';
 import { identity } from '../../../src/crypto/keys/identity.js';
+import { ell2 } from '../../../src/crypto/vrf/vrf.js';
 import { about, describeVerifier, each, junk, otherLengths } from '../fixtures/refusals.js';
 
 const secret = (n: number): Uint8Array => new Uint8Array(32).with(31, n);

@@ -232,7 +232,7 @@ describe('secrets that are overwritten after use', () => {
       };
       return { ...module, sha512 };
     });
-    const { ell2 } = await import('../../../src/crypto/hashes/vrf.js');
+    const { ell2 } = await import('../../../src/crypto/vrf/vrf.js');
     ell2.prove(marked(32), marked(5));
     expect([expanded!.length, nonces!.length]).toEqual([2, 2]);
     for (const bytes of [...expanded!, ...nonces!]) expect(bytes).toEqual(new Uint8Array(bytes.length));

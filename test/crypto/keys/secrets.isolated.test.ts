@@ -10,7 +10,6 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { ORDER, WIDE_LENGTH } from '../../../src/crypto/groups/babyjubjub.js';
 import { scalar } from '../../../src/crypto/groups/scalars.js';
-import { ell2 } from '../../../src/crypto/hashes/vrf.js';
 import { createBankKeystore, openBankKeystore } from '../../../src/crypto/keys/bank-keystore.js';
 import { identity } from '../../../src/crypto/keys/identity.js';
 import { BankSecrets, deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
@@ -20,6 +19,7 @@ import * as pedersen from '../../../src/crypto/sharing/pedersen.js';
 import { split } from '../../../src/crypto/sharing/shamir.js';
 import * as sharing from '../../../src/crypto/sharing/verifiable-sharing.js';
 import * as slices from '../../../src/crypto/slices/slices.js';
+import { ell2 } from '../../../src/crypto/vrf/vrf.js';
 import { ConcordatError } from '../../../src/errors/error.js';
 import { combine, randomness } from '../fixtures/sharing-fixture.js';
 

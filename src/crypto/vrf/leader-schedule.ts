@@ -2,7 +2,7 @@
 // output of the leader that completes the epoch is the source of the next seed. Algorand (Gilad et al., SOSP
 // 2017, §5.2) chains its seeds in the same way, but its leaders are secret, whereas this order is public.
 import { compareBytes, uint64 } from '../encoding/bytes.js';
-import { hash } from './hash.js';
+import { hash } from '../hashes/hash.js';
 
 /**
  * Returns the indices of the tickets in ascending order of the tickets. Sorting by independent hashes makes

@@ -3,7 +3,7 @@ import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
 import { sha512 } from '@noble/hashes/sha2.js';
 import { describe, expect, it } from 'vitest';
 import { concatBytes, fromHex, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
-import { ell2 } from '../../../src/crypto/hashes/vrf.js';
+import { ell2 } from '../../../src/crypto/vrf/vrf.js';
 import { RFC_9381 } from '../../vectors/known-answers.js';
 
 type Vector = (typeof RFC_9381)[number];

@@ -4,7 +4,7 @@ import { sha512 } from '@noble/hashes/sha2.js';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { concatBytes, fromHex, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
-import { ell2, OUTPUT_LENGTH, PROOF_LENGTH } from '../../../src/crypto/hashes/vrf.js';
+import { ell2, OUTPUT_LENGTH, PROOF_LENGTH } from '../../../src/crypto/vrf/vrf.js';
 import { isConcordatError } from '../../../src/errors/error.js';
 import type { ErrorCode } from '../../../src/index.js';
 
