@@ -13,7 +13,8 @@ const PHASES: readonly (readonly [step: string, part: string, types: readonly st
   ['Compare', 'commitments and sketches', ['commitment']],
   ['Compare', 'the list of differences', ['draft']],
   ['Escrow', 'slices', ['slices']],
-  ['Agree', 'votes', ['vote', 'certificate']],
+  ['Agree', 'votes', ['vote']],
+  ['Agree', 'certificates, passed on', ['certificate']],
   ['Resolve', 'disclosure', ['release', 'records']],
   ['Resolve', 'the seal', ['result', 'seal', 'compact-seal']],
 ];
@@ -69,4 +70,13 @@ it('the evaluators’ table has the rounds, bytes and verifications of each phas
     return `| ${step} | ${part} | ${span} | ${sentAt.length} | ${grouped(bytes)} | ${verified} |\n`;
   });
   expect(textOf('docs/evaluation.md')).toContain(rows.join(''));
+
+  // The page that follows the code must give each message a round in which its phase really sends.
+  const numbered = [...textOf('docs/explanation/one-epoch.md').matchAll(/\| (\d+) \| `([a-z-]+)`/g)];
+  for (const [, , type] of numbered) {
+    const onPage = numbered.filter(([, , other]) => other === type).map(([, round]) => Number(round));
+    const { sentAt } = phases.find(({ types }) => types.includes(type!))!;
+    expect(sentAt.map(roundAt), type).toEqual(expect.arrayContaining(onPage));
+  }
+  expect(numbered).toHaveLength(10);
 });
