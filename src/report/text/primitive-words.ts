@@ -2,6 +2,7 @@
 // that was sealed, and do not count the work on drafts that failed.
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { defaultStatistics } from '../../consortium/manifest/parameters.js';
 import { countRows } from '../../protocol/model/outcome/result.js';
 import type { Seal } from '../../protocol/model/seal/seal.js';
 import type { FinishedDryRun } from '../model/dry-run-report.js';
@@ -32,8 +33,12 @@ export function primitiveFacts({ consortium, last, adversaries }: FinishedDryRun
   ];
 }
 
-function commitmentsInWords({ parameters }: Manifest, { statistics }: Report): string {
-  if (parameters.statistics === 'none') return 'no commitment was needed; --statistics on adds column totals';
+function commitmentsInWords({ parameters, profile }: Manifest, { statistics }: Report): string {
+  if (parameters.statistics === 'none') {
+    return defaultStatistics(profile) === 'none'
+      ? `${profile} turns column totals off; --statistics on commits to them`
+      : 'column totals are turned off; --statistics on commits to them';
+  }
   if (statistics === null) return 'the banks committed to column totals, but the result has none';
   return `the column totals match the summed commitments of ${counted(statistics.banks.length, 'bank')}`;
 }

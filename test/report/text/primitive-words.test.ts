@@ -40,14 +40,16 @@ describe('the lines on the primitives', () => {
     expect(report.leaders).toEqual([silent, drafter]);
   });
 
-  it.each(['guarded', 'private'] as const)(
-    'claim no commitment under the defaults of %s',
-    async (profile) => {
-      const { facts } = await run({ profile, disputed: 0.5 });
-      expect(facts.Pedersen).toContain('no commitment was needed');
-      expect(facts.Shamir).toBe('4 banks secret-shared disputed records; any 2 can recover them');
-    },
-  );
+  it.each(['guarded', 'private'] as const)('say that %s turns the totals off by default', async (profile) => {
+    const { facts } = await run({ profile, disputed: 0.5 });
+    expect(facts.Pedersen).toBe(`${profile} turns column totals off; --statistics on commits to them`);
+    expect(facts.Shamir).toBe('4 banks secret-shared disputed records; any 2 can recover them');
+  });
+
+  it('do not blame the profile if only the option turns the totals off', async () => {
+    const { facts } = await run({ statistics: 'none' });
+    expect(facts.Pedersen).toBe('column totals are turned off; --statistics on commits to them');
+  });
 
   it('claim no slice if the banks share only their statistics', async () => {
     const { facts } = await run({ profile: 'guarded', statistics: 'on' });
