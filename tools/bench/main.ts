@@ -6,7 +6,7 @@
 //   npm run bench -- partitions         a large table on Temporal, beside one node; see partitions --help
 //
 // `npm run bench -- --against COMMIT` compares simulated epochs with those of another build; see --help.
-// `npm run bench -- truth` prints the figures of docs/explanation/overview.md.
+// `npm run bench -- truth` prints the figures of docs/explanation/compared-with.md.
 // `npm run bench -- sweep [COMMIT]` compares the processor time of a sweep with that of separate simulations.
 // `npm run bench -- camt [COMMIT]` compares the processor time of reading a camt.053 file with that of an earlier build.
 const hasOptions = process.argv.slice(2).some((word) => word.startsWith('-'));
