@@ -36,7 +36,7 @@ export type LogError =
 
 /** The advice that error messages give if a log may lack something that the bank has signed. */
 export const RECOVERY_ADVICE =
-  "Never put back an older copy, but start once with --log lost (openBank's option is writeAheadLog)";
+  "Never put back an older copy, but start once with --log lost (a program's option is writeAheadLog)";
 
 /** Throws a {@link LogError}. */
 export function throwLogError(detail: LogError, message: string, cause?: unknown): never {

@@ -278,7 +278,7 @@ async function create(fs: FileSystem, directory: string, options: StoreOptions):
   if (await exists(fs, path)) {
     throwLogError(
       { code: 'LOG_EXISTS', path },
-      "there is a log already. Start without --log new (openBank's option is writeAheadLog)",
+      "there is a log already. Start without --log new (a program's option is writeAheadLog)",
     );
   }
   const history = join(directory, 'history');

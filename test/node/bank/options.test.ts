@@ -23,6 +23,7 @@ describe('openBank refuses', () => {
 
   it.each([
     [{ record: () => ROWS }, 'options.record is unknown; there are config,'],
+    [{ signal: null }, 'openBank: options.signal is unknown; there are config,'],
     [{ records: ROWS }, 'options.records must be a function'],
     [{ config: new URL('file:///node.json') }, 'options.config must be the path'],
     [{ schema: { name: 'x' } }, 'options.schema must come from defineSchema'],

@@ -30,6 +30,21 @@ describe('runOnce', () => {
     });
   });
 
+  it('names itself in a mistake of its options, and says where a signal belongs', async () => {
+    const options = await optionsOfLoneBank();
+    const { signal } = new AbortController();
+    const remedy = 'as in runOnce(options, { signal })';
+    await expect(runOnce({ ...options, signal } as typeof options)).rejects.toMatchObject({
+      code: 'USAGE_INVALID',
+      message: `runOnce: options.signal belongs in the second argument, ${remedy}`,
+    });
+    await expect(runOnce({ ...options, records: ROWS as never })).rejects.toThrow(
+      /^runOnce: options.records must be a function/,
+    );
+    await expect(runOnce(options, signal as object)).rejects.toThrow(remedy);
+    await expect(runOnce(options, { signal: 5000 as never })).rejects.toThrow('signal is not an AbortSignal');
+  });
+
   it('throws the reason of its signal, and has closed the bank by then', async () => {
     const options = await optionsOfLoneBank();
     const reason = new Error('out of time');
