@@ -2,9 +2,11 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { defineSchema } from '../../src/data/definition/schema-json.js';
-import type { EpochResult } from '../../src/node/bank/types.js';
+import { openBank } from '../../src/node/bank/open-bank.js';
+import { runOnce } from '../../src/node/bank/run-once.js';
+import type { EpochResult, OpenBankOptions } from '../../src/node/bank/types.js';
 import { createTestConsortium } from '../../src/testing/test-consortium.js';
-import { EmbeddedWorld } from '../node/bank/embedded-world.js';
+import { EmbeddedWorld, ROWS } from '../node/bank/embedded-world.js';
 import { TableCluster } from '../node/bank/table-cluster.js';
 import { BANKS } from '../node/service/world.js';
 import { transpiled } from './consumer.js';
@@ -85,6 +87,35 @@ it('the tutorial’s test of a nightly program has a clean night, and one that l
     { epoch: 0, isClean: true },
     { epoch: 1, isClean: false, notCompared: [{ bank: 'north', cause: 'left-out' }] },
   ]);
+});
+
+it('the tutorial’s recipe gives a crashed program its sealed rows once, while the other banks are gone', async () => {
+  const world = new EmbeddedWorld();
+  onTestFinished(() => world.remove());
+  await world.configure();
+  const records = () => ROWS;
+  const runNight = (writeAheadLog?: 'new') =>
+    Promise.all(
+      BANKS.map((bank) => runOnce({ config: world.at(`${bank}/node.json`), records, writeAheadLog })),
+    );
+  const handled: unknown[] = [];
+  const scope = {
+    openBank: (options: OpenBankOptions) => openBank({ ...options, config: world.at('a/node.json') }),
+    schema: undefined,
+    password: undefined,
+    records,
+    async handleResult({ epoch, rows }: EpochResult) {
+      for await (const row of rows ?? []) handled.push({ epoch, ...row });
+    },
+  };
+  const code = tutorialCodeWith('lastHandledEpoch').replace(/^import .*/, '');
+  const recipe = new AsyncFunction('lastHandledEpoch', ...Object.keys(scope), code);
+
+  await runNight('new');
+  for (const lastHandledEpoch of [-1, 0]) await recipe(lastHandledEpoch, ...Object.values(scope));
+  expect(handled).toEqual([{ epoch: 0, ...ROWS[0] }]);
+  // The recipe has closed the bank, and has left no request behind.
+  expect(await runNight()).toMatchObject(BANKS.map(() => ({ epoch: 1, isClean: true })));
 });
 
 it('the tutorial’s mirror trusts only sealed rows after its bank was restored from an older snapshot', async () => {
