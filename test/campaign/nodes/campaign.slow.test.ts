@@ -1,13 +1,15 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { NodeService } from '../../../src/node/service/service.js';
 import { OprfClient } from '../../../src/protocol/bank/oprf/client.js';
 import { sweep } from '../../sweep.js';
+import type { Verdict } from '../campaign.js';
 import { loadCryptography } from './cryptography.js';
 import { withFunction } from './reconcile-function.js';
 import { attack, REGRESSIONS } from './regressions.js';
 import { drawFullScenario, runNodes } from './run.js';
 import { drawNodeScenario, type NodeScenario } from './scenario.js';
 import { runWeek } from './week.js';
-import { drawWeek } from './week-scenario.js';
+import { drawWeek, type Incident, type Week } from './week-scenario.js';
 
 it.each(Object.keys(REGRESSIONS))('%s', async (title) => {
   await attack(title);
@@ -59,6 +61,39 @@ it.each([
 ])('the week of seed %i violates nothing, and has %s', async (seed, situation) => {
   const { violations, coverage } = await runWeek(drawWeek(seed, 'shared'), await loadCryptography());
   expect([violations, coverage[situation]]).toEqual([[], true]);
+});
+
+/** Runs a calm night of four programs, a night with an incident, and the two that the victim may need to return. */
+async function runProgramsWith(incident: Incident): Promise<Verdict> {
+  const program = { role: 'program', startMs: 0 } as const;
+  const week: Week = {
+    seed: 1,
+    profile: 'shared',
+    banks: { a: program, b: program, c: program, d: program },
+    hasCommonSchedule: false,
+    victim: 'd',
+    nights: [{ type: 'none' }, incident, { type: 'none' }, { type: 'none' }],
+  };
+  return runWeek(week, await loadCryptography());
+}
+
+it.each<[string, Incident]>([
+  ['a failed read', { type: 'failed-read' }],
+  ['a full disk', { type: 'full-disk', from: 'epoch sealed' }],
+])('a program ends with the cause of %s, and returns', async (situation, incident) => {
+  const { violations, coverage } = await runProgramsWith(incident);
+  expect([violations, coverage[`a return after ${situation}`]]).toEqual([[], true]);
+});
+
+it('the campaign notices a program that gets a result although its read has failed', async () => {
+  const spy = vi.spyOn(NodeService.prototype, 'onlyEpoch').mockImplementation(function (this: NodeService) {
+    return this.published - 1;
+  });
+  onTestFinished(() => spy.mockRestore());
+  const { violations } = await runProgramsWith({ type: 'failed-read' });
+  expect(violations).toEqual([
+    'cause: on night 1, the program of d cannot read its records, and gets no error',
+  ]);
 });
 
 const ON_SLOW_LINKS: NodeScenario = {

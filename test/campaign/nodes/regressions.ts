@@ -62,7 +62,7 @@ const runNight = (type: Night['type']): Promise<void> =>
 /** Runs some nights of a bank that starts before the schedule of three services. */
 async function runAmongServices(
   role: Role,
-  nights: Exclude<Incident, { afterMs: number }>['type'][],
+  nights: Exclude<Incident, { afterMs: number } | { from: string }>['type'][],
 ): Promise<void> {
   const service = { role: 'service', startMs: 0 } as const;
   const week = {

@@ -1,4 +1,7 @@
-/** The scenarios of a week in which banks reconcile every night, as programs, as jobs and as services. */
+/**
+ * The scenarios of a week in which banks reconcile every night, as programs, as jobs and as services. Three or four
+ * further nights follow it, for a failed read or a full disk.
+ */
 
 import type { Profile } from '../../../src/consortium/manifest/parameters.js';
 import { Random } from '../../../src/virtual/random.js';
@@ -18,7 +21,11 @@ export type Incident =
   /** A power failure of the victim or of all banks, this long after the victim has begun the night's epoch. */
   | { readonly type: 'crash' | 'blackout'; readonly afterMs: number }
   /** A restore of the first night's backup before the start. An archive lacks the state folder, and a snapshot has it. */
-  | { readonly type: 'snapshot' | 'archive' };
+  | { readonly type: 'snapshot' | 'archive' }
+  /** The `records` function throws all night, or the export has an invalid row. */
+  | { readonly type: 'failed-read' }
+  /** The disk is full until the next evening: all night, or from this event of the victim's log on. */
+  | { readonly type: 'full-disk'; readonly from: 'evening' | 'epoch begun' | 'epoch sealed' };
 
 export interface Week {
   readonly seed: number;
@@ -66,7 +73,7 @@ export function drawWeek(seed: number, profile: Profile): Week {
     hasCommonSchedule: random.chance(0.5),
     victim,
     falseEpoch: fault === 'false epoch' ? { bank: byzantine, by: random.pick([-1, -1, 1]) } : undefined,
-    nights: drawNights(random, fault === 'restore'),
+    nights: [...drawNights(random, fault === 'restore'), ...drawFailingNights(random)],
   };
 }
 
@@ -80,6 +87,17 @@ function drawNights(random: Random, hasRestore: boolean): Incident[] {
   nights[0] = { type: 'none' };
   if (hasRestore) return nights.with(2, { type: random.pick(['snapshot', 'archive']) });
   return nights.with(1, drawIncident()).with(random.pick([2, 4]), drawIncident());
+}
+
+/**
+ * Draws the nights that follow the seventh: one on which the victim cannot read or write, and the two that it may need
+ * to return. Sometimes it has missed the night before, and so fails while it catches up.
+ */
+function drawFailingNights(random: Random): Incident[] {
+  const from = random.pick(['evening', 'epoch begun', 'epoch sealed'] as const);
+  const failure = random.pick<Incident>([{ type: 'failed-read' }, { type: 'full-disk', from }]);
+  const nights: Incident[] = [failure, { type: 'none' }, { type: 'none' }];
+  return random.chance(0.25) ? [{ type: 'missed' }, ...nights] : nights;
 }
 
 /** Yields the week with one fault or one night less. */

@@ -4,10 +4,12 @@
  * skipped by moving all wall clocks. Set `TRACE=1` to print the logs.
  */
 
-import { isConcordatError } from '../../../src/errors/error.js';
+import { type ConcordatError, isConcordatError } from '../../../src/errors/error.js';
+import { diskFailureOf } from '../../../src/host/storage/sqlite.js';
 import { decodeFrame, encodeFrame } from '../../../src/host/transport/channels.js';
 import type { RunningBank } from '../../../src/node/bank/running-bank.js';
 import type { EpochResult } from '../../../src/node/bank/types.js';
+import type { BankError } from '../../../src/node/service/bank-error.js';
 import type { LogFields } from '../../../src/node/service/logger.js';
 import { sealedEpochs } from '../../../src/node/storage/result-folders.js';
 import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/bank/barrier/status.js';
@@ -32,6 +34,10 @@ export const MIN_WEEK_COVERAGE = {
   'a return with an early start': 0.03,
   'a return after a restore': 0.05,
   'a return beside a false epoch': 0.04,
+  'a return after a failed read': 0.05,
+  'a return after a full disk': 0.05,
+  'a program that is thrown its failed read': 0.01,
+  'a program or a job that gives up on its disk': 0.03,
 };
 
 /** The wait for absent banks. Like the default, it outlasts the spread of the starts and a returning bank's wait for rows. */
@@ -43,6 +49,8 @@ const LIMIT_MS = 600_000;
 /** The number of epochs from which a restored bank abstains. */
 const ABSTENTIONS = 3;
 const POLL_MS = 1000;
+/** The error of a `records` function on a night with a failed read. */
+const DATABASE_DOWN = new Error('the database is down');
 
 /** A result's epoch, and the night whose records it has from the bank that got it. That is undefined if it says nothing about them. */
 interface DatedResult {
@@ -60,7 +68,12 @@ interface Report {
   readonly results: readonly DatedResult[];
   /** Whether a job has exited with 0. */
   readonly isDone?: boolean;
+  /** The error with which a program or a job has ended. */
+  readonly error?: unknown;
 }
+
+const isWriteFailure = (error: unknown): boolean =>
+  isConcordatError(error, 'LOG_FAILED') || isConcordatError(error, 'OUTPUT_FAILED') || !!diskFailureOf(error);
 
 class WeekSimulation {
   readonly violations: string[] = [];
@@ -71,7 +84,10 @@ class WeekSimulation {
   #pending: Incident['type'][] = [];
   /** The banks that were on time and undisturbed last night, but no input. */
   readonly #leftOut = new Set<string>();
+  /** The incidents for whose error the victim's program or job has ended. */
+  readonly #thrown = new Set<Incident['type']>();
   #night = 0;
+  #incident: Incident = { type: 'none' };
   #restoredAt = Number.NEGATIVE_INFINITY;
   /** The last epoch that any bank has sealed. */
   #lastSealed = -1;
@@ -104,7 +120,10 @@ class WeekSimulation {
         },
         ...(banks[bank]!.role === 'job' && { data: { source: 'export.csv' } }),
       }),
-      records: () => this.#table,
+      records: (bank) => {
+        if (bank === week.victim && this.#incident.type === 'failed-read') throw DATABASE_DOWN;
+        return this.#table;
+      },
       onLog: (bank, _, event, fields) => this.#onLog(bank, event, fields),
     });
   }
@@ -122,6 +141,10 @@ class WeekSimulation {
       'a return with an early start': returns.has('early'),
       'a return after a restore': returns.has('snapshot') || returns.has('archive'),
       'a return beside a false epoch': falseEpoch !== undefined && returns.size > 0,
+      'a return after a failed read': returns.has('failed-read'),
+      'a return after a full disk': returns.has('full-disk'),
+      'a program that is thrown its failed read': this.#thrown.has('failed-read'),
+      'a program or a job that gives up on its disk': this.#thrown.has('full-disk'),
     };
   }
 
@@ -167,15 +190,23 @@ class WeekSimulation {
   #onLog(bank: string, event: string, fields: LogFields): void {
     const { scheduler, nodes } = this.cluster;
     if (process.env.TRACE) console.log(this.#night, scheduler.now, bank, event, JSON.stringify(fields));
-    if (event === 'failed' || event === 'evidence') this.#violate('failure', bank, `logs "${event}"`);
+    const { computer } = this.#node(bank);
+    // Whether a bank with a full disk was right to fail is judged at the end of the night.
+    const isFailure = event === 'evidence' || (event === 'failed' && !computer.isDiskFull);
+    if (isFailure) this.#violate('failure', bank, `logs "${event}"`);
     if (event === 'epoch sealed') this.#lastSealed = Math.max(this.#lastSealed, fields.epoch as number);
+
+    const incident = this.#incident;
+    if (bank === this.week.victim && incident.type === 'full-disk' && event === incident.from) {
+      computer.isDiskFull = true;
+    }
 
     const interruption = this.#interruption;
     if (!interruption || event !== 'epoch begun' || bank !== this.week.victim) return;
     this.#interruption = null;
     const struck = interruption.type === 'blackout' ? [...nodes.values()] : [this.#node(bank)];
     scheduler.after(interruption.afterMs, () => {
-      for (const { computer } of struck) computer.crash('power');
+      for (const node of struck) node.computer.crash('power');
     });
   }
 
@@ -196,6 +227,7 @@ class WeekSimulation {
     );
     for (const [i, bank] of banks.entries()) {
       if (bank === falseEpoch?.bank) continue;
+      this.#judgeEnd(bank, reports[i]!);
       this.#judgeFreshness(bank, reports[i]!);
       this.#judgeReturn(bank, reports[i]!, incident);
     }
@@ -206,7 +238,10 @@ class WeekSimulation {
   #prepare(incident: Incident): void {
     const node = this.#node(this.week.victim);
     const { type } = incident;
+    this.#incident = incident;
     this.#interruption = 'afterMs' in incident ? incident : null;
+    node.computer.isDiskFull = type === 'full-disk' && incident.from === 'evening';
+    if (type === 'failed-read') node.write('export.csv', `${csvOf(this.#table)}no key,no value\n`);
     if (type === 'missed' || type === 'late') node.computer.crash('kill');
     if (type !== 'snapshot' && type !== 'archive') return;
     node.replaceDisk(this.#backup);
@@ -224,11 +259,7 @@ class WeekSimulation {
     try {
       return await (role === 'service' ? this.#serve(node, delayMs) : this.#runOnce(node, delayMs));
     } catch (error) {
-      // A crash ends a call with `BANK_CLOSED`. Whether a halt was justified shows in the count of nights without the bank.
-      if (isConcordatError(error, 'BANK_CLOSED') || isConcordatError(error, 'EPOCH_HALTED')) {
-        return { results: [] };
-      }
-      throw error;
+      return { results: [], error };
     }
   }
 
@@ -254,8 +285,7 @@ class WeekSimulation {
   /** Starts a service if it is down, and reads its new results until one has tonight's records or the night is over. */
   async #serve(node: SimulatedNode, delayMs: number): Promise<Report> {
     const { scheduler } = this.cluster;
-    const epochs = () => node.computer.operate(() => sealedEpochs(node.path('results')));
-    const seen = new Set(epochs());
+    const seen = new Set(this.#epochsOf(node));
     const scheduledAt = scheduler.now + OFF_TIME_MS;
     // A node's schedule begins at its first start, which must therefore precede the first scheduled time.
     await scheduler.advance(this.#night === 0 ? 0 : delayMs);
@@ -266,7 +296,7 @@ class WeekSimulation {
     while (scheduler.now < scheduledAt + (this.#hasTonight(results) ? 2 * SPREAD_MS : 2 * OFF_TIME_MS)) {
       await scheduler.advance(POLL_MS);
       if (!node.isRunning) break;
-      for (const epoch of epochs().filter((each) => !seen.has(each))) {
+      for (const epoch of this.#epochsOf(node).filter((each) => !seen.has(each))) {
         seen.add(epoch);
         results.push(await dateResult(await node.handle!.result(epoch), node.name));
       }
@@ -274,8 +304,41 @@ class WeekSimulation {
     return { results };
   }
 
+  #epochsOf(node: SimulatedNode): number[] {
+    return node.computer.operate(() => sealedEpochs(node.path('results')));
+  }
+
   #hasTonight(results: readonly DatedResult[]): boolean {
     return results.some(({ night }) => night === this.#night);
+  }
+
+  /** Checks that a failed read or a full disk ends a run with its true cause, and that nothing else ends one badly. */
+  #judgeEnd(bank: string, { error }: Report): void {
+    const { role } = this.week.banks[bank]!;
+    const node = this.#node(bank);
+    const { size, quorum } = this.cluster.generations[0]!.manifest;
+    const hasFailedRead = bank === this.week.victim && this.#incident.type === 'failed-read';
+    const got = error ? `gets ${error}` : 'gets no error';
+
+    if (node.computer.isDiskFull && role === 'service') {
+      if (!node.isRunning) this.#violate('termination', bank, 'does not wait for its disk');
+    } else if (node.computer.isDiskFull) {
+      if (isWriteFailure(error)) this.#thrown.add('full-disk');
+      else this.#violate('cause', bank, `has a full disk, and ${got}`);
+    } else if (hasFailedRead && role === 'program' && size > quorum) {
+      if (this.#isLeftOutError(node, error)) this.#thrown.add('failed-read');
+      else this.#violate('cause', bank, `cannot read its records, and ${got}`);
+    } else if (error && !isConcordatError(error, 'BANK_CLOSED') && !isConcordatError(error, 'EPOCH_HALTED')) {
+      // A crash ends a call with `BANK_CLOSED`. Whether a halt was justified shows in the count of nights without the bank.
+      this.violations.push(violationOf(error));
+    }
+  }
+
+  /** Returns whether an error has the program's own failure, and names an epoch of tonight that is on the bank's disk. */
+  #isLeftOutError(node: SimulatedNode, error: unknown): boolean {
+    if (!isConcordatError(error, 'RECORDS_FAILED') || error.cause !== DATABASE_DOWN) return false;
+    const { epoch } = (error as ConcordatError<Extract<BankError, { code: 'RECORDS_FAILED' }>>).detail;
+    return epoch > this.#sealedBeforeTonight && this.#epochsOf(node).includes(epoch);
   }
 
   /** Checks that no program or job takes an earlier night's result for tonight's. */
@@ -302,7 +365,7 @@ class WeekSimulation {
     const { size, quorum } = this.cluster.generations[0]!.manifest;
     if (bank === victim) this.#noteReturn(type, isInput);
 
-    const isVictimAway = type === 'missed' || type === 'late' || type === 'crash';
+    const isVictimAway = ['missed', 'late', 'crash', 'failed-read', 'full-disk'].includes(type);
     const isExcused = type === 'blackout' || (isVictimAway && (bank === victim || size === quorum));
     const abstains = bank === victim && this.#night < this.#restoredAt + ABSTENTIONS;
     if (abstains && !results.some(({ epoch }) => epoch > this.#sealedBeforeTonight)) {
