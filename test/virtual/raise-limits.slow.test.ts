@@ -63,6 +63,7 @@ describe('a run on one’s own files', () => {
     expect(await raised(tables.map((each) => first(each, 1047)))).toEqual({ disclosureRateLimit: 1047 });
     await expect(raised(tables)).rejects.toMatchObject({
       detail: { code: 'TOO_MANY_DIFFERENCES', limit: 'payload' },
+      message: expect.stringMatching(/in several parts(?!.*--ignore)/),
     });
     const { notCompared } = await reconcile({
       schema,
