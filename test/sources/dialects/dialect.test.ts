@@ -336,7 +336,7 @@ describe('a table in a dialect', () => {
     ['id|amount|name\n', /declare "delimiter": "\|" in a dialect/],
     [
       'Report\n\nid,amount,name\n1,2,A\n',
-      /line 3 looks like the header: declare "skipLines": 2 in a dialect/,
+      /line 3 looks like the header: declare "skipLines": 2 in a dialect; the lines above it are then not compared/,
     ],
     [
       'Report\nid;amount\n',

@@ -39,7 +39,10 @@ function likelyHeader(schema: Schema, start: string, dialect: Dialect): { hint: 
   ].join(' and ');
   if (!declare) return { hint: null };
   const escapes = escapeHint(best.delimiter, start, dialect);
-  return { hint: `line ${best.line} looks like the header: declare ${declare} in a dialect${escapes}` };
+  const loss = best.line > dialect.skipLines + 1 ? '; the lines above it are then not compared' : '';
+  return {
+    hint: `line ${best.line} looks like the header: declare ${declare} in a dialect${escapes}${loss}`,
+  };
 }
 
 /**
