@@ -7,6 +7,7 @@ import { defineSchema, reconcile } from '../../../src/index.js';
 import { parseCsv } from '../../../src/sources/dialects/csv-parser.js';
 import { readCsv } from '../../../src/sources/index.js';
 import { Folder } from '../../cli/folder.js';
+import { judgeProposals } from './advice.js';
 import { banksWith, entryOf, judge, judgeVerdict, judgeWords, type Told, toldBy } from './judge.js';
 import { FIELDS, type Files, hasBreak, isLone, keysOf, lineOf, type Table } from './oracle.js';
 import { filesOf, nameOf, type Scenario, schemaOf } from './scenario.js';
@@ -139,6 +140,8 @@ export async function throughCommand(scenario: Scenario, run = spawnCommand): Pr
         : [`gates: isClean is ${isClean}, and the exit code ${json.code}`]),
       ...judgeWords(summary.stdout, told),
       ...judgeWords(folder.text('out/report.html'), told),
+      // A skipped row is listed with the remedy for its refusal, which may lose something.
+      ...(loss ? [] : judgeProposals(summary.stdout + folder.text('out/report.html'))),
       ...(isBroken && /Breaks +none/.test(summary.stdout) ? ['words: the summary has no breaks'] : []),
       ...(isDeepStrictEqual(codes, [isBroken || isPartial, isPartial || hasLoneKey].map(Number))
         ? []
@@ -168,7 +171,7 @@ export async function throughInference(scenario: Scenario, run = spawnCommand): 
     const options = ['--schema', 'schema.json', '--seed', String(scenario.seed), '--max-breaks', '0'];
     const { code, stdout, stderr } = await run(folder.path, 'reconcile', ...options, ...paths);
     if (!stdout) return [`command: ${stderr}`];
-    return [...judgeByDiff(files, recordsOf(folder.text('out/breaks.csv')), code)];
+    return [...judgeByDiff(files, recordsOf(folder.text('out/breaks.csv')), code), ...judgeProposals(stdout)];
   } finally {
     folder.remove();
   }
