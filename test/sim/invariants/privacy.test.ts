@@ -81,14 +81,23 @@ describe('the checker of what banks can know', () => {
     },
   );
 
-  /** Lets bank a deal a record that it alone holds, which is no leak yet. */
-  function dealProtectedRecord() {
+  /**
+   * Lets bank a deal a record that it alone holds, which is no leak yet.
+   * @param decoded the headers with this fragment root, in the order in which banks decode them
+   */
+  function dealProtectedRecord(
+    decoded: readonly ('honest' | 'other dealer' | 'other length')[] = ['honest'],
+  ) {
     const [shape, context] = [{ n: 7, k: 3, f: 2 }, new Uint8Array(4)];
     const payload = encodePadded([record], (length) => length);
     const { header, slices, secret } = deal({ ...shape, payload, context, entropy: new Uint8Array(32) });
     const { watch: subChecker, alarms } = checker();
     subChecker.beginEpoch(0, heldBy(1));
-    subChecker.onDealing(Dispersal.accept(header, context, shape, payload.length));
+    for (const kind of decoded) {
+      const length = kind === 'other length' ? header.length - 1 : header.length;
+      const occasion = kind === 'other dealer' ? Uint8Array.of(0, 0, 0, 6) : context;
+      subChecker.onDealing(Dispersal.accept({ ...header, length }, occasion, shape, payload.length));
+    }
     for (const [to, slice] of slices.entries())
       subChecker.onMessage(0, to, {
         type: 'slices',
@@ -106,6 +115,18 @@ describe('the checker of what banks can know', () => {
     const release = { type: 'release', epoch: 0, slices: [], share: null };
     subChecker.onMessage(0, 2, { ...release, reveal: { secret: secret - 1n } } as unknown as Message);
     subChecker.onMessage(0, 3, { ...release, reveal: { secret } } as unknown as Message);
+    subChecker.check();
+    expect(alarms).toEqual([expect.stringMatching(/^d can read a record of epoch 0/)]);
+  });
+
+  it.each([
+    ['before the honest header', ['other dealer', 'honest', 'honest']],
+    ['after the honest header', ['honest', 'honest', 'other dealer']],
+    ['with another length', ['other length', 'honest', 'other length']],
+  ] as const)('finds a leak although a Byzantine dealer copies the fragment root %s', (_, decoded) => {
+    const { subChecker, alarms, secret } = dealProtectedRecord(decoded);
+    const release = { type: 'release', epoch: 0, slices: [], share: null, reveal: { secret } };
+    subChecker.onMessage(0, 3, release as unknown as Message);
     subChecker.check();
     expect(alarms).toEqual([expect.stringMatching(/^d can read a record of epoch 0/)]);
   });
