@@ -46,6 +46,10 @@ describe('the grid of a sweep', () => {
     expect(() => planGrid(options)).toThrow(message);
   });
 
+  it('needs no force for a small table among up to 256 banks, with and without a dispute', () => {
+    expect(planGrid({ banks: [64, 100, 256], records: [100], disputed: [0, 0.01] }).points).toHaveLength(6);
+  });
+
   it('is refused with an estimate if it is too large, unless it is forced', () => {
     const large = { banks: [100], records: [1_000_000] };
     expect(() => planGrid(large)).toThrow(
