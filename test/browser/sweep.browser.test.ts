@@ -56,7 +56,7 @@ describe('the page of a sweep', () => {
     page.on('pageerror', (error) => events.push(error.message));
     page.on('request', (request) => events.push(request.url()));
     await page.goto(url);
-    expect(await page.evaluate(POINTS)).toEqual([3, 3, 2, 2, 3, 3, 2, 2, 2]);
+    expect(await page.evaluate(POINTS)).toEqual([3, 2, 2, 3, 3, 3, 2, 2, 2]);
     expect(events).toEqual([url]);
     await page.evaluate(`for (const details of document.querySelectorAll('details')) details.open = true`);
     expect(await page.evaluate('document.documentElement.scrollWidth - innerWidth')).toBeLessThanOrEqual(0);

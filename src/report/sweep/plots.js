@@ -52,8 +52,8 @@ function plot(figure, canvas) {
   }));
   const label = ({ dataset, raw }) => `${dataset.label}: ${text(raw.y)} (${title}: ${raw.label})`;
   const measureAxis =
-    measure !== 'bytes'
-      ? { ...gridAxis(text, { precision: 0 }), min: 0, grace: '5%' }
+    measure === 'rounds'
+      ? { ...gridAxis(text, { precision: 0 }), min: 0, suggestedMax: range[1], grace: '5%' }
       : { ...gridAxis(text, { autoSkip: false }), ...logarithmic(decades(range)) };
   return {
     height: canvas.closest('.plots') || innerWidth < 600 ? 280 : 380,

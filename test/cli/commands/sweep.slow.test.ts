@@ -19,7 +19,7 @@ const GRID = ['--banks', '4', '--records', '100,10', '--divergence', '0,0.1'];
 describe('concordat sweep', () => {
   it('runs the default grid in one thread, and a large grid on all cores', () => {
     expect(defaultThreads(planGrid({}), 4)).toBe(1);
-    expect(defaultThreads(planGrid({ records: [1000, 100_000] }), 4)).toBe(4);
+    expect(defaultThreads(planGrid({ records: [1000, 200_000] }), 4)).toBe(4);
   });
 
   it('gives in two threads what the library gives in one, and writes its files', async () => {
@@ -59,15 +59,42 @@ describe('concordat sweep', () => {
     expect(folder.text('page.html')).toContain('--banks 4 --records 100,10 --divergence 0,0.1');
   });
 
-  it('prints the table that the tutorial shows', async () => {
-    const [command, table] = blocksOf(textOf('docs/tutorials/message-sizes.md'));
+  it('prints the tables that the tutorial shows', async () => {
+    const [command, bytes, messages] = blocksOf(textOf('docs/tutorials/message-sizes.md'));
     const args = command!.code.trim().split(' ').slice(2);
     const { code, stdout } = await concordat(folder.path, ...args, '--threads', '1');
     expect(code).toBe(0);
-    expect(stdout).toContain(table!.code);
+    expect(stdout).toContain(bytes!.code);
+    expect(stdout).toContain(messages!.code);
     const points = [...stdout.matchAll(/loses with (\d+) records, and wins with (\d+) records/g)];
     expect(points.map(([, loses, wins]) => `${loses}–${wins}`)).toEqual(['6–8', '10–15', '100–150']);
   });
+
+  it.each([
+    ['sweep', 49, true],
+    ['sweep', 50, false],
+    ['simulate', 49, true],
+    ['simulate', 50, false],
+  ])(
+    '%s says that a share rounds to no key only if it does: %i records',
+    async (command, records, isQuiet) => {
+      const args = [
+        command,
+        '-n',
+        '4',
+        '--records',
+        String(records),
+        '--divergence',
+        '0',
+        '--disputed',
+        '0.01',
+      ];
+      const { stdout } = await concordat(folder.path, ...args);
+      expect(/rounds\s+to\s+no\s+key/.test(stdout)).toBe(isQuiet);
+      const result = JSON.parse((await concordat(folder.path, ...args, '--json')).stdout);
+      expect((result.rows?.[0] ?? result).rounds).toBe(isQuiet ? 8 : 9);
+    },
+  );
 
   it('tolerates as many Byzantine banks as -f says, and names that number', async () => {
     const args = '-n 7 -f 1 --records 10 --report page.html'.split(' ');
