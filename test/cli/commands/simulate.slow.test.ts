@@ -222,6 +222,16 @@ describe('simulate', () => {
     );
   });
 
+  it.each([
+    ['--protocol naive --adversary equivocate', ['--disputed 0.01']],
+    ['--epochs 2 --churn 0.01 --noise 0.02', ['--noise 0.02', '--churn 0.01']],
+    ['--churn 0.01 --divergence 0.01', ['--divergence 0.01']],
+  ])('names the chosen shares that round to no key: %s', async (options, shares) => {
+    const { stdout } = await concordat(cwd, ...`simulate -n 4 --records 10 ${options}`.split(' '));
+    const notices = stdout.replace(/\s+/g, ' ').matchAll(/setting “(.+?)” rounds to no key/g);
+    expect([...notices].map(([, share]) => share)).toEqual(shares);
+  });
+
   it('gives equivocation against naive broadcast close votes and says so, unless --disputed is given', async () => {
     const args = ['simulate', '--protocol', 'naive', '--adversary', 'equivocate'];
     const split = await concordat(cwd, ...args, '--report', 'split.html');
