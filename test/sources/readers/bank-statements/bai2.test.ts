@@ -66,6 +66,7 @@ describe.each(['a.bai', 'a.zip'])('BAI2 in %s', (name) => {
   test.each([
     ['a blank total over an entry', file(`03,7,USD/\n${RENT}\n49,,3/`, 700, 3), /control total in record 49/],
     ['a lost record code', file(`03,7,USD/\n${RENT}\n165,0,,R2/\n49,700,4/`, 700, 4), /number of records/],
+    ['a second file', file('03,7/\n49,0,2/', 0, 2).concat('\n').repeat(2), /may have been joined/],
   ])('is refused with %s', async (_, text, message) => {
     await expect(read(text)).rejects.toThrow(message);
   });

@@ -353,6 +353,12 @@ describe('a ZIP archive of statements', () => {
     await expect(read(content)).rejects.toThrow(message);
   });
 
+  it('is the remedy for documents without a declaration that were joined', async () => {
+    const [first, second] = [0, 1].map((n) => day(n).replace(/<\?xml.*?\?>/, '')) as [string, string];
+    await expect(read(first + second)).rejects.toThrow(/joined into one: put them in a ZIP archive/);
+    expect((await read(zip({ 'a.xml': first, 'b.xml': second }))).rows).toHaveLength(2);
+  });
+
   it('is refused before unpacking if its members together exceed the limit', async () => {
     const bytes = zip({ 'a.sta': 'x', 'b.sta': 'x' });
     const header = latin1('PK\x01\x02');
