@@ -221,6 +221,26 @@ describe('in an SQLite file', () => {
     throw new Error('it is damaged', { cause });
   }
 
+  it("a writer scans the rows before SQLite's own check, which is slow unless the file is cached", () => {
+    const path = folder.at('closed/bases');
+    const store = new SqliteFile(path, 'bases', { onDamage });
+    store.set(1n, Buffer.from('a value'));
+    store.close();
+    const expectDamage = (files: Files, reason: RegExp) => {
+      writeFileSync(path, files.get('bases')!);
+      const cause = expect.objectContaining({ message: expect.stringMatching(reason) });
+      expect(() => new SqliteFile(path, 'bases', { onDamage })).toThrow(expect.objectContaining({ cause }));
+    };
+
+    // This is the number of free pages, which only SQLite's check tests.
+    const miscounted = flipped(filesIn('closed'), 'bases', 8 * 39);
+    expectDamage(miscounted, /freelist/i);
+    expectDamage(
+      flipped(miscounted, 'bases', 8 * miscounted.get('bases')!.indexOf('a value')),
+      /wrong checksum/,
+    );
+  });
+
   it('a flipped bit cannot leave half of a commit that a checkpoint has copied', () => {
     const path = folder.at('closed/bases');
     let store = new SqliteFile(path, 'bases', { onDamage });
