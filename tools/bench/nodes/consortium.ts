@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import type { Built } from '../epochs/build.js';
 import type { Cost } from '../epochs/cost.js';
 import { CHANGES, Payments, WRONG_ROWS } from './payments.js';
-import { median, processorMs, residentBytes } from './usage.js';
+import { costOf, median, processorMs, residentBytes } from './usage.js';
 
 export const NAMES = ['north', 'south', 'east', 'west'];
 export const ENVIRONMENT = { ...process.env, CONCORDAT_PASSWORD: 'a password for a benchmark' };
@@ -34,6 +34,8 @@ export interface Setup {
   readonly records: number;
   /** The number of banks, at most four, which is the default. */
   readonly banks?: number;
+  /** Whether the last bank is a job, which runs `concordat node --once` for each epoch. The others keep running. */
+  readonly hasJob?: boolean;
   /** The number of further wrong rows in the first bank's export; none by default. */
   readonly spoiled?: number;
   /** Whether the banks are `concordat node` on CSV exports, or programs that call `bank.apply`. */
@@ -48,6 +50,8 @@ export interface Setup {
 export interface EpochCost extends Cost {
   /** The time from the request, or for the first epoch from the nodes' start, until all results are written. */
   readonly wallMs: number;
+  /** The cost of the job, if there is one. The other figures leave it out. */
+  readonly job?: Cost | undefined;
 }
 
 async function freePorts(count: number): Promise<number[]> {
@@ -63,6 +67,8 @@ export class Consortium {
   readonly payments: Payments;
   readonly processes: ChildProcess[] = [];
   readonly #banks: readonly string[];
+  /** The banks that keep running. */
+  readonly #services: readonly string[];
   readonly #logs = NAMES.map(() => '');
   readonly #killAll = (): void => {
     for (const child of this.processes) child.kill('SIGKILL');
@@ -75,6 +81,7 @@ export class Consortium {
     private readonly setup: Setup,
   ) {
     this.#banks = NAMES.slice(0, setup.banks);
+    this.#services = setup.hasJob ? this.#banks.slice(0, -1) : this.#banks;
     this.payments = new Payments(setup.records, WRONG_ROWS, setup.spoiled);
   }
 
@@ -109,15 +116,15 @@ export class Consortium {
     if (table) this.#writeExports();
   }
 
-  /** Starts all banks, and waits until they are linked. */
+  /** Starts the banks that keep running, and waits until they are linked. */
   async start(): Promise<void> {
     process.prependListener('exit', this.#killAll);
     this.#startedAt = performance.now();
-    for (const index of this.#banks.keys()) this.startBank(index);
+    for (const index of this.#services.keys()) this.startBank(index);
     await this.#until(() =>
-      this.#banks.every((_, index) => {
+      this.#services.every((_, index) => {
         const log = this.#logs[index]!;
-        return log.includes('in service') && log.split('link up').length >= this.#banks.length;
+        return log.includes('in service') && log.split('link up').length >= this.#services.length;
       }),
     );
   }
@@ -155,29 +162,38 @@ export class Consortium {
   /**
    * Runs an epoch, and returns the median of the nodes' processor time with the highest peak of memory. The time
    * runs from before the rows change until all results are written and the nodes are idle.
+   * @param updates the number of payments to update in the exports, in place of the usual {@link change}
    */
-  async measureEpoch(epoch: number): Promise<EpochCost> {
+  async measureEpoch(epoch: number, updates?: number): Promise<EpochCost> {
     const pids = this.processes.map(({ pid }) => pid!);
     // A bank may read its first records as soon as it starts, so the first epoch includes the start.
     const before = pids.map((pid) => (epoch === 0 ? 0 : processorMs(pid)));
-    if (epoch > 0) await this.change();
+    if (updates !== undefined) {
+      this.payments.update(updates);
+      this.#writeExports();
+    } else if (epoch > 0) await this.change();
+
     const since = epoch === 0 ? this.#startedAt : performance.now();
     for (const index of this.#banks.slice(0, 2).keys()) await this.#requestEpoch(index);
-    await this.#until(() => this.#banks.every((_, index) => this.result(index, epoch) !== null));
+    const [job] = await Promise.all([
+      this.setup.hasJob ? this.#runJob() : undefined,
+      this.#until(() => this.#banks.every((_, index) => this.result(index, epoch) !== null)),
+    ]);
     const wallMs = performance.now() - since;
     await this.#untilIdle(pids);
     this.#expectWhole(epoch);
     return {
       wallMs,
+      job,
       ms: median(pids.map((pid, index) => processorMs(pid) - before[index]!)),
       peakBytes: Math.max(...pids.map((pid) => residentBytes(pid, 'VmHWM'))),
     };
   }
 
-  /** Returns the bytes of all messages that the nodes have sent since their start, on every channel. */
+  /** Returns the bytes of all messages that the running nodes have sent since their start, on every channel. */
   async sentBytes(): Promise<number> {
     let total = 0;
-    for (const port of this.#httpPorts) {
+    for (const port of this.#httpPorts.slice(0, this.#services.length)) {
       const response = await fetch(`http://127.0.0.1:${port}/metrics`, { headers: { connection: 'close' } });
       const samples = [...(await response.text()).matchAll(/^concordat_peer_sent_bytes_total\S* (\d+)$/gm)];
       if (samples.length !== this.#banks.length - 1)
@@ -225,6 +241,11 @@ export class Consortium {
 
   #writeExports(): void {
     this.#table.write(this.#banks.map((bank) => join(this.folder, `${bank}.csv`)));
+  }
+
+  #runJob(): Promise<Cost> {
+    const args = [this.#command, 'node', '--once', '--config', `${this.#banks.at(-1)}/node.json`];
+    return costOf(args, this.folder, ENVIRONMENT);
   }
 
   async #requestEpoch(index: number): Promise<void> {

@@ -11,7 +11,8 @@ import type { Cost } from '../epochs/cost.js';
 import { describeHost } from '../machine.js';
 import { RESULTS, writeSection } from '../sections.js';
 import { duration, times } from '../table.js';
-import { Consortium, PATIENT, type Setup } from './consortium.js';
+import { Consortium, type EpochCost, PATIENT, type Setup } from './consortium.js';
+import { ADDING_EPOCHS, changeAllRows, FIRST_PERCENT, ROUNDS } from './old-table.js';
 import { CHANGES, WRONG_ROWS } from './payments.js';
 import { fourFiles, snapshots, wrongColumn } from './reconcile.js';
 import { soak } from './soak.js';
@@ -34,6 +35,8 @@ const command = new Command('npm run bench -- nodes')
     new Argument('[part...]', 'the sections to measure').choices([
       'epochs',
       'large',
+      'busy-days',
+      'old-table',
       'reconcile',
       'differences',
       'wrong-bank',
@@ -42,7 +45,12 @@ const command = new Command('npm run bench -- nodes')
     ]),
   )
   .option('--build <commit|folder>', 'the build to measure (default: the working tree, built first)')
-  .option('--records <n>', 'the size of the table; the largest run has ten times as many', Number, 1_000_000)
+  .option(
+    '--records <n>',
+    'the size of the table in the part `epochs`; most others scale with it',
+    Number,
+    1_000_000,
+  )
   .addOption(
     new Option('--profiles <name...>', 'the profiles in the part `profiles`')
       .choices(PROFILES)
@@ -105,6 +113,15 @@ function epochsRow(name: string, { first, next, slowest, peak }: Awaited<ReturnT
   return line(name, duration(first), duration(next), duration(slowest), byteSize(peak));
 }
 
+/** Puts a part's measured text between its two markers in a page, unless `--out` names another file. */
+function copyToPage(page: string, part: string, paragraphs: readonly string[]): void {
+  if (flags.out !== RESULTS) return;
+  const measured = new RegExp(`(?<=nodes ${part}\`\\. -->\n).*?(?=<!-- End)`, 's');
+  const text = readFileSync(page, 'utf8');
+  if (!measured.test(text)) throw new Error(`${page} has no markers for the measured costs`);
+  writeFileSync(page, text.replace(measured, `\n${paragraphs.join('\n\n')}\n\n`));
+}
+
 const current = { build, records, terms: { profile: 'shared' } };
 
 async function epochsSection(): Promise<string[]> {
@@ -136,11 +153,76 @@ ${flags.largeBanks} in both runs.${flags.largeBanks === 1 ? ' A bank that is alo
   ];
 }
 
+/** The percentages of the rows that change before each later epoch. */
+const BUSY_PERCENTAGES = [0.1, 1, 5, 20, 100];
+const COSTS_PAGE = 'docs/explanation/costs.md';
+
+/** Measures ever busier days. Unless `--out` names another file, it also copies the table to the page on costs. */
+async function busyDaysSection(): Promise<string[]> {
+  const size = Math.ceil(records / 5);
+  const terms = { ...PATIENT, profile: 'guarded' };
+  const setup = { build, records: size, input: 'export', hasJob: true, terms } as const;
+  const table = [
+    line(
+      'changed rows',
+      'time of a service',
+      'time of a job',
+      'memory of a service',
+      'memory of a job',
+      'sent by the services',
+    ),
+    line('---', '--:', '--:', '--:', '--:', '--:'),
+  ];
+  await withConsortium('busy-days', setup, async (consortium) => {
+    let sentBefore = 0;
+    async function addRow(name: string, service: EpochCost, first: EpochCost): Promise<void> {
+      const job = service.job!;
+      const timeOf = ({ ms }: Cost, firstMs: number) => `${duration(ms)} (${times(ms / firstMs)})`;
+      const sent = await consortium.sentBytes();
+      const sizes = [service.peakBytes, job.peakBytes, sent - sentBefore].map((bytes) => byteSize(bytes));
+      table.push(line(name, timeOf(service, first.ms), timeOf(job, first.job!.ms), ...sizes));
+      console.error(table.at(-1));
+      sentBefore = sent;
+      for (const { pid } of consortium.processes) resetPeak(pid!);
+    }
+
+    const first = await consortium.measureEpoch(0);
+    await addRow('the first epoch', first, first);
+    for (const [day, percentage] of BUSY_PERCENTAGES.entries()) {
+      const updates = Math.ceil((size * percentage) / 100);
+      await addRow(`${percentage}%`, await consortium.measureEpoch(day + 1, updates), first);
+    }
+  });
+
+  const summary = `These are [a node's processor time and peak memory](../generated/benchmarks.md#scale-busy-days) for exports of ${grouped(size)} rows and eight fields. A service keeps running between the epochs. The brackets compare each time with the first epoch's.`;
+  copyToPage(COSTS_PAGE, 'busy-days', [summary, table.join('\n')]);
+  return [
+    `Four nodes under \`guarded\` read exports of ${grouped(size)} rows and eight fields, and each is wrong in ${WRONG_ROWS} rows throughout. Three are services, which keep
+running. The fourth is a job, which runs \`concordat node --once\` for each epoch. Before each later epoch, a share of the amounts changes at all banks.`,
+    table.join('\n'),
+    `Times are processor time, and the brackets compare each with the first epoch's. That epoch includes the services' start, and every epoch includes the job's.
+The services' time is their median, and their memory the highest peak. The bytes count every message of the three, without framing and TLS.`,
+  ];
+}
+
+async function oldTableSection(): Promise<string[]> {
+  const size = Math.ceil(records / 10);
+  const { fresh, old } = await changeAllRows(build, size, scratch);
+  return [
+    `The processor time in which the store on disk writes a base, if all ${grouped(size)} rows of eight fields have changed. The first epoch wrote all rows of the new
+table, but only ${FIRST_PERCENT}% of the old one, and ${ADDING_EPOCHS} later epochs added the rest. Times are medians of ${ROUNDS} alternating runs.`,
+    [
+      line('table', 'time', 'ratio'),
+      line('---', '--:', '--:'),
+      line('new', duration(fresh.median), '1'),
+      line('old', duration(old.median), times(old.ratio)),
+    ].join('\n'),
+  ];
+}
+
 /** This Δ covers the hashing of four nodes on two cores, and still lets a node repeat a lost OPRF request soon. */
 const PROFILES_DELTA = 30_000;
 const PROFILES_GUIDE = 'docs/guides/choose-a-profile.md';
-/** Matches the measured text of that guide, between its two markers. */
-const GUIDE_COSTS = /(?<=nodes profiles`\. -->\n\n).*?(?=\n\n<!-- End)/s;
 
 /** Measures two epochs under a profile. Returns their rows of the table, and prints each as soon as it is known. */
 function profileRows(profile: string): Promise<string[]> {
@@ -183,11 +265,7 @@ and outvoted. Before the second epoch, ${grouped(CHANGES)} rows change. Only \`p
     `The first epoch includes the nodes' start. Processor time is the median over the nodes, and memory the maximum. The bytes count every message,
 without framing and TLS. Because the nodes compete for the cores, Δ is ${duration(PROFILES_DELTA)} and an epoch waits for all four. The other terms are each profile's defaults.`,
   ];
-  if (flags.out === RESULTS) {
-    const guide = readFileSync(PROFILES_GUIDE, 'utf8');
-    if (!GUIDE_COSTS.test(guide)) throw new Error(`${PROFILES_GUIDE} has no markers for the measured costs`);
-    writeFileSync(PROFILES_GUIDE, guide.replace(GUIDE_COSTS, paragraphs.join('\n\n')));
-  }
+  copyToPage(PROFILES_GUIDE, 'profiles', paragraphs);
   return paragraphs;
 }
 
@@ -295,6 +373,8 @@ All four have the same seals and the last result at the end.`,
 const PARTS = {
   epochs: epochsSection,
   large: largeSection,
+  'busy-days': busyDaysSection,
+  'old-table': oldTableSection,
   reconcile: reconcileSection,
   differences: differencesSection,
   'wrong-bank': wrongBankSection,

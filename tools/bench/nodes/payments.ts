@@ -101,6 +101,14 @@ export class Payments {
     };
   }
 
+  /** Updates the amounts of so many rows, which are spread evenly over the table. None of them may be removed. */
+  update(count: number): void {
+    for (let i = 0; i < count; i++) {
+      const index = Math.floor((i * this.records) / count);
+      this.#revisions.set(index, (this.#revisions.get(index) ?? 0) + 1);
+    }
+  }
+
   /** Returns the rows that a bank has wrong in the first epoch. */
   wrongRows(bank: number): Payment[] {
     const count = Math.ceil((this.records - bank) / this.#wrongEvery);

@@ -41,9 +41,11 @@ export function resetPeak(pid: number): void {
 }
 
 /** Runs Node.js to its end, and returns what that cost. No other child may end meanwhile. */
-export async function costOf(args: readonly string[], cwd?: string): Promise<Cost> {
+export async function costOf(args: readonly string[], cwd?: string, env = process.env): Promise<Cost> {
   const before = times('self').children;
-  const child = spawn(process.execPath, args, { cwd, stdio: ['ignore', 'ignore', 'pipe'] });
+  const child = spawn(process.execPath, args, { cwd, env, stdio: ['ignore', 'ignore', 'pipe'] });
+  const kill = () => child.kill('SIGKILL');
+  process.prependListener('exit', kill);
   let errors = '';
   let peakBytes = 0;
   child.stderr.on('data', (data) => {
@@ -53,6 +55,7 @@ export async function costOf(args: readonly string[], cwd?: string): Promise<Cos
     peakBytes = Math.max(peakBytes, residentBytes(child.pid!, 'VmHWM'));
   }, 20);
   const [code] = await once(child, 'close');
+  process.off('exit', kill);
   clearInterval(sampling);
   if (code !== 0) throw new Error(`${args.join(' ')} ended with ${code}: ${errors}`);
   return { ms: times('self').children - before, peakBytes };
