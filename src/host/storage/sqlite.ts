@@ -6,6 +6,7 @@ import { createRequire } from 'node:module';
 import { ConcordatError, isError } from '../../errors/error.js';
 import { loadProblem, type PackageProblem, versionProblem } from '../../system/optional-packages.js';
 import { facility } from '../../system/platform.js';
+import type { LogError } from './log-error.js';
 
 /** The part of `node:sqlite` that is used. */
 export interface Sqlite {
@@ -102,4 +103,18 @@ export function diskFailureOf(error: unknown): 'SQLITE_FULL' | 'SQLITE_IOERR' | 
   if (!isError(error)) return null;
   if (resultCodeOf(error) === SQLITE_FULL) return 'SQLITE_FULL';
   return resultCodeOf(error) === SQLITE_IOERR ? 'SQLITE_IOERR' : diskFailureOf(error.cause);
+}
+
+/**
+ * Converts SQLite's error for a full or failing disk into one that the node waits out. Returns null for any
+ * other.
+ */
+export function diskError(error: unknown, path: string): ConcordatError<LogError> | null {
+  const cause = diskFailureOf(error);
+  if (!cause) return null;
+  const { message } = error as Error;
+  const detail = { code: 'LOG_FAILED', path, operation: 'write', cause } as const;
+  return new ConcordatError<LogError>(detail, `${path}: the disk is full or has failed (${message})`, {
+    cause: error,
+  });
 }

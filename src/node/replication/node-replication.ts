@@ -8,9 +8,8 @@
 import { basename, dirname, join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { RECONCILING_DELTA_MS } from '../../consortium/manifest/parameters.js';
-import { ConcordatError, isConcordatError } from '../../errors/error.js';
-import type { LogError } from '../../host/storage/log-error.js';
-import { diskFailureOf } from '../../host/storage/sqlite.js';
+import { isConcordatError } from '../../errors/error.js';
+import { diskError } from '../../host/storage/sqlite.js';
 import type { SharedTransport } from '../../host/transport/channels.js';
 import { configurationsUpTo } from '../../protocol/model/seal/reconfiguration-document.js';
 import type { DecisionOutput } from '../../replication/decisions/types.js';
@@ -317,20 +316,6 @@ export class NodeReplication {
   #name(bank: number | null): string | null {
     return this.manifest.banks[bank ?? -1]?.id ?? null;
   }
-}
-
-/**
- * Converts SQLite's error for a full or failing disk into one that the node waits out. Returns null for any
- * other.
- */
-function diskError(error: unknown, path: string): ConcordatError<LogError> | null {
-  const cause = diskFailureOf(error);
-  if (!cause) return null;
-  const { message } = error as Error;
-  const detail = { code: 'LOG_FAILED', path, operation: 'write', cause } as const;
-  return new ConcordatError<LogError>(detail, `${path}: the disk is full or has failed (${message})`, {
-    cause: error,
-  });
 }
 
 /** Returns what the operator should do about a replica that stopped with this code. */

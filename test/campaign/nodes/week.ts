@@ -73,7 +73,7 @@ interface Report {
 }
 
 const isWriteFailure = (error: unknown): boolean =>
-  isConcordatError(error, 'LOG_FAILED') || isConcordatError(error, 'OUTPUT_FAILED') || !!diskFailureOf(error);
+  isConcordatError(error) && (/^(LOG|OUTPUT)_FAILED$/.test(error.code) || diskFailureOf(error) !== null);
 
 class WeekSimulation {
   readonly violations: string[] = [];
