@@ -94,10 +94,8 @@ it('the tutorial’s recipe gives a crashed program its sealed rows once, while 
   onTestFinished(() => world.remove());
   await world.configure();
   const records = () => ROWS;
-  const runNight = (writeAheadLog?: 'new') =>
-    Promise.all(
-      BANKS.map((bank) => runOnce({ config: world.at(`${bank}/node.json`), records, writeAheadLog })),
-    );
+  const runNight = () =>
+    Promise.all(BANKS.map((bank) => runOnce({ config: world.at(`${bank}/node.json`), records })));
   const handled: unknown[] = [];
   const scope = {
     openBank: (options: OpenBankOptions) => openBank({ ...options, config: world.at('a/node.json') }),
@@ -111,7 +109,12 @@ it('the tutorial’s recipe gives a crashed program its sealed rows once, while 
   const code = tutorialCodeWith('lastHandledEpoch').replace(/^import .*/, '');
   const recipe = new AsyncFunction('lastHandledEpoch', ...Object.keys(scope), code);
 
-  await runNight('new');
+  // A crash on the first night leaves a log, but no result.
+  await world.open(BANKS);
+  await world.closeAll();
+  await expect(recipe(-1, ...Object.values(scope))).rejects.toMatchObject({ code: 'RESULT_UNAVAILABLE' });
+
+  await runNight();
   for (const lastHandledEpoch of [-1, 0]) await recipe(lastHandledEpoch, ...Object.values(scope));
   expect(handled).toEqual([{ epoch: 0, ...ROWS[0] }]);
   // The recipe has closed the bank, and has left no request behind.
