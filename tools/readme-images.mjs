@@ -97,7 +97,7 @@ ${colours('dark')}
 <text x="16" y="58">${last.banks} banks, ${grouped(last.records)} records; ${100 * last.divergence}% differ, ${100 * result.churn}% change per epoch</text>
 ${[...grid, ...ticks, ...lines].join('\n')}
 <text x="${(PLOT.left + PLOT.right) / 2}" y="${PLOT.bottom + 49}" text-anchor="middle">epoch</text>
-<text x="16" y="${SIZE.height - 16}">Guarded stops theft if at most f honest banks hold a key, but does not stop guessing.</text>
+<text x="16" y="${SIZE.height - 16}">Guarded only limits theft, and does not stop guessing.</text>
 </svg>
 `;
 }
