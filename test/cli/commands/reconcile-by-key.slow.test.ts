@@ -178,12 +178,14 @@ describe('reconcile --ignore', () => {
     expect((await compare(fees, ['--key=id', '--ignore=fee'])).breaks()).toEqual(['1 fee_2']);
   });
 
-  it.each(['2030-03-05', ''])('is the advice for a column with %j in all rows of a file', async (other) => {
+  it.each(['2030-03-05', ''])('is no advice for a column with %j in all rows of a file', async (other) => {
     const table = (day: string) =>
       `id,v,Loaded At\n${[...'ABCDEFGHIJ'].map((id) => `${id},x,${day}\n`).join('')}`;
     const daily = { 'a.csv': table('2030-03-04'), 'b.csv': table(other) };
-    const advice = /--ignore \w+/.exec((await compare(daily)).said)![0].split(' ');
-    expect((await compare(daily, ['--key=id', ...advice])).code).toBe(0);
+    const { said } = await compare(daily);
+    expect(said).toContain('10 disputed rows differ only in loaded_at');
+    expect(said).not.toContain('--ignore');
+    expect((await compare(daily, ['--key=id', '--ignore=loaded_at'])).code).toBe(0);
   });
 
   it.each([
