@@ -11,6 +11,7 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { unlessRefused } from '../../errors/error.js';
@@ -29,6 +30,8 @@ import type { ConsortiumConfiguration } from './reconfiguration.js';
 export type DataSettings = NonNullable<NodeConfig['data']> & {
   /** The dialect that has replaced `data.dialect`. A backup from before the change lacks the file. */
   readonly storedDialect?: string;
+  /** The manifest with which that dialect came. */
+  readonly storedFor?: Manifest;
   /** The stored dialect before that one. */
   readonly earlierDialect?: string | undefined;
 };
@@ -53,7 +56,7 @@ export function dataInForce(
   const before = dataInForce(config, previous)!;
   const hasSameSchema = equalBytes(manifest.schema.digest, previous.manifest.schema.digest);
   if (hasSameSchema && !existsSync(storedDialect)) return before;
-  return { ...config.data, storedDialect, earlierDialect: before.storedDialect };
+  return { ...config.data, storedDialect, storedFor: manifest, earlierDialect: before.storedDialect };
 }
 
 /** The JSON of a dialect, which has not been validated. */
