@@ -29,24 +29,27 @@ function statusLine(partitions: readonly PartitionProgress[]): string {
 /**
  * Returns a function that draws the partitions' states on a status line. It also prints each new failure
  * once, so that the log of a job without a terminal has it.
+ * @param remarkOn returns a sentence to add to a partition's failure, or null
  * @param now a monotonic clock in milliseconds
  */
 export function partitionReporter(
   line: Progress,
+  remarkOn: (partition: number) => string | null,
   now: () => number = () => performance.now(),
 ): (partitions: readonly PartitionProgress[]) => void {
   const startedAt = now();
   const printed = new Set<string>();
-  const warnOnce = (text: string): void => {
+  const warnOnce = (text: string, partition?: number): void => {
     if (printed.has(text)) return;
     printed.add(text);
+    const remark = partition === undefined ? null : remarkOn(partition);
     line.clear();
-    warn(text);
+    warn(remark ? `${text}. ${remark}` : text);
   };
 
   return (partitions) => {
     for (const [index, { reason }] of partitions.entries()) {
-      if (reason) warnOnce(`partition ${index} is failing: ${reason}`);
+      if (reason) warnOnce(`partition ${index} is failing: ${reason}`, index);
     }
     const areAllQueued = partitions.every(({ state }) => state === 'queued');
     if (areAllQueued && now() - startedAt > NO_WORKER_MS) warnOnce(NO_WORKER);

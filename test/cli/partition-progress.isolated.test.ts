@@ -5,11 +5,11 @@ import type { PartitionProgress } from '../../src/node/temporal/progress.js';
 
 afterEach(() => vi.restoreAllMocks());
 
-function watch() {
+function watch(remarkOn: (partition: number) => string | null = () => null) {
   const clock = { ms: 0 };
   const line = { show: vi.fn(), clear: vi.fn(), tick: vi.fn() };
   const warn = vi.spyOn(output, 'warn').mockReturnValue();
-  const report = partitionReporter(line, () => clock.ms);
+  const report = partitionReporter(line, remarkOn, () => clock.ms);
   return { clock, line, report, warnings: () => warn.mock.calls.flat() };
 }
 
@@ -23,8 +23,8 @@ it('the status line counts the sealed and queued partitions, and lists the other
   );
 });
 
-it('each failure of each partition is printed once', () => {
-  const { report, warnings } = watch();
+it('each failure of each partition is printed once, with any remark on that partition', () => {
+  const { report, warnings } = watch((partition) => (partition === 1 ? 'Remark' : null));
   const failing = (reason: string) => ({ state: 'failing', reason }) as const;
   report([failing('A'), { state: 'reading' }]);
   report([failing('B'), failing('A')]);
@@ -32,7 +32,7 @@ it('each failure of each partition is printed once', () => {
   expect(warnings()).toEqual([
     'partition 0 is failing: A',
     'partition 0 is failing: B',
-    'partition 1 is failing: A',
+    'partition 1 is failing: A. Remark',
   ]);
 });
 

@@ -90,8 +90,11 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
     workers.push(runWorker({ folder: folder.at(bank), address, logger, signal: stop.signal }));
   }
 
+  const workflowIdOf = (bank: string, epoch: number, cut: Date): string =>
+    `${taskQueueOf(readPartitionedBank(folder.at(bank)))}-epoch-${epoch}-cut-${cut.getTime()}`;
+
   function endWorkflow(how: 'cancel' | 'terminate', bank: string, epoch: number, cut: Date) {
-    const id = `${taskQueueOf(readPartitionedBank(folder.at(bank)))}-epoch-${epoch}-cut-${cut.getTime()}`;
+    const id = workflowIdOf(bank, epoch, cut);
     return run(TEMPORAL_BIN!, ['workflow', how, '--address', address, '--workflow-id', id]);
   }
 
@@ -182,6 +185,41 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
       code: 'TEMPORAL_UNAVAILABLE',
       message: expect.stringContaining('connection refused'),
     });
+  });
+
+  it('the command names another running workflow of its bank, and the command that cancels it', async () => {
+    // No worker runs yet, so the workflows stay as they are started.
+    const [early, late] = [new Date('2026-03-31T18:00Z'), new Date('2026-03-31T19:00Z')];
+    const runs = [
+      runEpoch({ folder: folder.at('north'), address, epoch: 0, cut: early }),
+      runEpoch({ folder: folder.at('south'), address, epoch: 0, cut: early }),
+    ].map((each) => each.catch(() => {}));
+    const temporal = async (line: string) =>
+      (await run(TEMPORAL_BIN!, [...line.split(' '), '--address', address])).stdout;
+    await until(async () => (await temporal('workflow count')).includes('Total: 2'));
+    const line = `partitions run --folder north --epoch 1 --cut ${late.toJSON()} --address ${address}`;
+    const command = spawn(process.execPath, [BUNDLED_CLI, ...line.split(' ')], {
+      cwd: folder.path,
+      detached: true,
+    });
+    processes.push(command);
+    let said = '';
+    command.stderr.on('data', (data) => {
+      said += data;
+    });
+    const [, cancel] = (await until(() => /`temporal (.*?)`/.exec(said)))!;
+
+    const id = workflowIdOf('north', 0, early);
+    const isCancelled = async () =>
+      (await temporal(`workflow show --workflow-id ${id}`)).includes('CancelRequested');
+    expect(await isCancelled()).toBe(false);
+    await run(TEMPORAL_BIN!, cancel!.split(' '));
+    expect(await isCancelled()).toBe(true);
+
+    await endWorkflow('terminate', 'north', 1, late);
+    for (const bank of ['north', 'south']) await endWorkflow('terminate', bank, 0, early);
+    await Promise.all([...runs, until(() => command.exitCode !== null)]);
+    expect(said.match(/workflow cancel/g)).toHaveLength(1);
   });
 
   it('partitions on two workers a bank give one verified seal, although a bank is late and a worker hangs', async () => {
