@@ -3,6 +3,7 @@ import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { backUpNode } from '../../../src/node/backup/backup.js';
 import { restoreNode } from '../../../src/node/backup/restore.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
+import { readNode } from '../../../src/node/jobs/read-node.js';
 import { expectPortRanges } from '../../../src/node/setup/partitions.js';
 import { build, concordat, refusal } from '../../cli/built.js';
 import { textOf } from '../../package/documents.js';
@@ -58,6 +59,17 @@ describe('node init with partitions', { timeout: 120_000 }, () => {
     for (const name of ['partitions.json', 'partitions/1/state'])
       rmSync(folder.at(`north/${name}`), { recursive: true });
     expect(refusal(await concordat(...init('north')), 2)).toContain('has a manifest and no log');
+  });
+
+  it('proposes the OPRF allowance of the largest partition, and names those that it cannot read', async () => {
+    const { folder, init } = consortium({ partitions: ['100', '5000'] });
+    const rows = Array.from({ length: 1200 }, (_, i) => `${100 + i},1.00\n`);
+    folder.write('part-0.csv', 'id,amount\n1,1.00\n');
+    folder.write('part-1.csv', `id,amount\n${rows.join('')}`);
+    for (const { stderr } of await Promise.all(Object.keys(BANKS).map((bank) => concurrently(...init(bank)))))
+      expect(stderr.replace(/\s+/g, ' ')).toMatch(/for partition 2: .* more than 1,200 rows.* --rows/);
+    const { consortium: inForce } = await readNode(folder.at('north/partitions/0/node.json'));
+    expect(inForce.manifest.oprf!.allowances).toEqual([1200, 1200, 1200, 1200]);
   });
 
   it('creates hash partitions under guarded, and warns of guessing', async () => {

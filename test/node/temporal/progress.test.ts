@@ -44,6 +44,13 @@ it.each([
   expect(progressAfter(RUNNING, line)).toEqual({ state: 'failing', reason });
 });
 
+it('missing OPRF outputs are a failure only if the bank has too few tokens', () => {
+  const after = (shortfall: number) =>
+    progressAfter(RUNNING, { level: 'warn', event: 'OPRF outputs missing', fields: { shortfall } });
+  expect(after(1)).toEqual({ state: 'failing', reason: expect.stringContaining('too few OPRF tokens') });
+  expect(after(0)).toBe(RUNNING);
+});
+
 it('evidence against another bank is no failure of the partition', () => {
   expect(progressAfter(RUNNING, { level: 'error', event: 'evidence', fields: {} })).toBe(RUNNING);
 });
