@@ -5,6 +5,8 @@ import { once } from 'node:events';
 import { chmodSync, existsSync, renameSync, rmSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { exportWarnings } from '../../../src/cli/partition-exports.js';
+import { partitionConfigs } from '../../../src/node/service/partition-nodes.js';
 import { readPartitionedBank } from '../../../src/node/setup/partitions.js';
 import { type PartitionProgress, runEpoch } from '../../../src/node/temporal/index.js';
 import { taskQueueOf } from '../../../src/node/temporal/sdk.js';
@@ -150,12 +152,16 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS, tags: 'long' }, () => {
     renameSync(folder.at('lost'), folder.at('west/partitions/0/state'));
     expect((await run(join)).replace(/\s+/g, ' ')).toContain('concordat partitions worker --folder west');
 
+    const configs = partitionConfigs(readPartitionedBank(folder.at('west')));
+    expect(exportWarnings(configs, 1, cut)).toEqual([]);
     startWorker('west');
     const results = await Promise.all([...members, request('west', 1, cut)].map(({ result }) => result));
     const whole = { root: results[0]!.root, leftOut: [], incomplete: [], keys: { total: 20, unanimous: 18 } };
     expect(results).toMatchObject([whole, whole, whole]);
 
     await run('export --config west/partitions.json --out out');
+    const withoutSuccessors = 'verify --partitions --manifest north/partitions/0/manifest.json out/seal.json';
+    await expect(run(withoutSuccessors)).rejects.toThrow('as --successors');
     const trusted = '--manifest north/partitions/0/manifest.json --successors north/partitions/0/successors';
     const verified = await run(
       `verify --partitions ${trusted} out/seal.json --result out/reconciled.csv --json`,

@@ -13,6 +13,8 @@ import { sealDocument } from '../../../../src/protocol/model/seal/documents.js';
 import type { PartitionsDocument } from '../../../../src/protocol/model/seal/partitions.js';
 import { checkSeal } from '../../../../src/protocol/model/seal/seal.js';
 import { sealOverSeals, verifyPartitions } from '../../../../src/protocol/model/seal/verify-documents.js';
+import { paintFor } from '../../../../src/report/text/paint.js';
+import { partitionsLines } from '../../../../src/report/text/seal.js';
 import { SimulatedConsortium } from '../../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../../src/sim/network/presets.js';
 import { readCsv } from '../../../../src/sources/index.js';
@@ -131,6 +133,46 @@ describe('the combined seal', () => {
     expect((await verify('--partitions', 'document')).stdout).toContain('2, complete and disjoint');
     expect((await verify('seal')).stdout).toContain('index 1 of 2');
     expect(refusal(await verify('--partitions', 'seal'), 1)).toContain('format');
+  });
+
+  /** Runs `verify --partitions` on a combined seal, with these further files as options. */
+  async function verifyWith(combined: object, files: Record<string, object>) {
+    const folder = new Folder();
+    const options = Object.entries(files).flatMap(([name, json]) => [`--${name}`, folder.write(name, json)]);
+    const run = concordat(folder.path, 'verify', '--partitions', folder.write('seal', combined), ...options);
+    return run.finally(() => folder.remove());
+  }
+
+  it('has the schema of the whole table and that of the given partition, but no other', async () => {
+    const codeWith = async (changes: object) =>
+      (await verifyWith(document, { manifest: b.part.manifest, schema: { ...json, ...changes } })).code;
+    expect(await codeWith({})).toBe(0);
+    expect(await codeWith({ partition: high.partition })).toBe(0);
+    expect(await codeWith({ partition: low.partition })).toBe(1);
+    expect(await codeWith({ version: 2 })).toBe(1);
+  });
+
+  it('gets the advice --successors only if a later manifest could explain it', async () => {
+    const other = sealed(high, 11n, { seed: 2 }).part;
+    expect(refusal(await verifyWith(document, { manifest: other.manifest }), 1)).toContain('--successors');
+    const mixed = { ...document, partitions: [a.part, other] };
+    expect(refusal(await verifyWith(mixed, { manifest: a.part.manifest }), 1)).not.toContain('--successors');
+  });
+
+  it.each([
+    [[null, null], undefined],
+    [[null, true], 'lowest@1, whose output a quorum certified in partition 1'],
+    [[true, false], expect.stringMatching(/no certified output.* in partition 1$/)],
+    [[false, false], expect.stringMatching(/no certified output.* in partitions 0, 1$/)],
+  ])('says where the output of a reconcile function is certified: %j', async (certified, expected) => {
+    const verified = await verifyPartitions(a.part.manifest, document);
+    const seals = verified.seals.map((seal, index) => {
+      const isCertified = certified[index] ?? null;
+      if (isCertified === null) return seal;
+      return { ...seal, resolution: { name: 'lowest', version: 1, isCertified, signers: [] } };
+    });
+    const page = partitionsLines(a.manifest, { ...verified, seals }, null, paintFor({}, {})).join(' ');
+    expect(/Function (.*) Keys/.exec(page.replace(/\s+/g, ' '))?.[1]).toEqual(expected);
   });
 
   it('has no signature that holds in another partition, though the keys are the same', () => {
