@@ -202,6 +202,16 @@ describe('Parquet', () => {
     await expect(count(first, zeros(length), first)).rejects.toThrow(JOINED);
   });
 
+  it('is refused with a file of another kind between two files', async () => {
+    await expect(count(first, '{"rows":20}\n', await numbers(200, 20))).rejects.toThrow(JOINED);
+  });
+
+  it('is refused if the footer of a large first file has the mark as a value', async () => {
+    // The bytes before that value read as a length between 64 and 68 MiB.
+    const part = await parquet("SELECT 'PAR1' AS branch");
+    await expect(count(withGap(part, zeros(68 * 2 ** 20)), part)).rejects.toThrow(JOINED);
+  });
+
   it.each([-2, 0, 2])(
     'is refused if the first file ends %i bytes from the end of a piece',
     async (offset) => {
