@@ -1,5 +1,6 @@
 // Files that were joined as `cat` does are read whole or refused. Unused bytes and values that look like a
 // file are no second file.
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import { zipSync } from 'fflate';
@@ -8,6 +9,7 @@ import { defineDialect } from '../../../src/sources/index.js';
 import { decode } from '../../../src/sources/readers/parquet/decoder.js';
 import type { ColumnBatch, DecoderTask } from '../../../src/sources/sandbox/open.js';
 import { SourceFile } from '../../../src/sources/source-file.js';
+import { build, ROOT } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
 import { inDuckdb, rowsOf, writeTable } from '../forms.js';
 import { camt } from './bank-statements/camt-writer.js';
@@ -289,9 +291,14 @@ describe('MT940', () => {
     ['camt', [mt940(1), '-\n', xml]],
     ['camt with a prefix', [mt940(1), xml.replace(/<(\/?)(?=[A-Z])/g, '<$1c:')]],
     ['camt on the line of its last remark', [mt940(1), ':86:End', xml.replaceAll('\n', '')]],
+    [
+      'camt on the line of the next FIN blocks',
+      [mt940(1), '-}', xml.replaceAll('\n', ''), '{4:\n', mt940(2)],
+    ],
     ['camt in UTF-16', [mt940(1), utf16(xml)]],
     ['BAI2', [mt940(1), '-\n', bai2]],
     ['BAI2 on its last line', [mt940(1), '-}', bai2.replaceAll('\n', '')]],
+    ['BAI2 whose group header ends at its date', [mt940(1), bai2.replace(',,USD,2/', '/')]],
     ['MT940 in UTF-16', [mt940(1), utf16(mt940(2))]],
     ['MT940 in UTF-8, if it is in UTF-16', [utf16(`\ufeff${mt940(1)}`), mt940(2)], 'utf-16'],
     ['MT940 in UTF-8, if it is in UTF-16BE', [utf16(`\ufeff${mt940(1)}`).swap16(), mt940(2)], 'utf-16'],
@@ -300,6 +307,7 @@ describe('MT940', () => {
       [mt940(1), zipSync({ 'a.sta': cat(mt940(2)) }, { mtime: '2026-06-09' })],
       'windows-1252',
     ],
+    ['gzip', [mt940(1), gzipSync(mt940(2))], 'windows-1252'],
   ])('is refused before %s', async (_, parts, encoding) => {
     await expect(countEntries(parts, encoding)).rejects.toThrow('seem to be joined');
   });
@@ -313,9 +321,20 @@ describe('MT940', () => {
     ['lines of the bank', 'TESTNL2A\n940\nTESTNL2A\n', '-XXX\n'],
     ['an XML envelope', '<Envelope><Body>\n', '-\n</Body></Envelope>\n'],
     ['control records', '01,BANK,OWNER,260609,1800,\n', '-\n02,END,1\n'],
+    ['Chinese text', '本期月结单\n', '-\n'],
     ['padding', '\x01', '-\x03\0\0\0\n'],
   ])('is read whole with %s around each statement', async (_, head, tail) => {
     expect(await countEntries([head, mt940(1), tail, head, mt940(2), tail])).toBe(2);
+  });
+
+  it('is read in a small heap with a long line after it', () => {
+    build();
+    const path = folder.write('a.sta', `${mt940(1)}-\n${'x'.repeat(2 ** 22)}`);
+    const program = `
+      import { openSource } from 'concordat/sources';
+      console.log((await openSource(${JSON.stringify(path)})).statementFormat);`;
+    const args = ['--max-old-space-size=96', '--input-type=module', '--eval', program];
+    expect(execFileSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' })).toBe('mt940\n');
   });
 
   it('is read if the text of an entry quotes another format', async () => {
