@@ -1,6 +1,7 @@
 import { chmodSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RunningBank } from '../../../src/node/bank/running-bank.js';
+import type { Logger } from '../../../src/node/service/logger.js';
 import { freeAddresses } from '../../node/service/world.js';
 import { concurrently } from '../../runner/bundled-cli.js';
 import { concordat } from '../built.js';
@@ -62,13 +63,15 @@ export class PartitionedConsortium extends Folder {
     await sleep(this.#cut + 20 - Date.now());
   }
 
-  /** Runs a partition at these banks with the latest cut, as their workers would, until they have sealed the epoch. */
+  /** Starts a bank's node of a partition with the latest cut, as its worker would. */
+  start(bank: string, partition: number, epoch: number, logger?: Logger): Promise<RunningBank> {
+    const options = { config: this.at(this.configOf(bank, partition)), ...(logger && { logger }) };
+    return RunningBank.start(options, { until: epoch, cut: this.#cut, awaitsAll: true });
+  }
+
+  /** Runs a partition at these banks with the latest cut, until they have sealed the epoch. */
   async seal(partition: number, epoch: number, banks = this.banks): Promise<void> {
-    const command = { until: epoch, cut: this.#cut, awaitsAll: true };
-    const nodes = banks.map((bank) =>
-      RunningBank.start({ config: this.at(this.configOf(bank, partition)) }, command),
-    );
-    await Promise.all(nodes.map(async (node) => (await node).closed));
+    await Promise.all(banks.map(async (bank) => (await this.start(bank, partition, epoch)).closed));
   }
 
   /** Seals an epoch of all partitions with a new cut. */
