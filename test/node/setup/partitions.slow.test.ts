@@ -61,7 +61,7 @@ describe('node init with partitions', { timeout: 120_000 }, () => {
     expect(refusal(await concordat(...init('north')), 2)).toContain('has a manifest and no log');
   });
 
-  it('proposes the OPRF allowance of the largest partition, and names those that it cannot read', async () => {
+  it('proposes the OPRF allowance of the largest partition, names those that it cannot read, and allows a top-up', async () => {
     const { folder, init } = consortium({ partitions: ['100', '5000'] });
     const rows = Array.from({ length: 1200 }, (_, i) => `${100 + i},1.00\n`);
     folder.write('part-0.csv', 'id,amount\n1,1.00\n');
@@ -70,6 +70,17 @@ describe('node init with partitions', { timeout: 120_000 }, () => {
       expect(stderr.replace(/\s+/g, ' ')).toMatch(/for partition 2: .* more than 1,200 rows.* --rows/);
     const { consortium: inForce } = await readNode(folder.at('north/partitions/0/node.json'));
     expect(inForce.manifest.oprf!.allowances).toEqual([1200, 1200, 1200, 1200]);
+
+    // A partition that has outgrown it names a top-up that works as it is written.
+    const grown = Array.from({ length: 2500 }, (_, i) => `${100 + i},1.00\n`);
+    folder.write('part-1.csv', `id,amount\n${grown.join('')}`);
+    const inBankFolder = (line: string) => concordat(folder.at('north'), ...line.split(' '));
+    const { stdout, stderr } = await inBankFolder('node check --config partitions/1/node.json');
+    const [, topUp] = /`concordat (node top-up .*?)`/.exec((stdout + stderr).replace(/\s+/g, ' '))!;
+    expect(await inBankFolder(topUp!)).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('partition 1'),
+    });
   });
 
   it('creates hash partitions under guarded, and warns of guessing', async () => {
