@@ -73,5 +73,5 @@ export function describeEarlierEpoch(config: NodeConfig, epoch: number): string 
   const next = nextEpoch(config);
   if (next >= epoch) return null;
   const path = config.data && exportPath(config.data, next);
-  return `It must first seal epoch ${next}${path ? `, whose export is ${path}` : ''}`;
+  return `The partition must first seal epoch ${next}${path ? `, whose export is ${path}` : ''}`;
 }
