@@ -194,7 +194,12 @@ async function busyDaysSection(): Promise<string[]> {
     }
   });
 
-  const summary = `These are [a node's processor time and peak memory](../generated/benchmarks.md#scale-busy-days) for exports of ${grouped(size)} rows and eight fields. A service keeps running between the epochs. The brackets compare each time with the first epoch's.`;
+  const summary = [
+    `These are [a node's processor time and peak memory](../generated/benchmarks.md#scale-busy-days) for exports of ${grouped(size)} rows and eight fields.`,
+    'A service keeps running between the epochs.',
+    "The brackets compare each time with the first epoch's.",
+    `Each bank is wrong in ${WRONG_ROWS} rows, and the bytes rise if those change, because it must then be sent their agreed values.`,
+  ].join(' ');
   copyToPage(COSTS_PAGE, 'busy-days', [summary, table.join('\n')]);
   return [
     `Four nodes under \`guarded\` read exports of ${grouped(size)} rows and eight fields, and each is wrong in ${WRONG_ROWS} rows throughout. Three are services, which keep
