@@ -1,10 +1,8 @@
-import { setImmediate } from 'node:timers/promises';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { describe, expect, it, vi } from 'vitest';
 import { BatchPool } from '../../src/replication/log/batch-pool.js';
 import { StateTransfer } from '../../src/replication/log/state-transfer.js';
 import { tally } from '../../src/sim/replication/log/payments.js';
+import { countSurvivors } from '../garbage.js';
 import { signed } from './operations-fixture.js';
 
 describe('a replica that never leads', () => {
@@ -16,10 +14,8 @@ describe('a replica that never leads', () => {
       if (name !== 'a') pool.delete(pending.id);
       return new WeakRef(pending);
     });
-    await setImmediate();
-    setFlagsFromString('--expose-gc');
-    runInNewContext('gc')();
-    expect(held.map((each) => each.deref()?.state)).toEqual(['ready', undefined, undefined]);
+    expect(await countSurvivors(held.slice(1))).toBe(0);
+    expect(held[0]!.deref()?.state).toBe('ready');
     expect(pool.take()).toHaveLength(1);
   });
 });

@@ -1,6 +1,3 @@
-import { setImmediate } from 'node:timers/promises';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { describe, expect, expectTypeOf, it } from 'vitest';
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
@@ -17,6 +14,7 @@ import { runConsortium } from '../../../src/sim/simulate/measured-consortium.js'
 import { simulate } from '../../../src/sim/simulate/simulate.js';
 import { Simulation } from '../../../src/sim/simulate/simulation.js';
 import { simulationResult } from '../../../src/sim/simulate/simulation-result.js';
+import { countSurvivors } from '../../garbage.js';
 
 const { schema, datasets, truth } = generateDatasets({
   banks: ['a', 'b', 'c', 'd'],
@@ -54,11 +52,7 @@ describe('simulate', () => {
       return { result: simulationResult(finished), simulation: new WeakRef(finished.simulation) };
     };
     const { result, simulation } = await run();
-    // A weak reference holds its target until the end of the turn in which it was made.
-    await setImmediate();
-    setFlagsFromString('--expose-gc');
-    runInNewContext('gc')();
-    expect(simulation.deref() === undefined).toBe(true);
+    expect(await countSurvivors([simulation])).toBe(0);
     expect(result.manifest.banks).toHaveLength(4);
   });
 

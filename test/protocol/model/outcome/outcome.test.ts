@@ -1,6 +1,3 @@
-import { setImmediate } from 'node:timers/promises';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../../src/crypto/encoding/bytes.js';
 import { ORDER } from '../../../../src/crypto/groups/babyjubjub.js';
@@ -11,6 +8,7 @@ import { ConcordatError } from '../../../../src/errors/error.js';
 import { explainFields } from '../../../../src/protocol/model/outcome/explanations.js';
 import { reconcileByRules } from '../../../../src/protocol/model/outcome/outcome.js';
 import { sortedRows } from '../../../../src/protocol/model/outcome/result.js';
+import { countSurvivors } from '../../../garbage.js';
 import { ABSTAIN, account, names, type Row, root, rowFor, rowsWith, VOTE } from './outcome-fixture.js';
 import { requestOf } from './reconcile-fixture.js';
 
@@ -19,11 +17,7 @@ it('an outcome whose explanations are unread does not keep the dataset in memory
     const request = requestOf(VOTE, 1, [rowsWith(), rowsWith(), rowsWith(), rowsWith(account(3, 'other'))]);
     return { outcome: reconcileByRules(request), records: new WeakRef(request.common.records) };
   })();
-  // A weak reference holds its target until the current task ends.
-  await setImmediate();
-  setFlagsFromString('--expose-gc');
-  runInNewContext('gc')();
-  expect(records.deref()).toBeUndefined();
+  expect(await countSurvivors([records])).toBe(0);
   expect(outcome.explanations[0]!.fields).toHaveLength(VOTE.fields.length);
 });
 
