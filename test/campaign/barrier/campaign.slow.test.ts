@@ -17,6 +17,8 @@ const EXPIRED_WHILE_HELD = 8000189;
 const SPLIT_STOP = 19;
 /** In this seed a calm period precedes the faults, and a bank crashes after it has signed a step. */
 const RESTARTED_STEP = 12;
+/** In this seed a bank's export is rewritten in the calm period, just before its OPRF messages are released. */
+const REREAD_WHILE_EVALUATING = 43000061;
 const SEEDS = [
   HELD_START,
   WITHDRAWN_WHILE_HELD,
@@ -48,5 +50,11 @@ describe('the start barrier and the reconfiguration handshake of whole nodes', (
       'an epoch begun upon an aggregate': true,
       'a restart between two steps': true,
     });
+  });
+
+  it('keep them if a bank reads its export again while it waits for OPRF outputs', async () => {
+    const scenario = withLinearStart(drawBarrierScenario(REREAD_WHILE_EVALUATING));
+    const { violations } = await runBarrier(scenario, await cryptography());
+    expect(violations).toEqual([]);
   });
 });
