@@ -54,6 +54,8 @@ describe('the start barrier and the reconfiguration handshake of whole nodes', (
 
   it('keep them if a bank reads its export again while it waits for OPRF outputs', async () => {
     const scenario = withLinearStart(drawBarrierScenario(REREAD_WHILE_EVALUATING));
+    expect(scenario.calm).toBeDefined();
+    expect(scenario.honest[1]).toMatchObject({ readMs: 0, evaluateMs: 9795 });
     const { violations } = await runBarrier(scenario, await cryptography());
     expect(violations).toEqual([]);
   });
