@@ -1,5 +1,6 @@
 import { destination, type Logger, pino, stdTimeFunctions } from 'pino';
 import type { NodeConfig } from '../node/service/config.js';
+import { printableJson } from '../system/json-file.js';
 
 /** The size limit of the lines that wait for a slow reader or disk. Further lines are dropped and counted. */
 const MAX_BUFFER_BYTES = 1 << 22;
@@ -22,6 +23,7 @@ export function openLogger({ logLevel: level = 'info', bank }: Partial<NodeConfi
       base: { bank, pid: process.pid },
       timestamp: stdTimeFunctions.isoTime,
       formatters: { level: (label) => ({ level: label }) },
+      hooks: { streamWrite: printableJson },
       mixin: () => (dropped > 0 ? { droppedLines: dropped } : {}),
     },
     stream,

@@ -8,7 +8,7 @@ import { type Fact, labelledLines } from '../report/text/facts.js';
 import { type Paint, paintFor } from '../report/text/paint.js';
 import { partitionLines } from '../report/text/partition.js';
 import { printable } from '../report/text/printable.js';
-import { jsonText } from '../system/json-file.js';
+import { jsonText, printableJson } from '../system/json-file.js';
 
 /** The `--json` option, which every command has. */
 export interface JsonFlag {
@@ -21,8 +21,9 @@ export interface JsonFlag {
  */
 export const stdoutPaint = (): Paint => paintFor(process.stdout, process.env);
 
-/** Prints a JSON document to standard output. */
-export const printJson = (document: object): void => void process.stdout.write(jsonText(document));
+/** Prints a JSON document to standard output, with its control and direction characters escaped. */
+export const printJson = (document: object): void =>
+  void process.stdout.write(printableJson(jsonText(document)));
 
 /**
  * Prints `document` with `--json`, and otherwise a formatted page followed by an empty line. The page must be

@@ -68,3 +68,15 @@ export function readChecksummed<S extends v.GenericSchema>(shape: S, file: strin
 export function jsonText(document: unknown): string {
   return `${JSON.stringify(document, null, 2)}\n`;
 }
+
+/** The characters that could drive a terminal or disguise a text, and that `JSON.stringify` leaves as they are. */
+const UNSAFE_IN_JSON = /[\u007f-\u009f\p{Cf}\p{Zl}\p{Zp}]/gu;
+
+/**
+ * Escapes the control, direction and other format characters in JSON text that a terminal may show. The result
+ * parses to the same value.
+ */
+export function printableJson(json: string): string {
+  const escapeUnit = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  return json.replace(UNSAFE_IN_JSON, (character) => character.split('').map(escapeUnit).join(''));
+}

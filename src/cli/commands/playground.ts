@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import type { Command } from 'commander';
 import { systemReason, throwInputError, throwUsageError } from '../../system/errors.js';
+import { printableJson } from '../../system/json-file.js';
 import { wholeNumber } from '../options.js';
 
 const HELP = `
@@ -23,7 +24,7 @@ export function define(command: Command): void {
       const { url } = await servePage(file, port);
       process.stdout.write(
         json
-          ? `${JSON.stringify({ url, file })}\n`
+          ? `${printableJson(JSON.stringify({ url, file }))}\n`
           : `The playground is at ${url} until you press Ctrl-C.\nIt is a single file, which also opens without a server:\n${file}\n`,
       );
     });
