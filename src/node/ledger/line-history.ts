@@ -11,7 +11,7 @@ import { isDamage } from '../../host/storage/sqlite.js';
 import { StateFile } from '../../host/storage/state-file.js';
 import { asOutput, throwInputError, throwOutputError } from '../../system/errors.js';
 import { renameSync } from '../../system/files.js';
-import { makeDirectory } from '../../system/output.js';
+import { DATA_FILE, makeDirectory } from '../../system/output.js';
 
 /** Lines are stored in pieces, because all together can exceed the maximum length of a string. */
 const LINES_PER_PIECE = 256;
@@ -96,7 +96,7 @@ export class LineHistory {
   /** @param mode the permissions of new files */
   constructor(
     private readonly folder: string,
-    mode = 0o640,
+    mode = DATA_FILE,
   ) {
     this.#file = new VersionsFile(folder, mode);
   }
@@ -155,15 +155,23 @@ export class LineHistory {
   /**
    * Deletes the deltas that neither this version nor a later one needs. SQLite cannot delete one whose pages
    * are damaged. That one stays, because setting the file aside would lose the intact versions too.
+   * @param prunedBefore the result of the last call, which spares this one a listing of all versions
+   * @returns the oldest version that may still be needed
    * @throws `OUTPUT_FAILED`
    */
-  pruneBefore(changedIn: number): void {
-    this.#withFile((file) => {
-      const older = (unlessRefused(() => file.names()) ?? []).filter((name) => Number(name) < changedIn);
-      if (older.length === 0) return;
-      const first = unlessRefused(() => this.read(changedIn))?.chain[0] ?? 0;
-      const unneeded = older.filter((name) => Number(name) < first);
-      if (!tryDelete(file, unneeded)) for (const name of unneeded) tryDelete(file, [name]);
+  pruneBefore(changedIn: number, prunedBefore?: number): number | undefined {
+    if (prunedBefore === changedIn) return prunedBefore;
+    return this.#withFile((file) => {
+      const first = unlessRefused(() => this.read(changedIn))?.chain[0];
+      if (first === undefined) return prunedBefore;
+
+      const unneeded =
+        prunedBefore === undefined
+          ? (unlessRefused(() => file.names()) ?? []).filter((name) => Number(name) < first)
+          : Array.from({ length: first - prunedBefore }, (_, i) => `${prunedBefore + i}`);
+      if (unneeded.length === 0 || tryDelete(file, unneeded)) return first;
+      for (const name of unneeded) tryDelete(file, [name]);
+      return first;
     });
   }
 
@@ -176,7 +184,7 @@ export class LineHistory {
    * Stores one version. A file that SQLite finds damaged is set aside, so that later results can be written.
    */
   #store(epoch: number, header: Header, lines: readonly string[]): void {
-    asOutput(this.folder, () => makeDirectory(this.folder, 0o750));
+    asOutput(this.folder, () => makeDirectory(this.folder));
     this.#withFile((file) => {
       try {
         file.setPieces(`${epoch}`, piecesOf(header, lines));

@@ -85,7 +85,9 @@ export class HistoryFile {
       const { file, span, offsets: places } = this;
       if (epoch < span.first) return null;
       const epochs: Uint8Array[] = [];
-      for (const offset of places.slice(places.length - (span.next - epoch))) {
+      const end = places.length;
+      for (let position = end - (span.next - epoch); position < end; position++) {
+        const offset = places[position]!;
         const bytes = await file.read(offset);
         decodeOrCorrupt(file.path, offset, () => {
           const record = decode(historyRecordCodec, bytes);

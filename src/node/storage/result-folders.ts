@@ -17,12 +17,12 @@ export function folderWithSeal(results: string, epoch: number): string {
   return existsSync(folder) ? folder : epochFolder(sealsFolder(results), epoch);
 }
 
-/** Returns the result folders of all epochs, oldest first. */
+/** Returns the result folders of all epochs, oldest first. A running node asks its `ResultIndex` instead. */
 export const epochFolders = (results: string): string[] => pathsIn(results, /^\d{6,15}$/);
 
-/** Returns the epochs of {@link epochFolders}. */
+/** Returns the epochs whose folders {@link epochFolder} finds, in ascending order. */
 export const epochsIn = (results: string): number[] =>
-  epochFolders(results).map((folder) => Number(basename(folder)));
+  pathsIn(results, /^(\d{6}|[1-9]\d{6,14})$/).map((folder) => Number(basename(folder)));
 
 /** Returns the epochs that have a folder, pruned or not, in ascending order. */
 export function sealedEpochs(results: string): number[] {

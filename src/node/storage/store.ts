@@ -69,7 +69,7 @@ export interface StoreOptions {
    * the older ones are pruned, along with the notes on why this bank disclosed records in them. Another bank
    * that was away for longer restarts from a checkpoint.
    */
-  readonly keepEpochs?: number;
+  readonly keepEpochs?: number | undefined;
   /** The file system; `nodeFileSystem` by default. */
   readonly fileSystem?: FileSystem;
   /** The process table that the lock file uses to check its owner; `nodeProcesses` by default. */

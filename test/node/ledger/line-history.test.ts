@@ -64,14 +64,18 @@ it.each([
   expect(history().read(1)).toMatchObject({ lines: [...'aabc'], chain: [1] });
 });
 
-it('keeps few deltas of a changing list, and every one that a kept version needs', () => {
-  for (let epoch = 1; epoch < 12; epoch++) {
-    history().write(epoch, epoch - 1, [...'aab', `${epoch}`]);
-    history().pruneBefore(epoch);
-    expect(history().read(epoch)!.lines).toEqual([...'aab', `${epoch}`]);
-    expect(versions().length).toBeLessThanOrEqual(5);
-  }
-});
+it.each([false, true])(
+  'keeps few deltas, and every one that a kept version needs (resumes: %s)',
+  (resumes) => {
+    let prunedBefore: number | undefined;
+    for (let epoch = 1; epoch < 12; epoch++) {
+      history().write(epoch, epoch - 1, [...'aab', `${epoch}`]);
+      prunedBefore = history().pruneBefore(epoch, resumes ? prunedBefore : undefined);
+      expect(history().read(epoch)!.lines).toEqual([...'aab', `${epoch}`]);
+      expect(versions().length).toBeLessThanOrEqual(5);
+    }
+  },
+);
 
 it('prunes around an old version whose pages are damaged, and keeps the current one', () => {
   history().write(1, null, ['x'.repeat(50_000)]);

@@ -1,0 +1,70 @@
+import { existsSync } from '../../system/files.js';
+import { epochFolder, epochsIn } from './result-folders.js';
+
+/**
+ * The epochs that have a folder in a node's results, in memory. A node keeps its results without limit, so it
+ * lists them only once, and its writer then reports each change. The index lists them again if a folder that
+ * it is about to name is gone, because an operator may archive folders while the node runs.
+ *
+ * Methods throw `INPUT_UNREADABLE` if the folder cannot be listed.
+ */
+export class ResultIndex {
+  /** The epochs in ascending order, or null until they are needed. */
+  #listed: number[] | null = null;
+
+  constructor(private readonly results: string) {}
+
+  get #epochs(): number[] {
+    this.#listed ??= epochsIn(this.results);
+    return this.#listed;
+  }
+
+  /** Returns the newest epoch, if there is any. */
+  last(): number | undefined {
+    return this.#existing(() => this.#epochs.at(-1));
+  }
+
+  /** Returns the oldest epoch that is not before the given one, if there is any. */
+  firstFrom(epoch: number): number | undefined {
+    return this.#existing(() => this.#epochs[this.countBefore(epoch)]);
+  }
+
+  /** Returns the epochs that are not before the given one, in ascending order. */
+  allFrom(epoch: number): number[] {
+    return this.#epochs.slice(this.countBefore(epoch));
+  }
+
+  /** Counts the epochs before the given one, by binary search. */
+  countBefore(epoch: number): number {
+    const epochs = this.#epochs;
+    let low = 0;
+    let high = epochs.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (epochs[middle]! < epoch) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  /** Notes that an epoch's folder has appeared. */
+  add(epoch: number): void {
+    if (!this.#listed) return;
+    const position = this.countBefore(epoch);
+    if (this.#listed[position] !== epoch) this.#listed.splice(position, 0, epoch);
+  }
+
+  /** Notes that an epoch's folder has been deleted. */
+  remove(epoch: number): void {
+    if (!this.#listed) return;
+    const position = this.countBefore(epoch);
+    if (this.#listed[position] === epoch) this.#listed.splice(position, 1);
+  }
+
+  #existing(find: () => number | undefined): number | undefined {
+    const epoch = find();
+    if (epoch === undefined || existsSync(epochFolder(this.results, epoch))) return epoch;
+    this.#listed = null;
+    return find();
+  }
+}
