@@ -13,12 +13,6 @@ import type { Succession } from './reconfiguration.js';
 export interface Settings extends Omit<ConsortiumTerms, 'profile'> {
   readonly profile?: Profile | undefined;
   /**
-   * The protocol version. A minor release may have a newer default, so name it if the banks have different
-   * releases.
-   * @defaultValue the newest
-   */
-  readonly protocol?: number | undefined;
-  /**
    * Whether column totals need proofs: `required` or `none`.
    * @defaultValue `none`
    */

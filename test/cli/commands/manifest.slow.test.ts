@@ -43,7 +43,7 @@ describe('the parameters of a proposal', () => {
 
   it('have their defaults without options, including the rate limit derived from the schema', async () => {
     const { parameters, stdout } = await parametersWith();
-    expect(parameters).toEqual({ ...DEFAULT_PARAMETERS, delta: 10_000 });
+    expect(parameters).toEqual({ ...DEFAULT_PARAMETERS, delta: 10_000, statistics: 'none' });
     expect(stdout.replace(/\s+/g, ' ')).toMatch(/disclosureRateLimit \d{4}/);
   });
 

@@ -1,0 +1,61 @@
+/** Tells a consortium on an older protocol what the newest one repairs, and how to move to it. */
+
+import {
+  PROTOCOL_VERSION,
+  type ProtocolRules,
+  protocolRules,
+} from '../../consortium/manifest/protocol-version.js';
+import { isTable } from '../../data/schema/schema.js';
+import { shellQuoted } from '../../system/shell.js';
+import type { NodeSetup } from '../service/job.js';
+import { bankFolder, partitionConfig } from '../service/partition-nodes.js';
+
+const REPAIRS: Readonly<Record<keyof ProtocolRules, string>> = {
+  guardsComposedRows:
+    'composed rows: one bank can have values sealed together that no honest bank holds together',
+  closesBlindClaims:
+    'blind claims: among four to six banks, one can obtain records whose keys it does not know, even under guarded and private',
+  fetchesResults:
+    'missed results: a bank that was away gets the seals of those epochs, but does not fetch their tables',
+};
+
+/** A change of manifest that raises the protocol. */
+export interface ProtocolUpgrade {
+  readonly protocol: number;
+  /** The faults of the protocol in force that the new one repairs. */
+  readonly repairs: readonly string[];
+  /** The command with which this bank takes part in the change. */
+  readonly command: string;
+}
+
+/**
+ * Returns the change that moves a node's consortium to the newest protocol, or null if it would repair nothing.
+ * @param file the path of the node's `node.json`
+ */
+export function protocolUpgradeOf(
+  { config, consortium: inForce }: Pick<NodeSetup, 'config' | 'consortium'>,
+  file: string,
+): ProtocolUpgrade | null {
+  const { protocol, schema } = inForce.manifest;
+  const [present, newest] = [protocolRules(protocol), protocolRules(PROTOCOL_VERSION)];
+  const rules = (Object.keys(REPAIRS) as (keyof ProtocolRules)[]).filter(
+    (rule) => newest[rule] && !present[rule],
+  );
+  if (rules.length === 0 || !isTable(schema)) return null;
+
+  // All partitions change together, through the first.
+  const changing = schema.partition?.index ? partitionConfig(bankFolder({ config, inForce }), 0) : file;
+  return {
+    protocol: PROTOCOL_VERSION,
+    repairs: rules.map((rule) => REPAIRS[rule]),
+    command: `concordat node change --config ${shellQuoted(changing)} --protocol ${PROTOCOL_VERSION}`,
+  };
+}
+
+/** Returns the lines with which `concordat node check` proposes an upgrade. */
+export const upgradeLines = ({ protocol, repairs, command }: ProtocolUpgrade): string[] => [
+  `Protocol ${protocol} repairs these faults, and keeps the table:`,
+  ...repairs.map((repair) => `  ${repair}`),
+  `Once all banks have this release, each runs \`${command}\` while its node runs.`,
+  `A program passes terms: { protocol: ${protocol} } to changeConsortium instead. See docs/guides/upgrade.md.`,
+];
