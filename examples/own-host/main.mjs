@@ -40,7 +40,7 @@ async function setUpConsortium() {
   const exchange = { put: (name, text) => documents.set(name, text), get: (name) => documents.get(name) };
   // On a busy machine, threads start seconds apart, and a late bank would be left out. A large Δ costs
   // nothing here, since banks stop waiting as soon as they have heard from everyone.
-  const terms = { name: 'Four', profile: 'shared', delta: 30_000 };
+  const terms = { name: 'Four', profile: 'guarded', delta: 30_000 };
   const agreed = { exchange, attempt: 'first', banks: members, schema, terms };
   await Promise.all(banks.map((own) => createConsortium({ ...own, ...agreed })));
   return JSON.parse(readFileSync(join(banks[0].folder, 'manifest.json'), 'utf8'));

@@ -1,14 +1,12 @@
 // Runs four banks over byte streams of your own, such as a proxy, a tunnel or a relay. Here the streams are pipes in
 // memory. `secureTransport` runs TLS over them, and the banks are ordinary nodes, with every profile and feature.
 // Run after `npm run build`. Before Node 22.13, first install `@photostructure/sqlite@1.2.1`.
-import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { duplexPair } from 'node:stream';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
-import { openBank, secureTransport } from 'concordat/node';
+import { parseSchema } from 'concordat';
+import { createConsortium, createKeys, openBank, secureTransport } from 'concordat/node';
 import { verifySeal } from 'concordat/verify';
 
 const names = ['east', 'north', 'south', 'west'];
@@ -17,12 +15,17 @@ const password = 'only for this trial';
 // folder is good only for a trial.
 const folder = mkdtempSync(join(tmpdir(), 'concordat-own-transport-'));
 
-/** Runs `concordat node init`, as each bank's operator does once. It waits for the other banks. */
-function setUp(name) {
-  const command = fileURLToPath(new URL('cli/main.js', import.meta.resolve('concordat')));
-  const terms = fileURLToPath(new URL('consortium.json', import.meta.url));
-  const options = { cwd: folder, env: { ...process.env, CONCORDAT_PASSWORD: password } };
-  return promisify(execFile)(process.execPath, [command, 'node', 'init', terms, '--bank', name], options);
+/** Creates the consortium, as ../embedded/setup.mjs does. Banks without addresses bring their own transport. */
+async function setUp() {
+  const schema = parseSchema(JSON.parse(readFileSync(new URL('schema.json', import.meta.url), 'utf8')));
+  const own = (bank) => ({ bank, folder: join(folder, bank), password });
+  const banks = await Promise.all(
+    names.map(async (bank) => ({ bank, fingerprint: await createKeys(own(bank)) })),
+  );
+  const documents = new Map();
+  const exchange = { put: (name, text) => documents.set(name, text), get: (name) => documents.get(name) };
+  const agreed = { exchange, attempt: 'first', banks, schema, terms: { profile: 'private', delta: 1000 } };
+  await Promise.all(names.map((bank) => createConsortium({ ...agreed, ...own(bank), rows: 2 })));
 }
 
 /** Opens a stream to a bank, which accepts the other end. Replace this function by your own network. */
@@ -48,7 +51,7 @@ const open = (name) =>
     onError: console.error,
   });
 
-await Promise.all(names.map(setUp));
+await setUp();
 const banks = await Promise.all(names.map(open));
 // These banks are new, so none is behind. A program that ends after one epoch every night calls `runOnce`.
 const [epoch] = await Promise.all(banks.map((bank) => bank.requestEpoch()));

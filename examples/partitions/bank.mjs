@@ -1,8 +1,13 @@
 // Runs one epoch of a bank's eight partitions on two Temporal workers, and prints the combined seal's root.
-// It needs Temporal's packages and a server, such as `temporal server start-dev`. For each of the four banks in
-// consortium.json, with a file that has the columns id and amount, run at the same time:
+// It needs Temporal's packages and a server, such as `temporal server start-dev`. Copy consortium.json and
+// schema.json into your folder. For each of its four banks, make keys, and add the printed fingerprint to
+// consortium.json, as in "fingerprints": { "north": "9f3c…" }:
 //
-//   npx concordat node init examples/partitions/consortium.json --bank north --data north.csv --password-file password
+//   npx concordat node keygen --bank north --password-file password
+//
+// Then, with files that have the columns id and amount, run for all banks at the same time:
+//
+//   npx concordat node init consortium.json --bank north --data north.csv --password-file password
 //   node examples/partitions/bank.mjs north 0 CUT [ADDRESS]
 //
 // CUT is a time after the files were written, such as 2026-03-31T18:00Z, and is the same at all banks.

@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { epochFolder } from '../../src/node/storage/result-folders.js';
+import { addFingerprints } from '../cli/fingerprints.js';
 import { Folder } from '../cli/folder.js';
 import { BUNDLED_CLI } from '../runner/bundled-cli.js';
 import { freeAddresses, PASSWORD } from './service/world.js';
@@ -96,6 +97,7 @@ describe.skipIf(!OLDER)('nodes on two Unicode versions (needs OLDER_UNICODE_NODE
       delta: 6000,
       epochs: { gatherMs: 90_000 },
     });
+    await addFingerprints(folder.at('consortium.json'), PASSWORD);
     await Promise.all(
       Object.entries(RUNTIMES).map(async ([bank, runtime], i) => {
         // Account 1 is disputed, so its versions are opened. Each spelling of the other account has two holders.

@@ -19,6 +19,7 @@ import {
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { createKeys } from 'concordat/node';
 
 const [folder, minutes = '120'] = process.argv.slice(2);
 if (!folder) throw new Error('Usage: node tools/harness/long-run.mjs FOLDER [MINUTES]');
@@ -27,7 +28,8 @@ const COMMAND = join(import.meta.dirname, '../../dist/cli/main.js');
 const BANKS = ['north', 'south', 'east', 'west'];
 const ROWS = 1000;
 const CHANGES_PER_MINUTE = 6;
-const options = { cwd: folder, env: { ...process.env, CONCORDAT_PASSWORD: 'only for this long run' } };
+const password = 'only for this long run';
+const options = { cwd: folder, env: { ...process.env, CONCORDAT_PASSWORD: password } };
 
 function write(name, text) {
   writeFileSync(join(folder, `${name}.new`), text);
@@ -71,9 +73,20 @@ const banks = Object.fromEntries(BANKS.map((bank, index) => [bank, `127.0.0.1:${
 // The default allowance suits a table of which a small part changes in a day. Here it would run out within two hours.
 const oprfAllowances = Object.fromEntries(BANKS.map((bank) => [bank, 50 * ROWS]));
 const epochs = { cron: '*/2 * * * * *' };
+const fingerprints = {};
+for (const bank of BANKS)
+  fingerprints[bank] = await createKeys({ bank, folder: join(folder, bank), password });
 write(
   'consortium.json',
-  JSON.stringify({ schema: 'schema.json', profile: 'private', banks, delta: 1000, oprfAllowances, epochs }),
+  JSON.stringify({
+    schema: 'schema.json',
+    profile: 'private',
+    banks,
+    fingerprints,
+    delta: 1000,
+    oprfAllowances,
+    epochs,
+  }),
 );
 writeExports(0);
 

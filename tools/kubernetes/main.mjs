@@ -6,6 +6,7 @@ import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createKeys } from 'concordat/node';
 import { startControlPlane, until } from './control-plane.mjs';
 import { Machine, ROOT } from './machine.mjs';
 
@@ -140,9 +141,13 @@ await check('the maintenance pod sets up a new volume', async () => {
   fs.writeFileSync(at('password'), PASSWORD, { mode: 0o600 });
   const fields = { id: { type: 'integer' }, amount: { type: 'decimal', scale: 2 } };
   const banks = { north: `${POD_IP}:7400`, south: '127.0.0.1:7500' };
+  const fingerprints = {
+    north: /Fingerprint\s+(\w{64})/.exec(await guideExec(maintenance, 'node keygen'))[1],
+    south: await createKeys({ bank: 'south', folder: at('south'), password: PASSWORD, kdfCost: 10 }),
+  };
   const terms = {
     'schema.json': { name: 'accounts', version: 1, absence: 'vote', key: ['id'], fields },
-    'consortium.json': { schema: 'schema.json', profile: 'shared', banks },
+    'consortium.json': { schema: 'schema.json', profile: 'shared', banks, fingerprints },
   };
   for (const [name, json] of Object.entries(terms)) {
     fs.writeFileSync(at(name), JSON.stringify(json));
@@ -152,8 +157,7 @@ await check('the maintenance pod sets up a new volume', async () => {
   }
   async function setUpSouth() {
     await until(() => fs.existsSync(at('bank/exchange')));
-    const options =
-      '--data exports/accounts.csv --password-file password --exchange bank/exchange --kdf-cost 10';
+    const options = '--data exports/accounts.csv --password-file password --exchange bank/exchange';
     const [code] = await once(startSouth(`node init consortium.json --bank south ${options}`), 'exit');
     assert.equal(code, 0, read('south.log'));
   }

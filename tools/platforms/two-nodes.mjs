@@ -13,7 +13,7 @@ const TIMEOUT_MS = 600_000;
 const cwd = mkdtempSync(join(tmpdir(), 'two nodes-'));
 const started = [];
 
-function writeInputs() {
+function writeInputs(fingerprints) {
   const firstPort = 20_000 + Math.floor(Math.random() * 9000);
   const fields = { account: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } };
   const schema = { name: 'accounts', version: 1, absence: 'vote', key: ['account'], fields };
@@ -21,6 +21,7 @@ function writeInputs() {
     schema: 'schema.json',
     profile: 'shared',
     banks: Object.fromEntries(BANKS.map((bank, i) => [bank, `127.0.0.1:${firstPort + i}`])),
+    fingerprints,
     epochs: { cron: '*/5 * * * * *', gatherMs: 60_000 },
   };
   writeFileSync(join(cwd, 'schema.json'), JSON.stringify(schema));
@@ -44,6 +45,7 @@ async function run(line) {
   const [code] = await command.closed;
   if (code !== 0) throw new Error(`${line}\n${command.text}`);
   console.log('ok', line);
+  return command.text;
 }
 
 function killAll() {
@@ -72,10 +74,13 @@ async function runNodesUntil(epochs) {
 }
 
 try {
-  writeInputs();
-  await Promise.all(
-    BANKS.map((bank) => run(`node init consortium.json --bank ${bank} --data export.csv --kdf-cost 10`)),
-  );
+  const fingerprints = {};
+  for (const bank of BANKS) {
+    const printed = await run(`node keygen --bank ${bank} --kdf-cost 10`);
+    fingerprints[bank] = /Fingerprint\s+(\w{64})/.exec(printed)[1];
+  }
+  writeInputs(fingerprints);
+  await Promise.all(BANKS.map((bank) => run(`node init consortium.json --bank ${bank} --data export.csv`)));
   await runNodesUntil(2);
   await killAll();
 

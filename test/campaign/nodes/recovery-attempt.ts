@@ -3,6 +3,7 @@
 import { basename } from 'node:path';
 import * as v from 'valibot';
 import { Manifest, manifestDigest } from '../../../src/consortium/manifest/manifest.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import { sideJobs } from '../../../src/node/jobs/registry.js';
 import { readShare } from '../../../src/node/oprf/share-file.js';
@@ -46,12 +47,14 @@ export function newcomerOf(
   node: Pick<RecoveringNode, 'exchange' | 'onStatus' | 'progress'>,
 ): Newcomer {
   const { suite, machine } = cluster.options;
+  const idOf = (index: number) => toHex(cluster.generations.at(index)!.manifest.consortiumId);
   return {
     ...node,
     bank,
     suite,
     secrets: cluster.keysOf(bank).secrets,
     machine: machine && 'machine.mjs',
+    expected: { consortiumId: idOf(-1), genesisId: idOf(0) },
     settingsShape: v.strictObject({}),
     onTerms() {},
     allowanceFor: async () =>

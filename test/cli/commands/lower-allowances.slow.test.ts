@@ -1,9 +1,10 @@
 // Follows the advice of the guide to the private profile on real nodes, with a table of 100 rows instead of 100,000.
 import { beforeAll, describe, expect, it } from 'vitest';
 import { guessBound, NOTICE_DAYS, proposedAllowance } from '../../../src/consortium/manifest/oprf-terms.js';
-import { freeAddresses } from '../../node/service/world.js';
+import { freeAddresses, PASSWORD } from '../../node/service/world.js';
 import { figuresIn, paragraphsOf, textOf } from '../../package/documents.js';
 import { build } from '../built.js';
+import { addFingerprints } from '../fingerprints.js';
 import { openShell, outputOf, type Run, said } from '../shell.js';
 
 const advice = textOf('docs/guides/private-profile.md')
@@ -83,6 +84,7 @@ describe('banks that lower their allowances after the first epoch', {
       banks: Object.fromEntries(FOUNDERS.map((bank, i) => [bank, addresses[i]])),
       epochs: { gatherMs: 600_000 },
     });
+    await addFingerprints(folder.at('consortium.json'), PASSWORD);
     writeExport(0);
     const init = 'npx concordat node init consortium.json --bank $BANK --data export.csv --kdf-cost 10';
     await expectDone(FOUNDERS.map((bank) => start(init, bank)));

@@ -1,9 +1,10 @@
 import { existsSync, rmSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Api, COUNTING_MACHINE } from '../../node/service/ledger-api.js';
-import { freeAddresses } from '../../node/service/world.js';
+import { freeAddresses, PASSWORD } from '../../node/service/world.js';
 import { blocksOf, textOf } from '../../package/documents.js';
 import { build } from '../built.js';
+import { addFingerprints } from '../fingerprints.js';
 import { openShell, outputOf, type Run, said } from '../shell.js';
 
 const FOUNDERS = ['north', 'south', 'east', 'west'];
@@ -58,6 +59,7 @@ beforeAll(async () => {
     delta: 1000,
     epochs: { gatherMs: 600_000 },
   });
+  await addFingerprints(folder.at('consortium.json'), PASSWORD);
   await expectDone(
     FOUNDERS.map((bank) =>
       start('node init consortium.json --bank $BANK --data export.csv --kdf-cost 10', bank),
@@ -175,6 +177,7 @@ describe('a consortium with a replicated log and no table', { tags: 'long' }, ()
     const banks = Object.fromEntries([...'abcd'].map((bank, i) => [bank, addresses[i]]));
     folder.write('machine.mjs', COUNTING_MACHINE);
     folder.write('log.json', { name: 'counts', banks, replication: { machine: 'machine.mjs' } });
+    await addFingerprints(folder.at('log.json'), PASSWORD);
     const staying = [...'abc'];
     const init = 'node init log.json --bank $BANK --exchange log-exchange --kdf-cost 10';
     await expectDone([...staying.map((bank) => start(init, bank)), start(`${init} --http ${http}`, 'd')]);
@@ -194,11 +197,15 @@ describe('a consortium with a replicated log and no table', { tags: 'long' }, ()
 
     await expectDone(staying.map((bank) => start('node remove-bank d --config $BANK/node.json', bank)));
     rmSync(folder.at('d'), { recursive: true });
-    const joining = start(`node join --bank d --machine machine.mjs --http ${http} --kdf-cost 10`);
-    await said([joining], 'waiting for');
-    const fingerprint = /fingerprint of d: (\w+)/.exec(joining.output)![1]!;
+    const { fingerprint } = JSON.parse(
+      await outputOf(start('node keygen --bank d --kdf-cost 10 --json 2>/dev/null')),
+    );
     const add = `node add-bank d --config $BANK/node.json --address ${banks.d} --fingerprint ${fingerprint}`;
-    await expectDone([joining, ...staying.map((bank) => start(add, bank))]);
+    const adding = staying.map((bank) => start(add, bank));
+    await said(adding, 'waiting for');
+    const [ids] = /--consortium-id \w+ --genesis-id \w+/.exec(adding[0]!.output.replaceAll(/\s+/g, ' '))!;
+    const joining = start(`node join --bank d --machine machine.mjs --http ${http} ${ids}`);
+    await expectDone([joining, ...adding]);
     expect(await submitAtD('after')).toEqual({ outcomes: [{ type: 'done', value: 2 }] });
     for (const { output } of nodes) expect(output).not.toContain('epochs skipped');
   });

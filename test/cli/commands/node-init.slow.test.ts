@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { run } from '../../../src/cli/program.js';
+import { addFingerprints } from '../fingerprints.js';
 import { Folder } from '../folder.js';
 import { password } from './setup-fixture.js';
 
@@ -21,6 +22,7 @@ async function initBanks(rows: Record<string, string>, settings = {}) {
     banks,
     ...settings,
   });
+  await addFingerprints(terms, password);
   vi.stubEnv('CONCORDAT_PASSWORD', password);
   const said: string[] = [];
   for (const stream of [process.stdout, process.stderr])
@@ -59,6 +61,14 @@ it.each([
   expect(manifestOf('a')).toBe(manifestOf('b'));
   expect(said.join('').match(/disclosureRateLimit\s+(\d+)/)?.[1]).toBe(String(limit));
   expect(said.join('').includes('b stated no record length')).toBe(b === '');
+});
+
+it.each([
+  ['none', {}],
+  ['on', { statistics: 'on' }],
+])('node init gives a shared consortium the statistics %s with %j', async (statistics, settings) => {
+  const { folder } = await initBanks({ a: 'k,x', b: 'k,x' }, settings);
+  expect(folder.json('a/manifest.json').parameters).toMatchObject({ statistics });
 });
 
 it.each([

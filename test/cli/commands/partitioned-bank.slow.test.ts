@@ -7,6 +7,7 @@ import { freeAddresses, World } from '../../node/service/world.js';
 import { blocksOf, textOf } from '../../package/documents.js';
 import { concurrently } from '../../runner/bundled-cli.js';
 import { build, concordat, ROOT, refusal } from '../built.js';
+import { addFingerprints } from '../fingerprints.js';
 
 const BANKS = ['north', 'south'];
 const SECOND = { index: 1, count: 2, bounds: ['2'] };
@@ -45,6 +46,7 @@ beforeAll(async () => {
   world.write('south.csv', 'id,amount\n1,5\n2,7\n');
   chmodSync(world.write('password', 'correct horse battery'), 0o600);
   const start = (line: string) => concurrently(world.path, ...line.split(' '));
+  await addFingerprints(world.at('consortium.json'), 'correct horse battery');
   const init = 'node init consortium.json --password-file password --kdf-cost 10';
   await Promise.all(BANKS.map((bank) => start(`${init} --bank ${bank} --data ${bank}.csv`)));
   for (const partition of [0, 1]) {

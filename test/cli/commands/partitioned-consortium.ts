@@ -5,6 +5,7 @@ import type { Logger } from '../../../src/node/service/logger.js';
 import { freeAddresses } from '../../node/service/world.js';
 import { concurrently } from '../../runner/bundled-cli.js';
 import { concordat } from '../built.js';
+import { addFingerprints } from '../fingerprints.js';
 import { Folder } from '../folder.js';
 
 /** The members of consortium.json that a test chooses. */
@@ -44,6 +45,7 @@ export class PartitionedConsortium extends Folder {
     this.write('schema.json', { name: 'accounts', version: 1, ...schema });
     this.write('consortium.json', { schema: 'schema.json', banks, ...this.terms });
     chmodSync(this.write('password', 'correct horse battery'), 0o600);
+    await addFingerprints(this.at('consortium.json'), 'correct horse battery');
     const init = 'node init consortium.json --password-file password --kdf-cost 10'.split(' ');
     await Promise.all(
       this.banks.map((bank) => concurrently(this.path, ...init, '--bank', bank, '--data', bank + suffix)),

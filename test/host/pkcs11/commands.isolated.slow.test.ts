@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { build, concordat, refusal } from '../../cli/built.js';
+import { addFingerprints } from '../../cli/fingerprints.js';
 import { freeAddresses, PASSWORD, World } from '../../node/service/world.js';
 import { blocksOf, textOf } from '../../package/documents.js';
 import { expectMode } from '../../platform.js';
@@ -12,9 +13,9 @@ import { createTokens, hasSoftHsm, MODULE, PIN } from './softhsm.js';
 
 const world = new World();
 const children: ChildProcess[] = [];
-const [ENROL, ENROL_NEW, INIT] = blocksOf(textOf('docs/guides/hardware-token.md')).flatMap(({ code }) =>
-  code.trim().replaceAll('concordat ', '').split('\n'),
-) as [string, string, string];
+const [ENROL, ENROL_NEW, KEYGEN, INIT] = blocksOf(textOf('docs/guides/hardware-token.md')).flatMap(
+  ({ code }) => code.trim().replaceAll('concordat ', '').split('\n'),
+) as [string, string, string, string];
 const LOGIN = 'token login north/north.keystore.json --pin-file pin';
 
 const wordsOf = (line: string, bank = ''): string[] =>
@@ -150,8 +151,13 @@ describe.skipIf(!hasSoftHsm)('a private consortium in which north has a token', 
       delta: 1000,
       epochs: { gatherMs: 600_000 },
     });
-    expect(refusal(await concordat(world.path, ...wordsOf(INIT, 'north')), 2)).toContain('token enrol --new');
+    expect(refusal(await concordat(world.path, ...wordsOf(KEYGEN, 'north')), 2)).toContain(
+      'token enrol --new',
+    );
     await must(`${ENROL_NEW} --kdf-cost 10`, 'north');
+    const { fingerprint } = JSON.parse(await must(`${KEYGEN} --json`, 'north'));
+    world.alter('consortium.json', { fingerprints: { north: fingerprint } });
+    await addFingerprints(world.at('consortium.json'), PASSWORD);
     const plainInit = INIT.replace('--pin-file pin', '--kdf-cost 10');
     await expectDone([start(INIT, 'north'), ...OTHERS.map((bank) => start(plainInit, bank))]);
     await seal(FOUNDERS, 1);
@@ -220,11 +226,12 @@ describe.skipIf(!hasSoftHsm)('a private consortium in which north has a token', 
 
   it('admits a bank that has a token too', { tags: 'long' }, async () => {
     await must(`${ENROL_NEW} --kdf-cost 10`, 'central');
-    const joining = start('node join --bank central --data export.csv --pin-file pin');
-    await said(joining, 'waiting for');
-    const fingerprint = /fingerprint of central: (\w+)/.exec(joining.output)![1]!;
+    const { fingerprint } = JSON.parse(await must(`${KEYGEN} --json`, 'central'));
     const add = `node add-bank central --config $BANK/node.json --address ${spareAddress} --fingerprint ${fingerprint}`;
     const adding = FOUNDERS.map((bank) => start(add, bank));
+    await said(adding[0]!, 'waiting for');
+    const [ids] = /--consortium-id \w+ --genesis-id \w+/.exec(adding[0]!.output.replaceAll(/\s+/g, ' '))!;
+    const joining = start(`node join --bank central --data export.csv --pin-file pin ${ids}`);
     for (const run of adding) await said(run, 'for the node to switch');
     const sealing = FOUNDERS.map((bank) => start('node --config $BANK/node.json --until 3', bank));
     await expectDone([...adding, joining]);

@@ -380,13 +380,13 @@ describe('the tutorial with four nodes', () => {
   const guide = textOf('docs/tutorials/four-nodes.md');
 
   // On free ports, with a cheap keystore, and in one process. The installation is that of test/package.
-  it('leads four banks to the second epoch in twelve commands', async ({ onTestFinished }) => {
+  it('leads four banks to the second epoch in sixteen commands', async ({ onTestFinished }) => {
     const addresses = await freeAddresses(5);
     const blocks = blocksOf(guide.replaceAll(/127\.0\.0\.1:74\d(\d)/g, (_, i) => addresses[i]!));
-    const [install, init, start, check, ...more] = blocks
+    const [install, keygen, init, start, check, ...more] = blocks
       .filter(({ language }) => language === 'sh')
       .map(({ code }) => code.trim().split('\n'));
-    expect([4 * install!.length + init!.length + start!.length, more]).toEqual([12, []]);
+    expect([4 * install!.length + keygen!.length + init!.length + start!.length, more]).toEqual([16, []]);
     const files = blocks.filter(({ title }) => title);
     const result = files.pop()!;
     for (const { title, code } of files) world.write(title, code);
@@ -403,7 +403,13 @@ describe('the tutorial with four nodes', () => {
     const type = (lines: string[], ...extra: string[]) =>
       Promise.all(lines.map((line) => run([...line.replace(/^npx concordat /, '').split(' '), ...extra])));
 
-    expect(await type(init!, '--kdf-cost', '10')).toEqual([0, 0, 0, 0]);
+    for (const line of keygen!) {
+      expect(await type([line], '--kdf-cost', '10')).toEqual([0]);
+      const [, fingerprint] = /Fingerprint\s+(\w{64})/.exec(String(world.lines.at(-1)!.text))!;
+      const placeholder = `${line.split(' ').at(-1)}'s fingerprint`;
+      world.write('consortium.json', world.text('consortium.json').replace(placeholder, fingerprint!));
+    }
+    expect(await type(init!)).toEqual([0, 0, 0, 0]);
     // As if north was stopped while it waited for the last signature.
     const remove = (...names: string[]): void => {
       for (const name of names) rmSync(world.at(`north/${name}`), { recursive: true });

@@ -2,15 +2,17 @@
 import fs from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { expect, it } from 'vitest';
+import { addFingerprints } from '../../cli/fingerprints.js';
 import { wrap } from '../lifecycle/file-calls.js';
-import { BANKS } from '../service/world.js';
+import { BANKS, PASSWORD } from '../service/world.js';
 import { OperatedWorld } from './operated-world.js';
 
 /** Runs `node init` for a second consortium at four banks, each with its own profile, and returns the exit codes. */
-function initAll(world: OperatedWorld, profileOf: (bank: string) => string): Promise<number[]> {
+async function initAll(world: OperatedWorld, profileOf: (bank: string) => string): Promise<number[]> {
+  const banks = Object.fromEntries(BANKS.map((each) => [each, `${each}:7400`]));
+  await addFingerprints(world.write('second.json', { schema: 'schema.json', banks }), PASSWORD, 'new-');
   const init = (bank: string) => {
-    const banks = Object.fromEntries(BANKS.map((each) => [each, `${each}:7400`]));
-    world.write(`${bank}.json`, { schema: 'schema.json', profile: profileOf(bank), banks });
+    world.write(`${bank}.json`, { ...world.json('second.json'), profile: profileOf(bank) });
     return world.spawn(
       `node init ./${bank}.json --bank ${bank} --out ./new-${bank} --exchange ./shared --kdf-cost 10`,
     );

@@ -3,6 +3,7 @@
 import { existsSync, rmSync } from 'node:fs';
 import { expect, onTestFinished, vi } from 'vitest';
 import { run } from '../../../src/cli/program.js';
+import { addFingerprints } from '../../cli/fingerprints.js';
 import { freeAddresses, PASSWORD, until, World } from '../service/world.js';
 
 const amount = { type: 'decimal', scale: 2 };
@@ -56,6 +57,7 @@ export class OperatedWorld extends World {
       banks: Object.fromEntries([...banks].map((bank, i) => [bank, addresses[i]])),
       ...terms,
     });
+    await addFingerprints(world.at('terms.json'), PASSWORD);
     world.exportFor(0);
     const init = 'node init ./terms.json --data ./export.csv --exchange ./exchange --kdf-cost 10';
     await Promise.all([...banks].map((bank) => world.command(`${init} --bank ${bank} --out ./${bank}`)));

@@ -6,6 +6,7 @@ import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { readNode } from '../../../src/node/jobs/read-node.js';
 import { expectPortRanges } from '../../../src/node/setup/partitions.js';
 import { build, concordat, refusal } from '../../cli/built.js';
+import { addFingerprints } from '../../cli/fingerprints.js';
 import { textOf } from '../../package/documents.js';
 import { concurrently } from '../../runner/bundled-cli.js';
 import { freeAddresses, World } from '../service/world.js';
@@ -21,17 +22,22 @@ function consortium(terms: object) {
   const options = '--data part-{partition}.csv --password-file password --kdf-cost 10 --json'.split(' ');
   const init = (bank: string) =>
     [folder.path, 'node', 'init', 'consortium.json', '--bank', bank, ...options] as const;
-  return { folder, init };
+  /** Makes the keys of all banks, and runs `node init` at each. */
+  async function initAll() {
+    await addFingerprints(folder.at('consortium.json'), 'correct horse battery');
+    return Promise.all(Object.keys(BANKS).map((bank) => concurrently(...init(bank))));
+  }
+  return { folder, init, initAll };
 }
 
 beforeAll(() => build());
 
 describe('node init with partitions', { timeout: 120_000 }, () => {
   it('creates a valid node for each range under the private profile, whose check names a long row, and never replaces a lost log', async () => {
-    const { folder, init } = consortium({ partitions: ['100', '200'] });
+    const { folder, init, initAll } = consortium({ partitions: ['100', '200'] });
     const fields = { id: { type: 'integer' }, note: { type: 'string', maxLength: 9000 } };
     folder.write('schema.json', { name: 'notes', version: 1, absence: 'vote', key: ['id'], fields });
-    for (const { stdout } of await Promise.all(Object.keys(BANKS).map((bank) => concurrently(...init(bank)))))
+    for (const { stdout } of await initAll())
       expect(JSON.parse(stdout)).toMatchObject({ profile: 'private' });
     const { setup, problems } = await inspectNode(folder.at('north/partitions/2/node.json'), {});
     expect(problems).toEqual([]);
@@ -62,11 +68,11 @@ describe('node init with partitions', { timeout: 120_000 }, () => {
   });
 
   it('proposes the OPRF allowance of the largest partition, names those that it cannot read, and allows a top-up', async () => {
-    const { folder, init } = consortium({ partitions: ['100', '5000'] });
+    const { folder, initAll } = consortium({ partitions: ['100', '5000'] });
     const rows = Array.from({ length: 1200 }, (_, i) => `${100 + i},1.00\n`);
     folder.write('part-0.csv', 'id,amount\n1,1.00\n');
     folder.write('part-1.csv', `id,amount\n${rows.join('')}`);
-    for (const { stderr } of await Promise.all(Object.keys(BANKS).map((bank) => concurrently(...init(bank)))))
+    for (const { stderr } of await initAll())
       expect(stderr.replace(/\s+/g, ' ')).toMatch(/for partition 2: .* more than 1,200 rows.* --rows/);
     const { consortium: inForce } = await readNode(folder.at('north/partitions/0/node.json'));
     expect(inForce.manifest.oprf!.allowances).toEqual([1200, 1200, 1200, 1200]);
@@ -84,8 +90,8 @@ describe('node init with partitions', { timeout: 120_000 }, () => {
   });
 
   it('creates hash partitions under guarded, and warns of guessing', async () => {
-    const { folder, init } = consortium({ profile: 'guarded', partitions: 2 });
-    for (const { stderr } of await Promise.all(Object.keys(BANKS).map((bank) => concurrently(...init(bank)))))
+    const { folder, initAll } = consortium({ profile: 'guarded', partitions: 2 });
+    for (const { stderr } of await initAll())
       expect(stderr).toMatch(/balances by IBAN are not protected.*choose-a-profile\.md/s);
     const { setup, problems } = await inspectNode(folder.at('north/partitions/1/node.json'), {});
     expect([problems, setup!.consortium.manifest.profile]).toEqual([[], 'guarded']);

@@ -11,6 +11,7 @@ import { readPartitionedBank } from '../../../src/node/setup/partitions.js';
 import { type PartitionProgress, runEpoch } from '../../../src/node/temporal/index.js';
 import { taskQueueOf } from '../../../src/node/temporal/sdk.js';
 import { missingInstall } from '../../ci-packages.js';
+import { addFingerprints } from '../../cli/fingerprints.js';
 import { Folder } from '../../cli/folder.js';
 import { reservePort, reservePorts } from '../../ports.js';
 import { BUNDLED_CLI, concurrently } from '../../runner/bundled-cli.js';
@@ -95,6 +96,7 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS, tags: 'long' }, () => {
     folder.write('schema.json', { name: 'accounts', version: 1, absence: 'vote', key: ['id'], fields });
     folder.write('consortium.json', { schema: 'schema.json', profile: 'shared', banks, partitions: ['100'] });
     chmodSync(folder.write('password', 'correct horse battery'), 0o600);
+    await addFingerprints(folder.at('consortium.json'), 'correct horse battery');
     await Promise.all(
       MEMBERS.map((bank) => run(`node init consortium.json --bank ${bank} ${dataOf(bank)} ${KEYS}`)),
     );
@@ -119,7 +121,9 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS, tags: 'long' }, () => {
     const { fingerprint } = JSON.parse(await run(`node keygen --bank west ${KEYS} --json`));
     const newcomer = `--address 127.0.0.1:${await reservePorts(PARTITIONS.length)} --fingerprint ${fingerprint}`;
     const addAt = (bank: string) => `node add-bank west --config ${bank}/partitions/0/node.json ${newcomer}`;
-    const join = `node join --bank west ${dataOf('west')} ${KEYS}`;
+    const { consortiumId } = folder.json('north/partitions/0/manifest.json');
+    const ids = `--consortium-id ${consortiumId} --genesis-id ${consortiumId}`;
+    const join = `node join --bank west ${dataOf('west')} ${KEYS} ${ids}`;
     const commands = [...MEMBERS.map(addAt), join].map(startCommand);
     const consentOf = (bank: string) => folder.at(`${bank}/partitions/0/successors/after-0.manifest.json`);
     await until(() => MEMBERS.every((bank) => existsSync(consentOf(bank))));

@@ -15,6 +15,7 @@ import { taskQueueOf } from '../../../src/node/temporal/sdk.js';
 import { verifyPartitions } from '../../../src/verify.js';
 import { missingInstall } from '../../ci-packages.js';
 import { build, ROOT } from '../../cli/built.js';
+import { addFingerprints } from '../../cli/fingerprints.js';
 import { Folder } from '../../cli/folder.js';
 import { textOf } from '../../package/documents.js';
 import { reservePort, reservePorts } from '../../ports.js';
@@ -121,7 +122,15 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
     }
     folder.write('schema.json', textOf('examples/partitions/schema.json'));
     const terms = JSON.parse(textOf('examples/partitions/consortium.json'));
-    folder.write('consortium.json', { ...terms, banks, partitions: ['100'], delta: DELTA_MS });
+    // One test removes a bank, which leaves too few for the example's profile.
+    folder.write('consortium.json', {
+      ...terms,
+      profile: 'shared',
+      banks,
+      partitions: ['100'],
+      delta: DELTA_MS,
+    });
+    await addFingerprints(folder.at('consortium.json'), 'correct horse battery');
     chmodSync(folder.write('password', 'correct horse battery'), 0o600);
     const init = 'node init consortium.json --password-file password --kdf-cost 10'.split(' ');
     await Promise.all(

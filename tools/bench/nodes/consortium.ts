@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { addFingerprints } from '../../../test/cli/fingerprints.js';
 import type { Built } from '../epochs/build.js';
 import type { Cost } from '../epochs/cost.js';
 import { CHANGES, Payments, WRONG_ROWS } from './payments.js';
@@ -105,6 +106,7 @@ export class Consortium {
       join(this.folder, 'consortium.json'),
       JSON.stringify({ schema: 'schema.json', banks, delta: 1000, ...terms }),
     );
+    await addFingerprints(join(this.folder, 'consortium.json'), ENVIRONMENT.CONCORDAT_PASSWORD);
     if (input === 'export' && !table) this.#writeExports();
     const initialise = (bank: string, index: number) => {
       const data = input === 'export' ? ['--data', `${bank}.csv`] : [];

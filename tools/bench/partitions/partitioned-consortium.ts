@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { addFingerprints } from '../../../test/cli/fingerprints.js';
 import { reservePorts } from '../../../test/ports.js';
 import type { Built } from '../epochs/build.js';
-import { type EpochCost, NAMES } from '../nodes/consortium.js';
+import { ENVIRONMENT, type EpochCost, NAMES } from '../nodes/consortium.js';
 import { WRONG_ROWS } from '../nodes/payments.js';
 import { median } from '../nodes/usage.js';
 import type { Accounts } from './accounts.js';
@@ -68,6 +69,7 @@ export class PartitionedConsortium {
     const consortium = { schema: 'schema.json', banks, partitions, ...terms };
     writeFileSync(join(this.folder, 'schema.json'), JSON.stringify(this.table.schema));
     writeFileSync(join(this.folder, 'consortium.json'), JSON.stringify(consortium));
+    await addFingerprints(join(this.folder, 'consortium.json'), ENVIRONMENT.CONCORDAT_PASSWORD);
     const initialise = (bank: string) =>
       this.#run(
         `node init consortium.json --bank ${bank} --data ${bank}-{epoch}-{partition}.csv --kdf-cost 10`,
