@@ -389,6 +389,7 @@ export class FedTable {
    * @throws `FEED_DRIFTED`; the errors of `readWhole`
    */
   async #readAndCheck({ controller: { signal }, changes }: WholeRead): Promise<void> {
+    if (this.feed.awaitVisible) await this.feed.awaitVisible(signal);
     let source = await this.options.readWhole(signal);
     signal.throwIfAborted();
     const readAt = wallTime();

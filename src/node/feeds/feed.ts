@@ -49,6 +49,11 @@ export interface Feed {
    * everything that was committed before the request.
    */
   requestWatermark?(): void;
+  /**
+   * Resolves once a read of the source would see every change that was delivered, and every change that
+   * `reset` stood for. A feed needs this only if it can be ahead of its source.
+   */
+  awaitVisible?(signal: AbortSignal): Promise<void>;
 }
 
 /** The state of a feed, for the operator. */
