@@ -88,8 +88,7 @@ async function enrol(keystore: string, flags: EnrolFlags): Promise<void> {
     const pin = await findPin(flags.pinFile, keystoreTerminal);
     // After a wrong PIN, only a typed one is tried. A script that repeats this command would otherwise lock
     // the token.
-    const isTyped = flags.pinFile === undefined && !process.env[PIN_VARIABLE];
-    await enrolInToken(secrets, { module, label, pin, force: isTyped }, (enrolled) => {
+    await enrolInToken(secrets, { module, label, pin, isTyped: isPinTyped(flags) }, (enrolled) => {
       // The backup is durable first, because a token cannot give the keys back.
       writeNewFiles([
         { path: backup, text: created?.text ?? jsonText(readJson(keystore)), mode: SECRET_FILE },
@@ -109,6 +108,10 @@ async function enrol(keystore: string, flags: EnrolFlags): Promise<void> {
   printFacts(flags, { keystore, backup, label, identity }, facts);
 }
 
+/** Returns whether the PIN comes from the prompt, which only a terminal gets. */
+const isPinTyped = ({ pinFile }: UnlockOptions): boolean =>
+  pinFile === undefined && !process.env[PIN_VARIABLE];
+
 function expectEncryptedKeystore(file: string): void {
   expectKeystore(file);
   if (readTokenKeystore(file)) {
@@ -124,7 +127,7 @@ async function logIn(file: string, flags: JsonFlag & UnlockOptions): Promise<voi
     readTokenKeystore(file) ??
     throwInputError(file, 'it is not a token keystore. Give the enrolled keystore, not its backup');
   const pin = await findPin(flags.pinFile, keystoreTerminal);
-  const secrets = await openTokenKeystore(keystore, { pin, force: true });
+  const secrets = await openTokenKeystore(keystore, { pin, force: true, isTyped: isPinTyped(flags) });
   const identity = toHex(secrets.publicIdentity());
   secrets.erase();
   const { label } = keystore;

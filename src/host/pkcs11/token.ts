@@ -22,7 +22,7 @@ export type TokenError =
   | { readonly code: 'TOKEN_KEY_EXPOSED' }
   /** The token refused the PIN, or has locked it. `reason` is its own error, such as `CKR_PIN_INCORRECT`. */
   | { readonly code: 'TOKEN_PIN_REFUSED'; readonly reason: string }
-  /** The PIN was not tried, because the last one was wrong and further wrong ones would lock the token. */
+  /** The PIN was not tried, because the last one was wrong, or the token is locked or has one try left. */
   | { readonly code: 'TOKEN_PIN_NOT_TRIED' }
   /** The token lacks these mechanisms of PKCS #11, such as `CKM_EDDSA`. */
   | { readonly code: 'TOKEN_UNSUPPORTED'; readonly mechanisms: readonly string[] }
@@ -42,8 +42,10 @@ export interface TokenOptions {
   readonly label: string;
   /** The user PIN. */
   readonly pin: string;
-  /** Whether to try the PIN although the last one was wrong. Only a person may decide that. */
+  /** Whether to try the PIN although the last one was wrong, unless it is the token's final try. */
   readonly force?: boolean | undefined;
+  /** Whether a person has just typed the PIN. Such a PIN is always tried. */
+  readonly isTyped?: boolean | undefined;
   /** Called once, before the error is thrown, when the token first fails to sign. */
   readonly onFailure?: ((failure: unknown) => void) | undefined;
 }
@@ -103,7 +105,14 @@ const CKO = { privateKey: 3, secretKey: 4 } as const;
 const MECHANISMS = { CKM_EDDSA: 0x1057, CKM_AES_KEY_GEN: 0x1080, CKM_AES_GCM: 0x1087 } as const;
 const CKK_EC_EDWARDS = 0x40;
 const CKU_USER = 1;
-const CKF = { readWrite: 2, serial: 4, osLocking: 2, userPinCountLow: 0x1_0000 } as const;
+const CKF = {
+  readWrite: 2,
+  serial: 4,
+  osLocking: 2,
+  userPinCountLow: 0x1_0000,
+  userPinFinalTry: 0x2_0000,
+  userPinLocked: 0x4_0000,
+} as const;
 /** 1.3.101.112 in DER (RFC 8410). */
 const ED25519 = Buffer.from('06032b6570', 'hex');
 
@@ -164,26 +173,44 @@ function loadLibrary(module: string, library: Library): Library {
 const refusedLogins = new Set<string>();
 
 /**
+ * Returns why a PIN that nobody has typed must not be tried, with the remedy, or null if it may be. Each flag
+ * counts by itself, because OpenSC and openCryptoki clear one when they set the next.
+ * @param wasRefused whether this thread has seen the token refuse the same PIN
+ */
+function reasonNotToTry(flags: number, wasRefused: boolean, { label, force }: TokenOptions): string | null {
+  if (flags & CKF.userPinLocked) {
+    return `the token "${label}" has locked its PIN, so none is tried. Unlock it with the vendor’s tools`;
+  }
+  if (flags & CKF.userPinFinalTry) {
+    return [
+      `one more wrong PIN would lock the token "${label}", so only a typed one is tried.`,
+      'Make sure of the PIN, run `concordat token login KEYSTORE` without --pin-file and CONCORDAT_PIN, and type it.',
+      'If the keys are not in the token yet, repeat `concordat token enrol` in that way',
+    ].join(' ');
+  }
+  const wasWrong = wasRefused || (flags & CKF.userPinCountLow) !== 0;
+  if (force || !wasWrong) return null;
+  return [
+    `the last PIN for the token "${label}" was wrong, so none is tried.`,
+    'Correct the PIN, and run `concordat token login KEYSTORE` once.',
+    'If the keys are not in the token yet, repeat `concordat token enrol` without --pin-file and CONCORDAT_PIN, and type the PIN',
+  ].join(' ');
+}
+
+/**
  * Logs in, unless the last PIN was wrong. A few wrong PINs lock a token, and a supervisor that restarts a
- * node would use them up in seconds. The token's own flag is the memory that all processes share. A correct
- * PIN clears it.
+ * node would use them up in seconds. The token's own flags are the memory that all processes share. A correct
+ * PIN clears them.
  */
 function logIn(library: Library, slot: Handle, session: Handle, options: TokenOptions): void {
-  const { module, label, pin, force } = options;
+  const { module, label, pin, isTyped } = options;
   const login = createHash('sha256')
     .update(JSON.stringify([module, label, pin]))
     .digest('hex');
-  const wasWrong = (library.C_GetTokenInfo(slot).flags & CKF.userPinCountLow) !== 0;
-  if (!force && (wasWrong || refusedLogins.has(login))) {
-    fail(
-      { code: 'TOKEN_PIN_NOT_TRIED' },
-      [
-        `the last PIN for the token "${label}" was wrong, so none is tried.`,
-        'Correct the PIN, and run `concordat token login KEYSTORE` once.',
-        'If the keys are not in the token yet, repeat `concordat token enrol` without --pin-file and CONCORDAT_PIN, and type the PIN',
-      ].join(' '),
-    );
-  }
+  const { flags } = library.C_GetTokenInfo(slot);
+  const refusal = isTyped ? null : reasonNotToTry(flags, refusedLogins.has(login), options);
+  if (refusal !== null) fail({ code: 'TOKEN_PIN_NOT_TRIED' }, refusal);
+
   try {
     library.C_Login(session, CKU_USER, pin);
   } catch (error) {
