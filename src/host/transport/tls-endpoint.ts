@@ -12,7 +12,6 @@ import {
 } from 'node:tls';
 import { generateCertificate, rawKey } from './certificate.js';
 import type { InboundConnection, SecureStream } from './connection-provider.js';
-import type { Address } from './tcp.js';
 
 /**
  * The version of the link layer: frames, the hello and the endorsement. These are read before the peer's
@@ -56,8 +55,8 @@ export class TlsEndpoint {
     return server.on('tlsClientError', (_, socket) => socket.destroy());
   }
 
-  /** Performs a client's handshake with an address, or over an existing stream. */
-  async connect(target: Address | { socket: Duplex }, signal: AbortSignal): Promise<SecureStream> {
+  /** Performs a client's handshake over a stream. */
+  async connect(target: { socket: Duplex }, signal: AbortSignal): Promise<SecureStream> {
     const socket = connect({ ...target, ...HANDSHAKE_OPTIONS, secureContext: this.#secureContext });
     socket.on('error', () => socket.destroy());
     try {

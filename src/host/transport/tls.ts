@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import type { AddressInfo, Socket } from 'node:net';
+import { connectAny } from './connect-any.js';
 import type { InboundConnection } from './connection-provider.js';
 import { expectTlsRuntime } from './runtime.js';
 import { BACKLOG, callerAt, formatAddress, type OpenTcp, parseAddress, tcpTransport } from './tcp.js';
@@ -55,7 +56,10 @@ export const openTls: OpenTcp = async (listen, accept) => {
   return {
     key: tls.publicKey,
     bound: formatAddress({ host, port }),
-    dial: (address, signal) => tls.connect(parseAddress(address, 'address'), signal),
+    async dial(address, signal) {
+      const socket = await connectAny(parseAddress(address, 'address'), signal);
+      return tls.connect({ socket }, signal);
+    },
     close: () => new Promise((resolve) => server.close(() => resolve())),
   };
 };
