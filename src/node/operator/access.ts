@@ -50,6 +50,13 @@ export function isCrossSite({ host = '', origin }: IncomingHttpHeaders): boolean
 }
 
 /**
+ * Returns whether a request may come from a browser. Browsers add `Accept-Language` to every request, whereas
+ * Prometheus and the probes of Kubernetes do not. They send `Sec-Fetch-Site` only to trustworthy origins.
+ */
+export const isBrowser = (headers: IncomingHttpHeaders): boolean =>
+  headers['accept-language'] !== undefined || headers.origin !== undefined;
+
+/**
  * Decides who may see a node's results. It uses no cookie, because browsers send cookies to every port of a
  * host.
  */

@@ -11,7 +11,7 @@ import { pipeline } from 'node:stream/promises';
 import { getRequestListener, type HttpBindings } from '@hono/node-server';
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
 import { type Handler, Hono } from 'hono';
-import { type AccessControl, isCrossSite, isLoopback } from './access.js';
+import { type AccessControl, isBrowser, isCrossSite, isLoopback } from './access.js';
 import {
   type AccessRule,
   type HttpCall,
@@ -59,8 +59,8 @@ export function createRouter(
     async ({ req, env: { incoming: request, outgoing } }) => {
       const { path } = req;
       const query = new URLSearchParams(request.url!.slice(path.length));
-      const hasToken =
-        isLoopback(request.socket.remoteAddress) && access.hasToken(request.headers.authorization);
+      const isLocal = isLoopback(request.socket.remoteAddress) && !isCrossSite(request.headers);
+      const hasToken = isLocal && access.hasToken(request.headers.authorization);
       const call = { request, path, parameters: req.param(), query, hasToken };
       const answer = async () => refusalOf(rule, call, access) ?? handle(call);
       send(await answer().catch(onError), outgoing);
@@ -87,8 +87,7 @@ export function createRouter(
   });
   return (request, response) => {
     for (const [name, value] of Object.entries(COMMON_HEADERS)) response.setHeader(name, value);
-    if (isLoopback(request.socket.remoteAddress) && isCrossSite(request.headers)) send(CROSS_SITE, response);
-    else listener(request, response).catch(onError);
+    listener(request, response).catch(onError);
   };
 }
 
@@ -98,9 +97,12 @@ function refusalOf(
   { request, path, query, hasToken }: HttpCall,
   access: AccessControl,
 ): HttpResponse | null {
-  if (rule === 'anybody') return null;
-  if (!isLoopback(request.socket.remoteAddress)) return NOT_LOCAL;
-  if (rule === 'loopback' || hasToken) return null;
+  const { headers, socket } = request;
+  if (!isLoopback(socket.remoteAddress)) return rule === 'anybody' ? null : NOT_LOCAL;
+  // A sidecar passes probes on over loopback under the pod's name, so the public routes refuse a foreign name
+  // only from a browser, where it means DNS rebinding.
+  if (isCrossSite(headers) && (rule !== 'anybody' || isBrowser(headers))) return CROSS_SITE;
+  if (rule === 'anybody' || rule === 'loopback' || hasToken) return null;
   if (rule === 'ticket' && access.isTicketValid(path, query.get('ticket') ?? '')) return null;
   return UNAUTHORIZED;
 }

@@ -56,15 +56,34 @@ describe('a node over HTTP', () => {
   );
 
   it.each([
-    ['host', 'evil.example'],
-    ['host', '127.0.0.1.evil.example'],
-    ['host', 'localhost:1@evil.example'],
-    ['origin', 'null'],
-    ['origin', 'http://127.0.0.1:1'],
-  ])('refuses the %s %s, even with the token', async (name, value) => {
-    for (const path of ['/', '/metrics', '/view'])
-      expect(await status(path, { ...bearer, [name]: value })).toBe(403);
-    expect(await status('/epochs', { ...bearer, [name]: value }, 'POST')).toBe(403);
+    ['host', 'evil.example', 403],
+    ['host', '127.0.0.1.evil.example', 403],
+    ['host', 'localhost:1@evil.example', 400],
+    ['origin', 'null', 403],
+    ['origin', 'http://127.0.0.1:1', 403],
+  ])('refuses the %s %s, even with the token', async (name, value, code) => {
+    for (const path of ['/', '/view', SEAL, '/unknown'])
+      expect(await status(path, { ...bearer, [name]: value })).toBe(code);
+    expect(await status('/epochs', { ...bearer, [name]: value }, 'POST')).toBe(code);
+  });
+
+  it.each(['/metrics', '/health', '/ready'])(
+    'serves %s to a sidecar under any name, but not to a web page of another site',
+    async (path) => {
+      for (const host of ['node-0.example:8470', '192.0.2.7:8470']) {
+        expect(await status(path, { host })).toBe(200);
+        expect(await status(path, { host, 'accept-language': 'en' })).toBe(403);
+      }
+      expect(await status(path, { origin: 'http://evil.example' })).toBe(403);
+      expect(await status(path, { 'accept-language': 'en' })).toBe(200);
+    },
+  );
+
+  it('gives no reasons for a failed probe under a foreign name, even with the token', async () => {
+    bank.node.status = { failure: 'the disk is full' };
+    expect((await bank.ask('/health', bearer)).body).toContain('the disk is full');
+    const answer = await bank.ask('/health', { ...bearer, host: 'node-0.example' });
+    expect([answer.status, JSON.parse(answer.body)]).toEqual([503, { ok: false }]);
   });
 
   it('gives another machine metrics and probes alone, whatever it claims', async () => {
