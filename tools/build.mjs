@@ -1,9 +1,9 @@
 // `npm run build`: compiles src/ into dist/ with esbuild, deletes output whose source is gone, and bundles the playground
-// and the chart library. It does not check types. `npm ci` runs it as the script `postprepare`, because npm would warn
-// everyone who installs the packed package about a script named `prepare`.
+// and the chart library. It does not check types. `npm ci` and an install from a git URL run it as the script
+// `postprepare`, because npm would warn everyone who installs the packed package about a script named `prepare`.
 //
 // It then emits the declaration files with the native TypeScript compiler. The option --no-types leaves them out, for
-// `npm ci` and the scripts that only run the JavaScript.
+// the scripts that only run the JavaScript.
 //
 // A step whose inputs and output have not changed since its last run writes nothing. Scripts that begin with a build
 // can therefore run side by side.

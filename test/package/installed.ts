@@ -84,6 +84,9 @@ function packOnce(parent: string): Packed {
   return JSON.parse(readFileSync(report, 'utf8'));
 }
 
+/** Returns the path of the archive that `npm pack` writes. */
+export const packedArchive = (): string => packOnce(process.env.CONCORDAT_TEST_RUN!).tarball;
+
 /** A project in which the packed package is installed, and of the others only what the package declares. */
 export class Installed {
   readonly directory = mkdtempSync(join(tmpdir(), 'concordat-installed-'));

@@ -1,0 +1,52 @@
+// Installs the package with npm itself, in both ways that the README names. npm runs different scripts for
+// each. A git install has the last commit, without uncommitted changes.
+
+import { execFile, spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
+import { expect, it } from 'vitest';
+import { ROOT } from '../cli/built.js';
+import { Folder } from '../cli/folder.js';
+import { ENTRY_POINTS } from './consumer.js';
+import { packedArchive } from './installed.js';
+
+const run = promisify(execFile);
+const TSC = join(ROOT, 'node_modules/typescript-native/bin/tsc');
+
+/** The last line compiles only if the package's types are real ones. */
+const PROGRAM = [
+  ...ENTRY_POINTS.map((entry, i) => `export * as entry${i} from '${entry}';`),
+  "import { defineSchema } from 'concordat';",
+  '// @ts-expect-error',
+  'defineSchema(42);',
+].join('\n');
+
+async function expectStrictProgramCompiles(source: string): Promise<void> {
+  const project = new Folder();
+  try {
+    project.write('package.json', { private: true, type: 'module' });
+    const flags = ['--prefer-offline', '--no-audit', '--no-fund'];
+    await run('npm', ['install', ...flags, source], { cwd: project.path });
+
+    const typeRoots = [join(ROOT, 'node_modules/@types')];
+    const compilerOptions = { strict: true, noEmit: true, module: 'nodenext', types: ['node'], typeRoots };
+    project.write('tsconfig.json', { compilerOptions, files: ['main.ts'] });
+    project.write('main.ts', PROGRAM);
+    const { status, stdout } = spawnSync(process.execPath, [TSC], { cwd: project.path, encoding: 'utf8' });
+    expect([status, stdout]).toEqual([0, '']);
+  } finally {
+    project.remove();
+  }
+}
+
+it('a strict program compiles against an install from the archive', { timeout: 600_000 }, () =>
+  expectStrictProgramCompiles(packedArchive()),
+);
+
+it.skipIf(!existsSync(join(ROOT, '.git')))(
+  'a strict program compiles against an install from a git URL',
+  { timeout: 600_000 },
+  () => expectStrictProgramCompiles(`git+${pathToFileURL(ROOT).href}`),
+);
