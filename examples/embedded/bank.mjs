@@ -7,8 +7,6 @@ const accounts = [
   { id: 1, balance: '12.50' },
   { id: 2, balance: '7.00' },
 ];
-// Without a listener, this signal would open the debugger of Node.js beside the bank's keys.
-process.on('SIGUSR1', () => {});
 const bank = await openBank({ config: process.argv[2], records: () => accounts, onError: console.error });
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => bank.close());
 

@@ -8,6 +8,7 @@ import { loadSqlite, sqliteLoader } from '../host/storage/sqlite.js';
 import { fileCalls } from '../system/files.js';
 import type { Facility } from '../system/platform.js';
 import { randomSource } from '../system/random.js';
+import { debugSignalGuard } from '../system/signals.js';
 import { timeSource } from '../system/time.js';
 import type { Random } from '../virtual/random.js';
 import { copyEntry, DiskDirectory, throwSystemError } from './disk.js';
@@ -122,6 +123,7 @@ export class SimulatedComputer {
     const sqlite = simulatedSqlite(this.#realSqlite, device);
     this.#databases.push(sqlite);
     process.substitute(fileCalls, calls);
+    process.substitute(debugSignalGuard, () => {});
     process.substitute(sqliteLoader, () => sqlite);
     process.substitute(randomSource, (length) => Buffer.from(random.bytes(length)));
     process.substitute(timeSource, {

@@ -9,6 +9,7 @@ import { throwOptionError } from '../../data/option-error.js';
 import { channelTransport, type SharedTransport, shareTransport } from '../../host/transport/channels.js';
 import type { Transport } from '../../host/transport/transport.js';
 import type { MessageTransportFactory, TransportFactory } from '../../host/transport/types.js';
+import { ignoreDebugSignal } from '../../system/signals.js';
 import { ownIndex } from '../epochs/own-keys.js';
 
 /**
@@ -34,7 +35,8 @@ export interface MemberOptions {
 export const MEMBER_OPTIONS = { manifest: true, bank: true, secrets: true, transport: true } as const;
 
 /**
- * Checks the options of a member, and returns the bank's index.
+ * Checks the options of a member, and returns the bank's index. The program has opened the keys itself, so this
+ * is also where SIGUSR1 stops opening the debugger.
  * @throws `OPTION_INVALID`, `NODE_BANK_UNKNOWN`, `NODE_KEYS_MISMATCH`
  */
 export function memberIndex({ manifest, bank, secrets, transport }: MemberOptions, suite: Suite): number {
@@ -45,6 +47,7 @@ export function memberIndex({ manifest, bank, secrets, transport }: MemberOption
   if (typeof transport?.links !== 'function') {
     throwOptionError('transport', 'is not a transport; tlsTransport creates one');
   }
+  ignoreDebugSignal();
   return ownIndex(manifest, bank, secrets, suite);
 }
 

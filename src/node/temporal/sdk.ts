@@ -2,6 +2,7 @@
 
 import { ConcordatError } from '../../errors/error.js';
 import { importPackages } from '../../system/optional-packages.js';
+import { STOP_SIGNALS } from '../../system/signals.js';
 import type { PartitionedBank } from '../setup/partitions.js';
 
 const PACKAGES = [
@@ -68,6 +69,9 @@ export function withPackages<T>(load: () => Promise<T>): Promise<T> {
   });
 }
 
+/** The signals that stop a worker. The SDK's own list also has SIGUSR2, which log rotation sends. */
+export const SHUTDOWN_SIGNALS: NodeJS.Signals[] = [...STOP_SIGNALS.map(([signal]) => signal), 'SIGQUIT'];
+
 /**
  * Sends the log of Temporal's native core to stderr, for the whole process. By default its warnings go to
  * stdout as plain text, among the worker's JSON lines.
@@ -75,7 +79,7 @@ export function withPackages<T>(load: () => Promise<T>): Promise<T> {
  */
 export async function forwardNativeLog(): Promise<void> {
   const { Runtime } = await withPackages(() => import('@temporalio/worker'));
-  Runtime.install({ telemetryOptions: { logging: { forward: {} } } });
+  Runtime.install({ shutdownSignals: SHUTDOWN_SIGNALS, telemetryOptions: { logging: { forward: {} } } });
 }
 
 /** Returns the options of a connection, as Temporal's clients and workers take them. */
