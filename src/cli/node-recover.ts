@@ -21,6 +21,7 @@ import { type Fact, labelledLines } from '../report/text/facts.js';
 import { grouped } from '../report/text/numbers.js';
 import { partitionFact } from '../report/text/partition.js';
 import { throwUsageError } from '../system/errors.js';
+import { shellQuoted } from '../system/shell.js';
 import { deferSignals } from '../system/signals.js';
 import {
   type ChangeFlags,
@@ -133,7 +134,7 @@ async function printPosition(node: RecoveringNode, flags: RecoverFlags): Promise
         'Next',
         [
           'check that all banks have this manifest, and take the greatest of their proposals;',
-          `then each runs \`concordat node recover --config ${flags.config} --from EPOCH\``,
+          `then each runs \`concordat node recover --config ${shellQuoted(flags.config)} --from EPOCH\``,
         ].join(' '),
       ],
     ],
@@ -177,7 +178,7 @@ async function prepare(
       'Next',
       [
         'compare the code with every bank by phone;',
-        `only if all have the same, run \`concordat node recover --config ${flags.config} --exchange ${flags.exchange} --confirm CODE\`,`,
+        `only if all have the same, run \`concordat node recover --config ${shellQuoted(flags.config)} --exchange ${shellQuoted(flags.exchange)} --confirm CODE\`,`,
         'which cannot be undone',
       ].join(' '),
     ],

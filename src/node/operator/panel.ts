@@ -6,6 +6,7 @@ import { isConcordatError } from '../../errors/error.js';
 import type { Html } from '../../report/html/html.js';
 import type { Section } from '../../report/html/page-shell.js';
 import { failureLine } from '../../report/terminal/failure.js';
+import { printableJson } from '../../system/json-file.js';
 import type { ResultReader } from './result-reader.js';
 
 /** A response, without the headers that all responses share. */
@@ -19,7 +20,7 @@ export interface HttpResponse {
 export const json = (status: number, value: unknown, headers = {}): HttpResponse => ({
   status,
   headers: { 'content-type': 'application/json', ...headers },
-  body: `${JSON.stringify(value)}\n`,
+  body: `${printableJson(JSON.stringify(value))}\n`,
 });
 
 /**

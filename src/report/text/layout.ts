@@ -80,11 +80,26 @@ function brokenRow(row: readonly string[], shrinking: number, widths: readonly n
   );
 }
 
-/** Wraps a text at spaces into lines of at most `width` columns. A longer word stays whole. */
+/** Matches a command in backticks, in which a quoted word may have backticks of its own, or else a space. */
+const COMMAND_OR_SPACE = /`(?:npx )?concordat (?:'[^']*'|\\'|[^`'\\]|\\(?!'))*`| /g;
+
+/** Splits a text at its spaces. A proposed command counts as one word, so that it can be pasted. */
+function wordsOf(text: string): string[] {
+  const words: string[] = [];
+  let start = 0;
+  for (const { 0: match, index } of text.matchAll(COMMAND_OR_SPACE)) {
+    if (match !== ' ') continue;
+    words.push(text.slice(start, index));
+    start = index + 1;
+  }
+  return [...words, text.slice(start)];
+}
+
+/** Wraps a text at spaces into lines of at most `width` columns. A longer word or command stays whole. */
 export function wrapped(text: string, width: number): string[] {
   const lines: string[] = [];
   let line = '';
-  for (const word of text.split(' ')) {
+  for (const word of wordsOf(text)) {
     if (line !== '' && widthOf(line) + 1 + widthOf(word) > width) {
       lines.push(line);
       line = word;
