@@ -5,6 +5,7 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { expectKeystore, type UnlockOptions } from '../../host/keys/keystore.js';
 import { readSetupFile } from '../../node/setup/bank-files.js';
 import type { Fact } from '../../report/text/facts.js';
+import { STOP_SIGNALS, stoppedAfterWriting } from '../../system/signals.js';
 import {
   type CeremonyStatus,
   contribute,
@@ -98,7 +99,7 @@ async function run(
   const ticking = setInterval(progress.tick, 1000);
   const stop = new AbortController();
   const onSignal = (name: NodeJS.Signals) => stop.abort(name);
-  process.once('SIGINT', onSignal).once('SIGTERM', onSignal);
+  for (const [signal] of STOP_SIGNALS) process.once(signal, onSignal);
   try {
     await withJsonFailure(flags, async () => {
       const status = await action({ folder, progress: progress.show, signal: stop.signal }).finally(
@@ -107,14 +108,15 @@ async function run(
       const key = status.key && toHex(status.key.digest);
       printFacts(flags, { valid: true, ...status, key }, statusFacts(status));
     });
+    if (stop.signal.aborted) process.stderr.write(stoppedAfterWriting(stop.signal.reason));
   } catch (error) {
     if (!stop.signal.aborted) throw error;
     warn('stopped; the ceremony is unchanged, and the same command continues it');
-    process.exitCode = 128 + constants.signals[stop.signal.reason as NodeJS.Signals];
   } finally {
     clearInterval(ticking);
-    process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
+    for (const [signal] of STOP_SIGNALS) process.off(signal, onSignal);
   }
+  if (stop.signal.aborted) process.exitCode = 128 + constants.signals[stop.signal.reason as NodeJS.Signals];
 }
 
 const statusFacts = (status: CeremonyStatus): Fact[] => [
