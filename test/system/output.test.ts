@@ -1,5 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import fs, {
+  chmodSync,
+  chownSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -12,16 +14,25 @@ import fs, {
 import { tmpdir } from 'node:os';
 import { join, parse } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { temporaryOfProcess } from '../../src/system/leftovers.js';
 import {
   expectDirectory,
   expectFile,
   expectNoInput,
   makeDirectory,
+  replaceFile,
   writeDirectory,
   writeFile,
 } from '../../src/system/output.js';
 import { build, ROOT } from '../cli/built.js';
-import { imitatePlatform, LACKS_SIGNALS, LACKS_SPECIAL_FILES, LACKS_SYMBOLIC_LINKS } from '../platform.js';
+import {
+  expectMode,
+  imitatePlatform,
+  LACKS_MODES,
+  LACKS_SIGNALS,
+  LACKS_SPECIAL_FILES,
+  LACKS_SYMBOLIC_LINKS,
+} from '../platform.js';
 
 let root: string;
 beforeEach(() => {
@@ -85,8 +96,9 @@ describe('an output directory', () => {
       const script = `
       import { writeDirectory } from ${JSON.stringify(join(ROOT, 'dist/system/output.js'))};
       function* slow() { process.kill(process.pid, 'SIGTERM'); yield 'first'; yield 'second'; }
-      writeDirectory(${JSON.stringify(join(root, 'out'))}, new Map([['a.csv', slow()], ['b.csv', 'b']]));
-      setTimeout(() => {}, 20_000);`;
+      // As in a command, the writing follows other work, and nothing keeps the process alive afterwards.
+      await (await import('node:fs/promises')).stat('.');
+      writeDirectory(${JSON.stringify(join(root, 'out'))}, new Map([['a.csv', slow()], ['b.csv', 'b']]));`;
       build();
       const { status, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', script], {
         encoding: 'utf8',
@@ -217,6 +229,101 @@ describe('an output file', () => {
     expect(() => expectFile(join(root, 'absent/report.html'))).toThrow('its directory does not exist');
     expect(() => writeFile(join(root, 'absent/report.html'), 'x')).toThrow('its directory does not exist');
     expect(existsSync(join(root, 'absent'))).toBe(false);
+  });
+});
+
+describe.skipIf(LACKS_MODES)('the permissions of output', () => {
+  const writers = {
+    writeDirectory: () => writeDirectory(root, new Map([['a.csv', 'new']])),
+    writeFile: () => writeFile(join(root, 'a.csv'), 'new'),
+    replaceFile: () => replaceFile(join(root, 'a.csv'), 'new'),
+  };
+
+  it('give other users nothing, in new folders at any depth', () => {
+    for (const name of ['north/a.csv', 'south/a.csv'])
+      writeDirectory(join(root, 'deep/out'), new Map([[name, 'x']]));
+    const names = readdirSync(root, { recursive: true, encoding: 'utf8' });
+    expect(names).toHaveLength(6);
+    for (const name of names) expectMode(join(root, name), 0, 0o027);
+  });
+
+  describe.each(Object.entries(writers))('of %s', (_, write) => {
+    it.each([0o600, 0o400, 0o604, 0o666])('are never wider than the old mode %i', (mode) => {
+      writeFileSync(join(root, 'a.csv'), 'old');
+      chmodSync(join(root, 'a.csv'), mode);
+      write();
+      expect(read('a.csv')).toBe('new');
+      expectMode(join(root, 'a.csv'), 0, (~mode & 0o777) | 0o007);
+    });
+
+    // Only root can give a file any group.
+    it.skipIf(process.geteuid?.() !== 0)('do not pass the rights of one group to another', () => {
+      writeFileSync(join(root, 'a.csv'), 'old', { mode: 0o640 });
+      chownSync(join(root, 'a.csv'), 0, process.getegid!() + 1);
+      write();
+      expectMode(join(root, 'a.csv'), 0o600);
+    });
+  });
+});
+
+describe('output that is interrupted', () => {
+  const filesWith = (text: string) => new Map(['a.csv', 'b.csv'].map((name) => [name, text]));
+
+  it('has each of its files at every moment', () => {
+    writeDirectory(root, filesWith('old'));
+    const seen = new Set<string>();
+    const rename = fs.renameSync;
+    vi.spyOn(fs, 'renameSync').mockImplementation((from, to) => {
+      rename(from, to);
+      seen.add(`${read('a.csv')} ${read('b.csv')}`);
+    });
+    writeDirectory(root, filesWith('new'));
+    expect([...seen]).toEqual(['new old', 'new new']);
+  });
+
+  it('is replaced, or restored after a failure, on a file system without hard links', () => {
+    writeDirectory(root, filesWith('old'));
+    vi.spyOn(fs, 'linkSync').mockImplementation(() => {
+      throw Object.assign(new Error(), { code: 'EPERM' });
+    });
+    mkdirSync(join(root, 'c.csv'));
+    expect(() => writeDirectory(root, filesWith('new').set('c.csv', 'new'))).toThrow('it is a directory');
+    expect([read('a.csv'), read('b.csv')]).toEqual(['old', 'old']);
+    writeDirectory(root, filesWith('new'));
+    expect([read('a.csv'), read('b.csv')]).toEqual(['new', 'new']);
+  });
+
+  it.skipIf(LACKS_SIGNALS).each([
+    ['a new folder', `writeDirectory('out', new Map([['a.csv', content()]]))`, ['out', 'out/a.csv']],
+    ['an existing folder', `writeDirectory('.', new Map([['a.csv', content()]]))`, ['a.csv']],
+    ['a file', `writeFile('a.csv', content())`, ['a.csv']],
+  ])(
+    'by SIGKILL leaves no copy of %s after the next run',
+    (_, call, expected) => {
+      build();
+      const script = `
+        import { writeDirectory, writeFile } from ${JSON.stringify(join(ROOT, 'dist/system/output.js'))};
+        function* content() { if (process.argv[1]) process.kill(process.pid, 'SIGKILL'); yield 'rows'; }
+        ${call};`;
+      const run = (...args: string[]) =>
+        spawnSync(process.execPath, ['--input-type=module', '-e', script, ...args], { cwd: root });
+      expect(run('killed').signal).toBe('SIGKILL');
+      expect(readdirSync(root)).toEqual([expect.stringContaining('.tmp-')]);
+      expect(run().status).toBe(0);
+      expect(readdirSync(root, { recursive: true }).sort()).toEqual(expected);
+    },
+    120_000,
+  );
+
+  it('spares the copy of a command that still runs, and files with similar names', () => {
+    const ofThisProcess = temporaryOfProcess(join(root, 'a.csv'));
+    const ofParent = `a.csv.tmp-${process.ppid.toString(16).padStart(8, '0')}abcd`;
+    const spared = [ofParent, 'a.csv.tmp-notes', 'b.csv.tmp-ffffffffffff'];
+    for (const name of [...spared, 'a.csv.tmp-ffffffffffff']) writeFileSync(join(root, name), '');
+    // An earlier run in a container had the same process id.
+    writeFileSync(ofThisProcess, '');
+    writeFile(join(root, 'a.csv'), 'new');
+    expect(readdirSync(root).sort()).toEqual(['a.csv', ...spared]);
   });
 });
 

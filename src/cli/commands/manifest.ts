@@ -25,7 +25,7 @@ import { consortiumLines, proposalLines } from '../../report/text/consortium-lin
 import { type Fact, headlinePage, labelledLines } from '../../report/text/facts.js';
 import { throwUsageError } from '../../system/errors.js';
 import { jsonText } from '../../system/json-file.js';
-import { expectFile, writeFile } from '../../system/output.js';
+import { expectFile, PUBLIC_FILE, writeFile } from '../../system/output.js';
 import { type JsonFlag, printPage, withJsonFailure } from '../output.js';
 import { type Progress, progressOn } from '../progress.js';
 import { SETTINGS } from '../settings.js';
@@ -142,7 +142,7 @@ async function newProposal(
 
 function writeProposal(proposal: ManifestProposal, flags: ManifestFlags): void {
   const file = `${flags.out.replace(/\.json$/, '')}.proposal.json`;
-  writeFile(file, jsonText(proposalDocument(proposal)));
+  writeFile(file, jsonText(proposalDocument(proposal)), PUBLIC_FILE);
   const digest = toHex(proposalDigest(proposal));
   const { name, faults, profile } = proposal;
   const banks = proposal.banks.map(({ id }) => id);
@@ -162,7 +162,7 @@ function writeManifest(manifest: Manifest, flags: ManifestFlags): void {
   const { out } = flags;
   const text = jsonText(manifestDocument(manifest));
   expectNoOtherManifest(out, text);
-  writeFile(out, text);
+  writeFile(out, text, PUBLIC_FILE);
   const consortiumId = toHex(manifest.consortiumId);
   const { name, faults } = manifest.body;
   const banks = manifest.banks.map(({ id }) => id);

@@ -34,8 +34,6 @@ const stopped = new Promise((resolve) => {
   if (!process.connected) resolve(null);
 });
 
-// Results contain the bank's records, so other users must not be able to read them.
-process.umask(process.umask(0o027) | 0o027);
 const [config, epoch, cut] = process.argv.slice(2);
 try {
   const bank = await RunningBank.start(

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { VerificationKey } from '../../crypto/proofs/groth16.js';
-import { makeDirectory } from '../../system/output.js';
+import { makeDirectory, PUBLIC_FOLDER } from '../../system/output.js';
 import { digestOf, keyOf, readBounded } from '../tools/formats.js';
 import type { Job } from '../tools/jobs.js';
 import { throwZkError, withFile } from '../tools/zk-error.js';
@@ -152,7 +152,7 @@ export async function startCeremony(
     steps: [],
   });
   const state = validateTranscript(parseTranscript(text, file));
-  withFile(options.folder, () => makeDirectory(options.folder));
+  withFile(options.folder, () => makeDirectory(options.folder, PUBLIC_FOLDER));
   replaceFile(file, text);
   return statusOf(state);
 }

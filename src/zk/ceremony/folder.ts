@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { writeAtomically } from '../../system/output.js';
+import { PUBLIC_FILE, writeAtomically } from '../../system/output.js';
 import { type Circuit, practiceCircuit, statisticsCircuit } from '../tools/compile.js';
 import { digestOf, readBounded } from '../tools/formats.js';
 import { type Job, runJobs } from '../tools/jobs.js';
@@ -36,9 +36,9 @@ export const readCeremonyState = (folder: string): CeremonyState =>
     parseTranscript(readBounded(transcriptIn(folder), 1 << 20).toString(), transcriptIn(folder)),
   );
 
-/** Writes a file atomically. */
+/** Writes a file of the ceremony atomically. All of them are public. */
 export function replaceFile(path: string, content: Uint8Array | string): void {
-  withFile(path, () => writeAtomically(path, content));
+  withFile(path, () => writeAtomically(path, content, { mode: PUBLIC_FILE }));
 }
 
 /** Compiles the practice circuit or the circuit of statistics. */
