@@ -26,7 +26,15 @@ import type { Outbox } from '../../../consortium/machine/effects.js';
 import { invariant } from '../../../errors/invariant.js';
 import type { BarrierEntry, BarrierOptions, BarrierOutput, BarrierTick, BegunRun } from './effects.js';
 import type { BarrierStage, BarrierStatus, StatusBoard } from './status.js';
-import { type Instant, MAX_SKEW_MS, requestedRun, retryTime, StragglerTimeout, timeSince } from './time.js';
+import {
+  type Instant,
+  MAX_SKEW_MS,
+  pauseAfterFailures,
+  requestedRun,
+  retryTime,
+  StragglerTimeout,
+  timeSince,
+} from './time.js';
 
 const DEFAULT_OPRF_WAIT_MS = 900_000;
 /** The time for a run doubles whenever one runs out of it, up to this factor. */
@@ -40,6 +48,11 @@ const VIEW_DELTAS = 32;
  * waits 2Δ, and then needs a round trip to hear the wishes, which would otherwise have taken one message.
  */
 const WITHHELD_WISH_DELTAS = 3;
+/**
+ * The longest pause in Δ after a failed read, once the other banks have sealed. They stay only for a limited
+ * time, in which a read that succeeds still gets the rows.
+ */
+const LATE_PAUSE_DELTAS = 10;
 
 /**
  * Returns the time that a run is given to be agreed once it has begun: the bound of "Termination" in
@@ -74,7 +87,7 @@ interface ReadRecords {
 type ReadState =
   | { readonly name: 'none' }
   | { readonly name: 'reading' | 'retrying'; readonly run: number; readonly since: Instant }
-  | { readonly name: 'failed'; readonly retryAt: number }
+  | { readonly name: 'failed'; readonly startedAt: number; readonly endedAt: number }
   | ReadRecords;
 
 /**
@@ -135,6 +148,8 @@ export class EpochGate {
    */
   private leadMs = 0;
   private backoff = 1;
+  /** The number of reads that have failed since the last that succeeded. */
+  private failedReads = 0;
   /** The latest run that has timed out, or 0 for none. */
   private lastOverdue = 0;
 
@@ -190,7 +205,16 @@ export class EpochGate {
     const { run, since } = this.read;
     this.read = records
       ? { name: 'held', run, readAt: since.wall, receivedAt: now, expiresAt: records.expiresAt }
-      : { name: 'failed', retryAt: retryTime(since.elapsed, now.elapsed) };
+      : { name: 'failed', startedAt: since.elapsed, endedAt: now.elapsed };
+    this.failedReads = records ? 0 : this.failedReads + 1;
+  }
+
+  /** Returns the monotonic time at which a read that has failed is repeated. */
+  #retryAt({ startedAt, endedAt }: Extract<ReadState, { name: 'failed' }>): number {
+    const isSealed = this.board.epoch > this.epoch;
+    const limit = isSealed ? LATE_PAUSE_DELTAS * this.options.delta : Number.POSITIVE_INFINITY;
+    const pause = Math.min(pauseAfterFailures(this.failedReads), limit);
+    return Math.max(retryTime(startedAt, endedAt), startedAt + pause);
   }
 
   /**
@@ -397,7 +421,7 @@ export class EpochGate {
     }
     const hasFailed = read.name === 'failed' || read.name === 'retrying';
     this.stage = { name: tick.mayEnter && !hasFailed ? 'waiting' : 'unavailable' };
-    const isDue = read.name === 'failed' ? now.elapsed >= read.retryAt : this.read.name === 'none';
+    const isDue = read.name === 'failed' ? now.elapsed >= this.#retryAt(read) : this.read.name === 'none';
     if (!tick.mayEnter || run === 0 || !isDue) return;
     this.read = { name: hasFailed ? 'retrying' : 'reading', run, since: now };
     this.outbox.output({ type: 'read', epoch, run });

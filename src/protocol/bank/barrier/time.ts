@@ -25,6 +25,12 @@ export const timeSince = (then: Instant, now: Instant): number =>
 export const retryTime = (start: number, end: number, minIntervalMs = 1000): number =>
   start + Math.max(minIntervalMs, 10 * (end - start));
 
+/**
+ * Returns the pause after this many failed reads of a bank's records in a row. It doubles from a second to a
+ * minute, because a database may lock an account that keeps trying.
+ */
+export const pauseAfterFailures = (failures: number): number => Math.min(500 * 2 ** failures, 60_000);
+
 /** The tolerated clock skew. A run that is further in the future than this is taken for a clock error. */
 export const MAX_SKEW_MS = 3_600_000;
 

@@ -260,6 +260,29 @@ describe('the records of a bank', () => {
     ).toHaveLength(2);
   });
 
+  /** Fails every read at once, and returns the seconds between the reads of this many seconds. */
+  function pausesOf(bank: Driver, from: number, seconds: number): number[] {
+    const times: number[] = [];
+    let reads = bank.emitted('read').length;
+    for (let second = from; second <= from + seconds; second++) {
+      bank.at(NOON + 1000 * second).tick();
+      if (bank.emitted('read').length === reads) continue;
+      reads++;
+      times.push(second);
+      bank.step({ type: 'unreadable' });
+    }
+    return times.slice(1).map((time, i) => time - times[i]!);
+  }
+
+  it('are read again after pauses that double up to a minute, but at most 10Δ once the others have sealed', () => {
+    const bank = unreadable();
+    expect(pausesOf(bank, 3, 190)).toEqual([2, 4, 8, 16, 32, 60, 60]);
+
+    bank.hear(thrice(statusOf({ epoch: EPOCH + 1, served: NOON })));
+    const pause = Math.ceil((10 * DELTA) / 1000);
+    expect(pausesOf(bank, 200, 3 * pause).slice(0, 2)).toEqual([pause, pause]);
+  });
+
   it('are read again at once after an abandoned read, which clears an earlier failure', () => {
     const bank = unreadable()
       .at(NOON + 3000)
