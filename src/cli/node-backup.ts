@@ -12,7 +12,7 @@ import { type JsonFlag, printFacts, warn } from './output.js';
 export function defineBackupCommands(node: Command): void {
   node
     .command('backup')
-    .description('Save the keystore, manifests and results. The node may keep running.')
+    .description('Save the keystore, manifests, results and tables. The node may keep running.')
     .argument('<archive>', 'the .tar.gz file to write or replace')
     .option('--config <file>', 'the node’s configuration, or the bank’s partitions.json', 'node.json')
     .option('--json', 'print the result as JSON')

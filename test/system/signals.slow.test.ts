@@ -29,6 +29,7 @@ describe.skipIf(LACKS_SIGNALS)('a signal from log rotation', () => {
     'cli/main.js',
     'node/temporal/job-process.js',
     'node/reconciliation/function-process.js',
+    'node/backup/snapshot-process.js',
     'sources/readers/sandbox-process.js',
     'zk/tools/job-process.js',
   ])('neither ends %s nor opens its debugger', async (program, { onTestFinished }) => {

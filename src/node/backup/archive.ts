@@ -84,10 +84,10 @@ export async function createSecretFile(path: string, chunks: AsyncIterable<Uint8
 }
 
 /** Yields the bytes of an archive. Each entry is read completely before the next is requested. */
-export async function* packArchive(entries: Iterable<ArchiveEntry>): AsyncGenerator<Uint8Array> {
+export async function* packArchive(entries: AsyncIterable<ArchiveEntry>): AsyncGenerator<Uint8Array> {
   const { readable, controller } = createTarPacker();
   const addEntries = async (): Promise<void> => {
-    for (const { name, size, chunks } of entries) {
+    for await (const { name, size, chunks } of entries) {
       const writer = controller.add({ name, size, mode: SECRET_FILE }).getWriter();
       for (const chunk of chunks) await writer.write(chunk);
       await writer.close();

@@ -79,6 +79,11 @@ export class FileCollector {
     }
   }
 
+  /** Yields a temporary copy in place of a file. */
+  *collectCopy(copy: string, name: string): Generator<ArchiveEntry> {
+    yield* this.#collectTogether([{ path: copy, name }]);
+  }
+
   /** Yields all files of an epoch's folder, or none if the node prunes it first. */
   *#collectEpoch(folder: string, name: string): Generator<ArchiveEntry> {
     const files = (unlessRemoved(folder, () => readdirSync(folder)) ?? [])
