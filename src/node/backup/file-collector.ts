@@ -84,12 +84,16 @@ export class FileCollector {
     yield* this.#collectTogether([{ path: copy, name }]);
   }
 
-  /** Yields all files of an epoch's folder, or none if the node prunes it first. */
+  /** Yields all files of an epoch's folder, with those of a late result, or none if the node prunes it first. */
   *#collectEpoch(folder: string, name: string): Generator<ArchiveEntry> {
-    const files = (unlessRemoved(folder, () => readdirSync(folder)) ?? [])
-      .map((each) => ({ path: join(folder, each), name: posix.join(name, each) }))
-      .filter(({ path }) => this.#kindOf(path) === 'file');
-    yield* this.#collectTogether(files);
+    yield* this.#collectTogether(this.#filesBelow(folder, name));
+  }
+
+  #filesBelow(path: string, name: string): { path: string; name: string }[] {
+    const kind = this.#kindOf(path);
+    if (kind !== 'folder') return kind ? [{ path, name }] : [];
+    const names = unlessRemoved(path, () => readdirSync(path)) ?? [];
+    return names.flatMap((each) => this.#filesBelow(join(path, each), posix.join(name, each)));
   }
 
   /** Opens all the files before it yields the first, and yields none if one has been removed. */

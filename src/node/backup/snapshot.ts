@@ -1,7 +1,8 @@
 import { ConcordatError } from '../../errors/error.js';
 import { asOutput, throwOutputError } from '../../system/errors.js';
 import { rmSync } from '../../system/files.js';
-import { createFiles, SECRET_FILE, temporaryBeside } from '../../system/output.js';
+import { temporaryOfProcess } from '../../system/leftovers.js';
+import { createFiles, SECRET_FILE } from '../../system/output.js';
 import { Subprocess } from '../../system/subprocess.js';
 import { builtProgram } from '../../system/thread.js';
 import type { SnapshotReply, SnapshotRequest } from './snapshot-process.js';
@@ -16,7 +17,7 @@ export class Snapshots {
 
   /** @param archive the file beside which the copies are made */
   constructor(private readonly archive: string) {
-    this.#copy = temporaryBeside(archive);
+    this.#copy = temporaryOfProcess(archive);
   }
 
   /**

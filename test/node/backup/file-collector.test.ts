@@ -28,3 +28,14 @@ it.skipIf(LACKS_DELETION_OF_OPEN_FILES)(
     );
   },
 );
+
+it('collects a result that came late with its epoch, but not one that is being written', () => {
+  const results = mkdtempSync(join(tmpdir(), 'concordat-results-'));
+  onTestFinished(() => rmSync(results, { recursive: true }));
+  const kept = ['000000/late/list.json', '000000/seal.json'];
+  for (const name of [...kept, '000000/late.tmp-0123456789ab/list.json']) {
+    mkdirSync(dirname(join(results, name)), { recursive: true });
+    writeFileSync(join(results, name), name);
+  }
+  expect(Array.from(new FileCollector([]).collect(results, '.'), ({ name }) => name).sort()).toEqual(kept);
+});
