@@ -1,0 +1,91 @@
+/**
+ * Judges the one epoch of `runOnce` and `node --once`. A night has succeeded only if the bank's records were
+ * compared, and the bank has the final table on its disk. Breaks do not fail it.
+ */
+
+import { join } from 'node:path';
+import * as v from 'valibot';
+import { type ConcordatError, errorMessage, unlessRefused } from '../../errors/error.js';
+import { readJson } from '../../system/input.js';
+import { epochFolder } from '../storage/result-folders.js';
+import { type BankError, bankError, type Halt } from './bank-error.js';
+import type { OwnResult } from './job.js';
+import { causeOfFailedRead, messageOrCode } from './read-failure.js';
+
+/** The reason why a night has failed. */
+export interface NightFailure {
+  /** The error for the program. Never log it, because it may quote a record. */
+  readonly error: ConcordatError<BankError>;
+  /** The words for the log. */
+  readonly reason: string;
+}
+
+const completeShape = v.object({ state: v.literal('complete') });
+const certifiedShape = v.object({ resolution: v.object({ isCertified: v.literal(true) }) });
+
+const failure = (detail: BankError, reason: string, options?: ErrorOptions): NightFailure => ({
+  error: bankError(detail, reason, options),
+  reason,
+});
+
+/**
+ * Returns the failure of a night whose epoch was sealed, or null if it has succeeded.
+ * @param results the node's results folder
+ */
+export function judgeSealedNight(own: OwnResult, results: string): NightFailure | null {
+  const { epoch, absence, uncertified } = own;
+  if (absence) return leftOut(epoch, absence);
+
+  const folder = epochFolder(results, epoch);
+  const hasFile = (name: string, shape: v.GenericSchema): boolean =>
+    v.is(
+      shape,
+      unlessRefused(() => readJson(join(folder, name))),
+    );
+  if (!hasFile('epoch.json', completeShape)) {
+    const reason = [
+      `epoch ${epoch} has compared this bank’s records, but the bank lacks the sealed rows.`,
+      `Ask another bank to run \`concordat export --epoch ${epoch}\``,
+    ].join(' ');
+    return failure({ code: 'RESULT_UNAVAILABLE', epoch }, reason);
+  }
+  // The certificate may have arrived after the seal.
+  return uncertified && !hasFile('seal.json', certifiedShape) ? unresolved(epoch, uncertified) : null;
+}
+
+function leftOut(
+  epoch: number,
+  { failedRead, isReading, advice }: NonNullable<OwnResult['absence']>,
+): NightFailure {
+  const fact = `epoch ${epoch} was sealed without this bank’s records, and its result is on disk`;
+  const reason = `${fact}; ${advice}`;
+  if (failedRead) {
+    const cause = causeOfFailedRead(failedRead.error);
+    const message = `${fact}. The records could not be read: ${messageOrCode(cause)}`;
+    return { error: bankError({ code: 'RECORDS_FAILED', epoch }, message, { cause }), reason };
+  }
+  if (!isReading) return failure({ code: 'RECORDS_LEFT_OUT', epoch }, reason);
+  const action = 'Check whether the source hangs';
+  return failure({ code: 'RECORDS_LATE', epoch }, `${fact}. Their read had not ended. ${action}; ${advice}`);
+}
+
+function unresolved(epoch: number, { why, failedCall }: NonNullable<OwnResult['uncertified']>): NightFailure {
+  const detail = { code: 'RESOLUTION_UNCERTIFIED', epoch } as const;
+  const reason = `the result of epoch ${epoch} is on disk, but its disputed keys are unresolved, because ${why}`;
+  if (!failedCall) return failure(detail, reason);
+  const cause = failedCall.cause ?? failedCall;
+  return { error: bankError(detail, `${reason}. At this bank: ${errorMessage(cause)}`, { cause }), reason };
+}
+
+/** Returns the failure of a night whose epoch was given up. A failed read of the bank's own is its cause. */
+export function haltedNight(
+  { reason, ...facts }: Halt,
+  failedRead?: { readonly error: unknown },
+): NightFailure {
+  const options = failedRead && { cause: causeOfFailedRead(failedRead.error) };
+  return failure({ code: 'EPOCH_HALTED', ...facts }, reason, options);
+}
+
+/** Returns the failure of a night that has ended without an epoch, for this reason. */
+export const nightWithoutEpoch = (why: string): NightFailure =>
+  failure({ code: 'BANK_CLOSED' }, `this bank has run no epoch, because ${why}`);
