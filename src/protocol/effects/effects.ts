@@ -11,9 +11,11 @@ import type { Evidence } from '../model/evidence/format.js';
 import type { CallResult, FunctionCall, FunctionFailure } from '../model/outcome/function-call.js';
 import type { Outcome } from '../model/outcome/outcome.js';
 import type { ReconcileRequest } from '../model/outcome/request.js';
+import type { Result } from '../model/outcome/result.js';
 import type { Seal } from '../model/seal/seal.js';
 import type { CheckpointOffer } from '../wire/messages.js';
 import type { ProofAnswer, ProofRequest, ProofStatus } from '../wire/proofs.js';
+import type { ResultRequestMessage } from '../wire/result-messages.js';
 
 /**
  * An event that the host passes to {@link Bank.step}, told apart by `type`.
@@ -60,7 +62,12 @@ export type Input =
    * Nothing is deleted while this bank is fetching a base, nor, for up to 256 epochs, while it is serving
    * one.
    */
-  | { readonly type: 'prune-bases'; readonly before: Uint8Array }
+  | {
+      readonly type: 'prune-bases';
+      readonly before: Uint8Array;
+      /** @internal The roots of further bases to keep. Fetched ones are not stored in the order of epochs. */
+      readonly kept?: readonly Uint8Array[];
+    }
   /**
    * Withdraws the records of this run and of earlier ones, because they have grown too old. A view that has
    * used them goes on. In later views the bank takes no part in fresh drafts until a `start` names a later
@@ -107,6 +114,30 @@ export type Input =
   /** The inputs that only `concordat/node` sends. A host of your own has none of them. */
   | NodeInputs[keyof NodeInputs];
 
+/** @internal A sealed epoch whose result a bank is to fetch or to compare with those of its peers. */
+export interface WantedResult {
+  /** The verified seal. If the bank has the list, this is the seal whose root that list gives. */
+  readonly seal: Seal;
+  /** Whether the bank has the rows, so that it can lack only the reconcile function's certified output. */
+  readonly hasList: boolean;
+}
+
+/** @internal A result from other banks, with the seal against which it was verified. */
+export interface FetchedResult extends Result {
+  readonly seal: Seal;
+}
+
+/** @internal Another bank's request for an offer or a part of a result. */
+export interface ResultRequest extends ResultRequestMessage {
+  readonly to: number;
+}
+
+/** @internal A result that a host keeps: its encoded list, and the seal whose root that list gives. */
+export interface KeptResult {
+  readonly seal: Seal;
+  readonly list: Uint8Array;
+}
+
 /** The inputs that only `concordat/node` sends. All are internal, so the published interface is empty. */
 interface NodeInputs {
   /**
@@ -121,7 +152,24 @@ interface NodeInputs {
     readonly run?: number | undefined;
   };
   /** @internal The start barrier has seen f + 1 banks in this epoch or a later one. */
-  readonly overtaken: { readonly type: 'overtaken'; readonly epoch: number };
+  readonly overtaken: {
+    readonly type: 'overtaken';
+    readonly epoch: number;
+    /** An earlier epoch in which this bank has begun a run, in this process or an earlier one. */
+    readonly begunEpoch?: number | undefined;
+  };
+  /** @internal Asks these peers for a result once. The output `result-round` follows. */
+  readonly fetchResult: {
+    readonly type: 'fetch-result';
+    readonly wanted: WantedResult;
+    readonly peers: readonly number[];
+  };
+  /** @internal The answer to a `result-request` output. `kept` is null if the host lacks the result. */
+  readonly resultResponse: {
+    readonly type: 'result-response';
+    readonly request: ResultRequest;
+    readonly kept: KeptResult | null;
+  };
   /** @internal Whether a quorum consents to a successor, so that the bank votes to stop before this epoch. */
   readonly wantStop: { readonly type: 'want-stop'; readonly epoch: number; readonly isWanted: boolean };
   /** @internal The answer to a `prove` or `verify` output. */
@@ -142,6 +190,19 @@ interface NodeInputs {
 
 /** The outputs that only `concordat/node` receives. All are internal, so the published interface is empty. */
 interface NodeOutputs {
+  /** @internal Another bank asks for a result. The host must answer with `result-response`. */
+  readonly resultRequest: { readonly type: 'result-request'; readonly request: ResultRequest };
+  /** @internal The end of the round that `fetch-result` began. */
+  readonly resultRound: {
+    readonly type: 'result-round';
+    readonly epoch: number;
+    /** The result, if it is better than the one that the bank had. */
+    readonly result: FetchedResult | null;
+    /** The peers that have answered and not failed, and whether each says that it has a certified result. */
+    readonly answers: readonly { readonly peer: number; readonly isCertified: boolean }[];
+    /** The peers that were late, have lied, or have not supplied the base. */
+    readonly failed: readonly number[];
+  };
   /** @internal Consensus has decided to stop before this epoch. */
   readonly stopDecided: { readonly type: 'stop-decided'; readonly epoch: number };
   /** @internal This bank has accepted a partial draft. */

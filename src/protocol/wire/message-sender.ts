@@ -1,5 +1,6 @@
 import type { ConsensusSender } from '../../consortium/consensus/host.js';
 import type { Outbox } from '../../consortium/machine/effects.js';
+import type { ProtocolRules } from '../../consortium/manifest/protocol-version.js';
 import { type Codec, decode, encode } from '../../crypto/encoding/encoding.js';
 import type { Holding } from '../model/draft/draft.js';
 import { messageCodec } from './message-codec.js';
@@ -19,8 +20,9 @@ export class MessageSender {
     private readonly self: number,
     private readonly outbox: Outbox<unknown>,
     private readonly meter?: ResponseMeter,
+    rules?: ProtocolRules,
   ) {
-    this.#codec = messageCodec(banks);
+    this.#codec = messageCodec(banks, rules);
   }
 
   /** Sends a message to one bank, which may be this one. */

@@ -21,6 +21,8 @@ export interface BarrierOptions {
   readonly oprfWaitMs?: number | undefined;
   /** The time for which a bank stays to serve slower banks, after a seal or a reconfiguration. */
   readonly lingerMs: number;
+  /** Whether banks fetch the results that they lack, instead of beginning an epoch that others have left. */
+  readonly fetchesResults?: boolean | undefined;
   /** The interval between ticks while nothing happens. */
   readonly pollMs: number;
   /** The banks whose requests this bank adopts as its own. */
@@ -67,6 +69,8 @@ export interface BarrierTick {
    * waits.
    */
   readonly isStartHeld: boolean;
+  /** Whether the bank is fetching a result, so that the others should stay. */
+  readonly isFetching?: boolean | undefined;
   /** The losses that the bank announces. */
   readonly losses?: BarrierStatus['losses'];
   /** Whether the export has changed since the last `records` input. */

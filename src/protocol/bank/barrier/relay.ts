@@ -49,7 +49,12 @@ export function statusKeys(manifest: Manifest, { bls }: Suite, secrets: BankSecr
 
 /** Returns whether a status says no more than how far its bank has come in an ordinary start. */
 const isOrdinary = (status: BarrierStatus): boolean =>
-  status.stage in STEP_STAGES && !status.pending && !status.hasStopped && !status.consent && !hasLoss(status);
+  status.stage in STEP_STAGES &&
+  !status.pending &&
+  !status.hasStopped &&
+  !status.consent &&
+  !status.isFetching &&
+  !hasLoss(status);
 
 /** Numbers the periods for which trouble lasts. Each epoch has two: before the wish, and from the wish on. */
 const periodOf = ({ epoch, wish }: Pick<BarrierStatus, 'epoch' | 'wish'>): number =>

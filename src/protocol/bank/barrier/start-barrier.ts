@@ -65,6 +65,7 @@ export class StartBarrier {
   private hasStopped = false;
   private pending: Uint8Array | null = null;
   private losses: BarrierStatus['losses'];
+  private isFetching = false;
   private handshake: ReconfigurationHandshake | null = null;
   private served: number;
   /** The last entry that was persisted, or the one with which the epoch was entered. */
@@ -75,6 +76,8 @@ export class StartBarrier {
   private catchUpAt: number | null = null;
   /** The time until which other banks may need this one to finish the last epoch that it began. */
   private neededUntil = Number.NEGATIVE_INFINITY;
+  /** The time until which this bank stays for any bank that fetches a result, which may be itself. */
+  private awaitsFetchesUntil = Number.NEGATIVE_INFINITY;
 
   /** @throws an encoding error if `saved` is damaged */
   constructor(private options: BarrierOptions) {
@@ -107,6 +110,7 @@ export class StartBarrier {
       hasStopped,
       consent: handshake?.consent ?? null,
       losses: this.losses,
+      ...(this.isFetching && { isFetching: true }),
     };
   }
 
@@ -166,16 +170,30 @@ export class StartBarrier {
     return this.board.epoch > this.epoch + 1;
   }
 
+  /** Whether the banks fetch the results that they lack. */
+  get fetchesResults(): boolean {
+    return this.options.fetchesResults ?? false;
+  }
+
   /** Returns whether the bank should not stop yet, because others rely on it in this epoch or the last. */
   isNeeded(now: Instant): boolean {
     if (this.gate.stage.name === 'go' && !this.isStopped) return true;
+    if (this.#awaitsFetch(now)) return true;
     const isBehind = (bank: number) => (this.board.statuses.get(bank)?.epoch ?? 0) < this.epoch;
     return now.elapsed <= this.neededUntil && this.board.present.some(isBehind);
   }
 
   /** Returns whether the bank may close its links under this manifest, if it has stored a reconfiguration. */
   mayLeave(now: Instant): boolean {
-    return this.forwarder.hasSuccessor || !this.handshake?.isLingering(now.elapsed);
+    if (this.forwarder.hasSuccessor) return true;
+    // The successor serves no result of this manifest.
+    return !this.handshake?.isLingering(now.elapsed) && !this.#awaitsFetch(now);
+  }
+
+  /** Returns whether a present bank fetches a result. A false claim holds this bank only for `lingerMs`. */
+  #awaitsFetch(now: Instant): boolean {
+    const { present, statuses } = this.board;
+    return now.elapsed <= this.awaitsFetchesUntil && present.some((bank) => statuses.get(bank)?.isFetching);
   }
 
   /** Handles one input and returns its effects. Nothing that a peer sends makes it throw. */
@@ -237,7 +255,7 @@ export class StartBarrier {
 
   #onMessage(from: number, bytes: Uint8Array, now: Instant): BarrierRefusal | null {
     const status = decodeBarrierStatus(bytes);
-    if (!status) return 'START_BARRIER_MALFORMED';
+    if (!status || (status.isFetching && !this.fetchesResults)) return 'START_BARRIER_MALFORMED';
     if (status.signature) {
       this.relay.onSigned(from, status, status.signature);
     } else {
@@ -266,7 +284,8 @@ export class StartBarrier {
   }
 
   /** Takes over what the host reports about this bank: its links, its operator's consent and its losses. */
-  #takeOwnState({ linked, consent, losses }: BarrierTick): void {
+  #takeOwnState({ linked, consent, losses, isFetching = false }: BarrierTick): void {
+    this.isFetching = isFetching;
     this.board.setPresent([this.options.self, ...linked]);
     this.pending = consent;
     this.losses = losses;
@@ -294,15 +313,18 @@ export class StartBarrier {
   #advanceGate(tick: BarrierTick, due: number, now: Instant): void {
     const { gate } = this;
     const isEarly = now.wall <= this.options.schedule.closedUntil;
+    // Rule 1 of "Fetching results" in protocol.md: a bank does not begin an epoch that an honest one has left.
+    const isTooLate = this.fetchesResults && this.board.epoch > gate.epoch && !gate.begun;
+    const isBehind = isTooLate || this.isCatchingUp;
     const mayEnter =
-      tick.mayEnter && !isEarly && !this.isStopped && !this.forwarder.hasSuccessor && !this.isCatchingUp;
+      tick.mayEnter && !isEarly && !this.isStopped && !this.forwarder.hasSuccessor && !isBehind;
     // Rule 6 of "The linear start" in protocol.md: a bank that read again while the others begin would be
     // left out, so it asks them first.
     const keepsRecords = tick.isExportChanged && this.relay.mayOthersHaveBegun(gate.epoch, now);
     if (keepsRecords) this.relay.onTrouble();
     const isExportChanged = tick.isExportChanged && !keepsRecords;
     gate.advance({ ...tick, mayEnter, isExportChanged }, now, due, this.wantsStop, () => this.#publish());
-    if (!this.hasStopped) gate.beginIfOpen(now);
+    if (!this.hasStopped && !isTooLate) gate.beginIfOpen(now);
   }
 
   /** Collects the signatures for a successor manifest, and forwards one that is complete. */
@@ -368,6 +390,7 @@ export class StartBarrier {
     const since = next === epoch + 1 && begun?.run === run ? begun.readAt : null;
     if (since !== null) this.options.schedule.clearDue(since);
     if (begun) this.neededUntil = now.elapsed + this.options.lingerMs;
+    this.awaitsFetchesUntil = now.elapsed + this.options.lingerMs;
     if (run > 0) this.served = run;
     this.outbox.output({ type: 'served', run: this.served, since });
     // A restored bank may pass an earlier epoch than its saved one. That epoch's records replace the stored

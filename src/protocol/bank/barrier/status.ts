@@ -89,6 +89,8 @@ export interface BarrierStatus {
   readonly consent: ReconfigurationConsent | null;
   /** The bank's losses. They only explain a halt to operators: no decision depends on them. */
   readonly losses?: Losses | undefined;
+  /** Set while the bank fetches a result, so that nodes that are about to leave stay. From protocol 13. */
+  readonly isFetching?: true | undefined;
   /** The sender's BLS signature or, from the relay, the aggregate of all banks' signatures. */
   readonly signature?: Uint8Array | undefined;
 }
@@ -161,18 +163,30 @@ const sparseCodec = withOptionalMember<StatusMessage, 'consent'>(
   Uint8Array.of(0x82, 0),
 );
 
-const signedCodec = withOptionalMember<StatusMessage, 'signature'>(
-  'signature',
-  fixed(96, 'signature'),
+/** The codec of a flag for which the marker of its presence says everything. */
+const presenceCodec = mapped<true, object>(
+  struct({}),
+  () => ({}),
+  () => true,
+);
+
+const fetchingCodec = withOptionalMember<StatusMessage, 'isFetching'>(
+  'isFetching',
+  presenceCodec,
   sparseCodec,
-  Uint8Array.of(0x83, 0),
+  Uint8Array.of(0x84, 0),
 );
 
 const UNSET = { pending: null, consent: null };
 
 /** The codec of a status, which gives its runs as differences. */
 export const statusCodec: Codec<StatusMessage> = mapped(
-  signedCodec,
+  withOptionalMember<StatusMessage, 'signature'>(
+    'signature',
+    fixed(96, 'signature'),
+    fetchingCodec,
+    Uint8Array.of(0x83, 0),
+  ),
   (status) => convertRuns(status, toCode, status.wish),
   (coded) => convertRuns({ ...UNSET, ...coded }, fromCode, fromCode(coded.wish, coded.sentAt)),
 );

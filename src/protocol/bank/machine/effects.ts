@@ -20,7 +20,7 @@ export interface EpochRun {
 }
 
 /** The facts that only the host knows, and on which the start barrier's decisions rest. */
-export interface HostFacts extends Pick<BarrierTick, 'linked' | 'mayEnter' | 'isRequested'> {
+export interface HostFacts extends Pick<BarrierTick, 'linked' | 'mayEnter' | 'isRequested' | 'isFetching'> {
   /** The successor manifest to which the operator consents, or null. */
   readonly successor: Manifest | null;
 }

@@ -181,7 +181,7 @@ export class EpochMachine {
         this.#tellBarrier(input);
         return;
       default:
-        if ('request' in input) this.#historyRequests.answered();
+        if (input.type === 'history-response' || input.type === 'pruned') this.#historyRequests.answered();
         this.#stepBank(input);
     }
   }
@@ -357,15 +357,17 @@ export class EpochMachine {
   }
 
   /**
-   * Passes a message to the barrier. A bank with a reconcile function must know at once if the others have
-   * overtaken it.
+   * Passes a message to the barrier. A bank that has a reconcile function, or fetches results, must know at
+   * once if the others have overtaken it.
    */
   #onBarrierMessage(input: Extract<BarrierInput, { type: 'message' }>): void {
     const { barrier, manifest } = this.parts;
     this.#tellBarrier(input);
-    if (!barrier || !manifest.parameters.reconcileFunction) return;
-    const { epoch } = barrier.core.board;
-    if (epoch > this.#state.epoch) this.#stepBank({ type: 'overtaken', epoch });
+    if (!barrier || !(barrier.core.fetchesResults || manifest.parameters.reconcileFunction)) return;
+    const { board, begun } = barrier.core;
+    const { epoch } = this.#state;
+    if (board.epoch <= epoch) return;
+    this.#stepBank({ type: 'overtaken', epoch: board.epoch, begunEpoch: begun ? epoch : undefined });
   }
 
   /** Passes an event to the barrier, which acts on it at its next decision. */

@@ -183,6 +183,11 @@ export class BaseFetcher {
     return this.#descent !== null;
   }
 
+  /** Whether the transfer has failed as often as is reported with `base-unavailable`. */
+  get isUnavailable(): boolean {
+    return this.#descent !== null && this.#failedRounds > 1;
+  }
+
   /** Names the base that the bank needs and lacks, or null if it lacks none, which ends any transfer. */
   want(base: BaseSummary | null): void {
     this.#wanted = base;

@@ -4,13 +4,13 @@
  *
  * `HistorySync` downloads and verifies sealed epochs, or skips to a checkpoint that f + 1 banks offer.
  * `EpochSync` decides when the bank adopts them, and when a bank with amnesia may sign again. `DraftFetcher`
- * fetches a missing draft within one epoch.
+ * fetches a missing draft within one epoch, and `ResultFetcher` the result of a sealed one.
  */
 
 import type { ChainState } from '../../../consortium/manifest/chain.js';
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
 import { ConcordatError, refusalOf } from '../../../errors/error.js';
-import type { Input, Output } from '../../effects/effects.js';
+import type { Input, SealedOutput } from '../../effects/effects.js';
 import { MAX_RECONFIGURATION_LEAD } from '../../effects/write-ahead-log.js';
 import type { Seal } from '../../model/seal/seal.js';
 import { HOLDER_TIMEOUT_DELTAS } from '../../steps/resolve/common-records-sync.js';
@@ -71,7 +71,7 @@ interface EpochSyncHost {
  *
  * If the bank is only one epoch behind, the others may still have that epoch's draft and data. It therefore
  * waits for a grace period, in which it can fetch them and compute the result. After that it continues with
- * the seal alone.
+ * the seal alone. A bank whose host fetches results waits only in an epoch that it has begun.
  */
 export class EpochSync {
   readonly #history: HistorySync;
@@ -128,6 +128,12 @@ export class EpochSync {
     if (!sealed) return;
     this.onPeerAhead();
     this.host.deliverSeal(sealed.epochs[0]!.seal);
+  }
+
+  /** Moves the bank past its epoch without a grace period, if the seal of that epoch is here. */
+  skipIfSealed(): void {
+    const sealed = this.#sealedAheadOf(this.host.nextChain().epoch);
+    if (sealed) this.#adopt(sealed);
   }
 
   /** Resets the limits that apply per epoch. */
@@ -303,7 +309,7 @@ function expectIncarnation(incarnation: Uint8Array | undefined): void {
 }
 
 /** Returns the output that tells the host of an epoch that was sealed without its bank. */
-export function missedEpochOutput(seal: Seal): Output {
+export function missedEpochOutput(seal: Seal): SealedOutput {
   const { epoch, inputs } = seal.header;
   return { type: 'sealed', epoch, seal, outcome: null, table: null, inputs };
 }

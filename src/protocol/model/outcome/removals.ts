@@ -33,6 +33,20 @@ const isVotedOut = ({ about, holders, dissenters }: Break): boolean =>
   about === 'existence' && dissenters.some((bank) => holders.includes(bank));
 
 /**
+ * Like {@link removalDoubtsOf}, for a result without its breaks. Every removal is doubted if the breaks could
+ * have shown a tie or a silent input.
+ * @param inputs the number of the epoch's inputs
+ */
+export function removalDoubtsWithoutBreaks(
+  { schema, size, faults }: Parameters<typeof removalDoubtsOf>[0],
+  inputs: number,
+): RemovalDoubts {
+  const isDoubtful =
+    schema.absence !== 'vote' || existenceBound(inputs, faults) < existenceBound(size, faults);
+  return { mayLackRows: isDoubtful, mayLackUndecidedKeys: isDoubtful };
+}
+
+/**
  * Returns the reasons for which a key that a result lacks may still exist.
  * @param silentBefore the silent banks of the result from which the changes start
  */
