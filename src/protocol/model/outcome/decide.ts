@@ -7,6 +7,7 @@ import { type FieldClaim, majority, type Resolution, resolveField } from '../../
 import { datedBy, type Field, groupOf, isAbstention } from '../../../data/schema/field.js';
 import type { Value } from '../../../data/schema/value.js';
 import type { ConflictRow } from '../conflict/conflict.js';
+import { type Group, guardComposedRow } from './composed-row.js';
 import { intern, namesOf, type ReconcileRequest } from './request.js';
 
 /** The rule and the votes that decided one field. It lacks the value, so that many keys can share it. */
@@ -99,10 +100,9 @@ export function decideFields(
   const openFields: { field: string; reason: string }[] = [];
   const dispute: Dispute = { request, row, open, resolved: new Map() };
   const isLeftByFunction = typeof answer?.unresolved === 'string';
+  const { resolutions, isComposed } = resolveRow(dispute, first, answer);
   request.schema.fields.forEach((field, f) => {
-    const resolution = request.schema.keyIndexes.includes(f)
-      ? resolveKeyField(request, row, first.values[f]!)
-      : resolve(dispute, f, answer);
+    const resolution = resolutions[f]!;
     if (resolution.state === 'decided') {
       values.push(resolution.value);
       fields.push({
@@ -121,15 +121,12 @@ export function decideFields(
       });
     }
   });
-  const holders = row.column.filter((version) =>
-    open[version - 1]?.values.every((own, f) => values[f] === undefined || own === values[f]),
-  );
   return {
     keyDigest: first.keyDigest,
     ...keyElementOf(first),
     // The copy saves memory, because V8 gives spare capacity to an array that grows by `push`.
     values: values.slice(),
-    isComposed: holders.length <= request.faults,
+    isComposed,
     fields: intern(request, fields.slice()),
     unresolved: intern(request, openFields.slice()),
   };
@@ -169,9 +166,6 @@ interface Dispute {
   readonly resolved: Map<number, Resolution>;
 }
 
-/** The indexes of fields that are decided as one value. The first has the rule. */
-type Group = readonly [number, ...number[]];
-
 const ties = new WeakMap<readonly Field[], { group: Group; date: number; isDate: boolean }[]>();
 
 /**
@@ -186,6 +180,46 @@ const tiesOf = (fields: readonly Field[]) =>
       isDate: fields.some((other) => datedBy(other) === field.name),
     })),
   );
+
+/**
+ * Resolves each field of a row, and then applies {@link guardComposedRow} if the protocol has that guard.
+ * @param keyed an opened version, from which the key is read
+ */
+function resolveRow(
+  dispute: Dispute,
+  keyed: Entry,
+  answer: KeyAnswer | undefined,
+): { readonly resolutions: readonly Resolution[]; readonly isComposed: boolean } {
+  const { request, row, open } = dispute;
+  const { fields, keyIndexes } = request.schema;
+  const byField = fields.map((_, f) =>
+    keyIndexes.includes(f) ? resolveKeyField(request, row, keyed.values[f]!) : resolve(dispute, f, answer),
+  );
+  const isComposed = hasFewHolders(dispute, byField);
+  if (!isComposed || !request.guardsComposedRows) return { resolutions: byField, isComposed };
+
+  const holders = row.column.flatMap((version, input) => {
+    const entry = open[version - 1];
+    return entry ? [{ input, values: entry.values }] : [];
+  });
+  const withheld = row.classification.holderCount - holders.length;
+  const groups = tiesOf(fields).flatMap(({ group }, f) =>
+    group[0] === f && !keyIndexes.includes(f) ? [group] : [],
+  );
+  const resolutions = guardComposedRow(request, { holders, withheld, groups, resolutions: byField });
+  return { resolutions, isComposed: hasFewHolders(dispute, resolutions) };
+}
+
+/** Returns whether at most f banks are known to hold all decided values exactly. */
+function hasFewHolders({ request, row, open }: Dispute, resolutions: readonly Resolution[]): boolean {
+  const isHeld = open.map((entry) =>
+    entry?.values.every((own, f) => {
+      const resolution = resolutions[f]!;
+      return resolution.state === 'unresolved' || resolution.value === own;
+    }),
+  );
+  return row.column.filter((version) => isHeld[version - 1]).length <= request.faults;
+}
 
 /**
  * Resolves field `f` by the function's answer, or else as a part of its group.

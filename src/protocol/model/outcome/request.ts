@@ -27,6 +27,11 @@ export interface ReconcileRequest {
    * keys.
    */
   readonly hasFunction?: boolean;
+  /**
+   * @internal Whether a row that at most f banks hold keeps only the values that f banks cannot have put
+   * together. It changes results, so every bank takes it from the manifest's rules.
+   */
+  readonly guardsComposedRows: boolean;
   /** @internal The claims that all inputs share. `common.base` is the base of the epoch. */
   readonly common: Claims;
   /**

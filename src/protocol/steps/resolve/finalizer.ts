@@ -480,6 +480,7 @@ export class Finalizer {
       schema: manifest.schema,
       faults: manifest.faults,
       hasFunction: manifest.parameters.reconcileFunction !== undefined,
+      guardsComposedRows: manifest.rules.guardsComposedRows,
       banks: decoded.draft.header.inputs.map((bank) => manifest.banks[bank]!.id),
       common: common.claims,
       baseRows: decoded.baseRows,

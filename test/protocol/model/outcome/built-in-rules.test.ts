@@ -4,88 +4,13 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../../src/crypto/encoding/encoding.js';
-import { parseSchema } from '../../../../src/data/definition/schema-json.js';
-import { Dataset } from '../../../../src/data/records/dataset.js';
-import { type Schema, schemaCodec } from '../../../../src/data/schema/schema.js';
-import type { Value } from '../../../../src/data/schema/value.js';
-import { resultOf } from '../../../../src/protocol/model/outcome/function-call.js';
-import { reconcileByRules } from '../../../../src/protocol/model/outcome/outcome.js';
-import { reconciledTable } from '../../../../src/protocol/model/outcome/reconciled-table.js';
-import type { ReconcileRequest } from '../../../../src/protocol/model/outcome/request.js';
-import { callOf, resolveOutcome } from '../../../../src/protocol/model/outcome/resolution.js';
+import { schemaCodec } from '../../../../src/data/schema/schema.js';
 import { sortedRows } from '../../../../src/protocol/model/outcome/result.js';
-import { checkBreaks } from '../../../../src/sim/invariants/breaks.js';
-import { GroundTruth } from '../../../../src/sim/invariants/ground-truth.js';
-import { checkRows } from '../../../../src/sim/invariants/result.js';
-import { FACTS, requestOf } from '../../../sim/invariants/checker-fixture.js';
+import { INTEGER, resolvedTo, run, schemaOf, TEXT, times, UNGUARDED } from './one-key-fixture.js';
 
-const INTEGER = { type: 'integer' };
-const TEXT = { type: 'string' };
 const LATEST = { resolve: { latest: 'updated' } };
 const CURRENCY = { ...TEXT, resolve: { with: 'amount' } };
 const KEY = [{ id: 1n }];
-
-const schemaOf = (fields: object, absence = 'vote'): Schema =>
-  parseSchema({ name: 'table', version: 1, absence, key: ['id'], fields: { id: INTEGER, ...fields } });
-const times = (count: number, ...values: Value[]): Value[][] => Array.from({ length: count }, () => values);
-
-interface Circumstances {
-  /** The banks whose version of a disputed key is not opened. */
-  readonly withheld?: readonly number[];
-  /** The bank that reports. Without one, all records are revealed, as in a dry run. */
-  readonly self?: number | undefined;
-}
-
-/** Reconciles one key, given each bank's other fields, or null if it lacks the key. The last f banks are Byzantine. */
-function run(
-  schema: Schema,
-  held: readonly (readonly Value[] | null)[],
-  { withheld = [], self }: Circumstances = {},
-) {
-  const faults = Math.floor((held.length - 1) / 3);
-  const inputs = [...held.keys()];
-  const honest = inputs.slice(0, held.length - faults);
-  const facts = { ...FACTS, schema, faults, honest, ids: inputs.map((bank) => `b${bank}`) };
-  const datasets = held.map((own) => Dataset.fromRecords(schema, own ? [[1n, ...own]] : []));
-  const plain = requestOf(facts, datasets, self ?? 0);
-  const versions = new Map(
-    [...plain.versions].map(([row, entries]) => {
-      const isShut = (v: number) =>
-        row.classification.class === 'disputed' && withheld.some((bank) => row.column[bank] === v + 1);
-      return [row, entries.map((entry, v) => (isShut(v) ? null : entry))];
-    }),
-  );
-  const revealed = new Map(
-    plain.table.rows.map((row) => [row, datasets.map(({ entries }) => entries[0] ?? null)]),
-  );
-  const request = { ...plain, versions, ...(self === undefined ? { revealed } : { self }) };
-  const outcome = reconcileByRules(request);
-  const rows = sortedRows(outcome);
-  const truth = new GroundTruth(facts, { datasets, inputs, requests: new Map([[self ?? 0, request]]) });
-  return {
-    ...reconciledTable(schema, outcome, rows, []),
-    request,
-    values: rows[0]?.values.slice(1),
-    /** Returns what the simulator's invariants find if these values were decided. */
-    rowAlarms: (values = rows[0]?.values.slice(1)) =>
-      checkRows(
-        facts,
-        truth.keys,
-        inputs,
-        values ? [{ ...rows[0]!, values: [1n, ...values] }] : [],
-        withheld.length === 0,
-      ),
-    breakAlarms: (breaks = outcome.breaks) => checkBreaks(facts, truth, request, { rows, breaks }),
-  };
-}
-
-/** Returns the outcome in which a reconcile function has given these fields to the key 1. */
-function resolvedTo(plain: ReconcileRequest, fields: object) {
-  const request = { ...plain, hasFunction: true };
-  const computed = { request, outcome: reconcileByRules(request) };
-  const { answer } = resultOf(request.schema, callOf(0, computed), [{ row: { id: 1n, ...fields } }]);
-  return resolveOutcome(computed, answer as Uint8Array);
-}
 
 describe('the date under latest', () => {
   const schema = schemaOf({ state: { ...TEXT, ...LATEST }, updated: INTEGER });
@@ -111,12 +36,13 @@ describe('the date under latest', () => {
       updated: { ...INTEGER, ...LATEST },
     });
     const held = [...times(2, 'open', 'Ada', 5n), ['frozen', 'Bob', 40n], ['frozen', 'Eve', 41n]];
-    expect(run(two, held)).toMatchObject({ values: ['frozen', 'Ada', 40n], composedKeys: KEY });
+    expect(run(two, held, UNGUARDED)).toMatchObject({ values: ['frozen', 'Ada', 40n], composedKeys: KEY });
   });
 
   it('follows its own rule if the schema gives it another, or no value wins', () => {
     const median = schemaOf({ state: { ...TEXT, ...LATEST }, updated: { ...INTEGER, resolve: 'median' } });
-    expect(run(median, [...times(3, 'frozen', 40n), ...times(4, 'open', 5n)]).values).toEqual(['frozen', 5n]);
+    const held = [...times(3, 'frozen', 40n), ...times(4, 'open', 5n)];
+    expect(run(median, held, UNGUARDED).values).toEqual(['frozen', 5n]);
     expect(
       run(
         schema,
@@ -136,7 +62,7 @@ describe('a group', () => {
     [{ authority: ['b0'] }, [511n, 'EUR', 1n]],
     ['majority', [1000n, 'BGN', 1n]],
   ])('keeps an amount with its currency under %j', (resolve, expected) => {
-    const { values, rowAlarms } = run(grouped({ resolve }), converted);
+    const { values, rowAlarms } = run(grouped({ resolve }), converted, UNGUARDED);
     expect(values).toEqual(expected);
     const mixed = expected.with(1, expected[1] === 'EUR' ? 'BGN' : 'EUR');
     expect(rowAlarms(mixed)).toEqual([expect.stringContaining('field amount')]);
@@ -187,7 +113,7 @@ describe('a group', () => {
   });
 
   it('is not completed from other versions if a function decides a part of it', () => {
-    const { request } = run(grouped({}), converted);
+    const { request } = run(grouped({}), converted, UNGUARDED);
     const outcome = resolvedTo(request, { amount: 511n });
     expect(sortedRows(outcome)[0]!.values).toEqual([1n, 511n, undefined, 1n]);
   });
@@ -215,7 +141,7 @@ describe('a group', () => {
 describe('a row is marked as composed', () => {
   it('if an amount wins without its currency', () => {
     const schema = schemaOf({ amount: { ...INTEGER, ...LATEST }, unit: TEXT, updated: INTEGER });
-    const result = run(schema, [...times(3, 511n, 'EUR', 32n), ...times(4, 1000n, 'BGN', 1n)]);
+    const result = run(schema, [...times(3, 511n, 'EUR', 32n), ...times(4, 1000n, 'BGN', 1n)], UNGUARDED);
     expect(result).toMatchObject({ values: [511n, 'BGN', 32n], composedKeys: KEY });
     expect(result.breaks.map(({ reason }) => reason.endsWith('the agreed row is composed'))).toEqual([
       true,
@@ -234,7 +160,7 @@ describe('a row is marked as composed', () => {
       ...times(others, 511n, 'EUR'),
       ...times(holders, 1000n, 'EUR'),
     ];
-    expect(run(schemaOf({ amount: INTEGER, unit: TEXT }), held)).toMatchObject({
+    expect(run(schemaOf({ amount: INTEGER, unit: TEXT }), held, UNGUARDED)).toMatchObject({
       values: [1000n, 'EUR'],
       composedKeys,
     });

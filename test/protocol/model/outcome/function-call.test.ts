@@ -132,12 +132,12 @@ describe('the output of a reconcile function', () => {
     const outcome = await resolve(() => [
       { row: { id: 1, owner: 'Eve', rating: null, note: undefined as never } },
     ]);
-    expect(valuesOf(outcome, 1n)).toEqual([1n, 'Eve', 103n, null, 'b2']);
+    // Only one bank has that owner, which is too few for a median of the amounts.
+    expect(valuesOf(outcome, 1n)).toEqual([1n, 'Eve', undefined, null, 'b2']);
     const explained = outcome.explanations.find(isOfFirstKey)!.fields;
     expect(explained.map(({ rule }) => rule)).toEqual([
       'majority',
       'function',
-      'median',
       'function',
       'authority: bank-2',
     ]);
@@ -264,9 +264,9 @@ describe('perKey', () => {
     'leaves only that key unresolved for which the function %s, and keeps the error out of the result',
     async (_, fail) => {
       const outcome = await resolve(
-        perKey(({ key }) => (key.id === 1n ? (fail() as never) : { owner: 'Zoe' })),
+        perKey(({ key }) => (key.id === 1n ? (fail() as never) : { amount: '9.50' })),
       );
-      expect(valuesOf(outcome, 2n)).toEqual([2n, 'Zoe', 900n, null, null]);
+      expect(valuesOf(outcome, 2n)).toEqual([2n, 'Bob', 950n, null, null]);
       expect(reasonsOf(outcome)).toContain(
         '1: the reconcile function left it unresolved: it failed for this key',
       );
@@ -292,10 +292,8 @@ describe('perKey', () => {
 describe('perField', () => {
   it('decides one field from its sorted values, or leaves it to the schema’s rule', async () => {
     const outcome = await resolve(perField('amount', (values, { faults }) => values[3 * faults]));
-    expect([1n, 2n].map((id) => valuesOf(outcome, id).slice(1, 3))).toEqual([
-      ['Ada', 103n],
-      ['Bob', 3000n],
-    ]);
+    expect(valuesOf(outcome, 1n)).toEqual(valuesOf(reconcileByRules(plain), 1n));
+    expect(valuesOf(outcome, 2n).slice(1, 3)).toEqual(['Bob', 3000n]);
   });
 
   it('reports a misspelt field', async () => {

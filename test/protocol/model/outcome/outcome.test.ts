@@ -193,17 +193,18 @@ describe('a disputed key', () => {
     expect(partly.explanations[0]!.fields.map(({ field }) => field)).toEqual(['id', 'balance', 'branch']);
   });
 
-  it('has another root with every set of versions that is open', () => {
-    const roots = [[], [3], [4], [3, 4], [1, 2, 3, 4]].map((shut) =>
+  it('has another root with every set of open versions that gives another row', () => {
+    const roots = [[], [3], [3, 4], [1, 2, 3, 4]].map((shut) =>
       root(reconcileByRules(requestOf(VOTE, 1, split, { opened: (_, v) => !shut.includes(v) }))),
     );
-    expect(new Set(roots).size).toBe(5);
+    expect(new Set(roots).size).toBe(4);
   });
 
   it('is decided field by field by the rules of the schema once all versions are open', () => {
     const outcome = reconcileByRules(requestOf(VOTE, 1, split, { opened: () => true }));
     const [, owner, balance, branch] = rowFor(outcome, 2)!.values;
-    expect([owner, balance, branch]).toEqual(['owner 2', 200n, null]);
+    // The balance of the bank with another owner does not count.
+    expect([owner, balance, branch]).toEqual(['owner 2', 208n, null]);
     expect(outcome.explanations).toMatchObject([{ class: 'disputed' }]);
     const { fields } = outcome.explanations[0]!;
     expect(fields.map(({ field, rule }) => `${field} by ${rule}`)).toEqual([

@@ -75,6 +75,7 @@ export function requestOf(
   return {
     schema,
     faults,
+    guardsComposedRows: true,
     banks: tables.map((_, i) => `bank-${i}`),
     common: {
       base,
