@@ -95,9 +95,20 @@ describe('the result of reconcile', async () => {
   });
 
   it('shows one bank only what it would learn', async () => {
-    const { breaks } = await reconcile({ ...options, reportOf: 'north' });
+    const { breaks } = await reconcile({ ...options, profile: 'shared', reportOf: 'north' });
     expect(breaks.map(({ key }) => key)).toEqual([{ id: 2n }, { id: 3n }, null]);
     expect(breaks[0]!.sides.at(-1)).toEqual({ banks: ['west'], holds: 'other' });
+  });
+
+  it('needs a named profile for one bank, and gives it column totals only on request', async () => {
+    const own = { ...options, reportOf: 'north' };
+    await expect(reconcile(own)).rejects.toMatchObject({
+      detail: { code: 'OPTION_INVALID', option: 'profile' },
+    });
+    expect((await reconcile({ ...own, profile: 'shared' })).statistics).toBeNull();
+    expect((await reconcile({ ...own, profile: 'shared', statistics: 'on' })).statistics).toBeInstanceOf(
+      Object,
+    );
   });
 
   it('is refused if the banks seal nothing', async () => {

@@ -71,7 +71,7 @@ const mostFrequent = (counts: ReadonlyMap<string, number>): [text: string, count
 /** Says whose knowledge the breaks show. */
 export const whoseInWords = ({ reportOf = null }: Pick<OutcomeDetails, 'reportOf'>): string =>
   reportOf === null
-    ? 'all datasets are shown; --for BANK shows what one bank would learn'
+    ? 'all datasets are shown; --for BANK with a --profile shows what one bank would learn'
     : `as ${reportOf} would see it: its own records, the agreed ones, and those disclosed to all`;
 
 /** The most reasons or patterns that are listed in the terminal. */

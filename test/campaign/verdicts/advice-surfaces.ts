@@ -64,7 +64,8 @@ async function reconcileIn(folder: Folder, args: string[], settings: Settings, r
   const { code, stdout, stderr } = await run(folder.path, 'reconcile', ...ignoring, ...args);
   if (code === 2 && /lacks the column|no column|no header/.test(stderr))
     return { texts: [stderr], breaks: null };
-  if (code !== 0) throw new Error(stderr);
+  // Noise in the keys can leave a file without a common key, and the advice on that must be safe too.
+  if (code !== 0 && !stderr.includes('a whole bank was not compared')) throw new Error(stderr);
 
   const breaks = recordsOf(folder.text('out/breaks.csv')).map(({ key_text, field }) => ({
     key: key_text!,

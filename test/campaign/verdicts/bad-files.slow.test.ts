@@ -297,7 +297,7 @@ describe.each<[string, Sample, string, Verdict]>([
   it('is listed by every dry run that may skip it', async () => {
     const comparison = new Comparison(sample);
     expect(await comparison.byLibrary(true)).toEqual(verdict);
-    for (const options of [[], ['--for', 'a'], ['--baseline']])
+    for (const options of [[], ['--for', 'a', '--profile', 'shared'], ['--baseline']])
       expect(await comparison.byCommand('--skip-bad-rows', ...options)).toHaveProperty(
         'doubts',
         verdict.doubts,
@@ -321,7 +321,7 @@ it('all refuse a missing column, and every dry run lists a field that no file su
   for (const bank of BANKS) comparison.declare(bank, { constants: { balance: '' } });
   const verdict = { breaks: [], doubts: ['a 1 no-column balance', 'b 1 no-column balance'] };
   expect(await comparison.byLibrary()).toEqual(verdict);
-  for (const options of [[], ['--for', 'a'], ['--baseline']])
+  for (const options of [[], ['--for', 'a', '--profile', 'shared'], ['--baseline']])
     expect(await comparison.byCommand(...options)).toEqual(verdict);
 });
 

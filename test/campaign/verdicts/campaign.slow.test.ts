@@ -35,6 +35,7 @@ describe.each<[string, Scenario]>([
     { ...PLAIN, rows: 300, faults: 1, days: [dayOf('none', 'none', ...ONE_WRONG.faults)] },
   ],
   ['an empty file abstains', { ...PLAIN, absence: 'abstain', days: [dayOf('none', 'empty', 'none')] }],
+  ['an empty file votes', { ...PLAIN, days: [dayOf('none', 'empty', 'none')] }],
   ['two files have no common key', { ...PLAIN, absence: 'abstain', days: [dayOf('none', 'disjoint')] }],
   [
     'two pairs of files have no common key',

@@ -9,7 +9,16 @@ import { readCsv } from '../../../src/sources/index.js';
 import { Folder } from '../../cli/folder.js';
 import { judgeProposals } from './advice.js';
 import { banksWith, entryOf, judge, judgeVerdict, judgeWords, type Told, toldBy } from './judge.js';
-import { FIELDS, type Files, hasBreak, isLone, keysOf, lineOf, type Table } from './oracle.js';
+import {
+  FIELDS,
+  type Files,
+  hasBreak,
+  isLone,
+  keysOf,
+  lacksWholeBank,
+  lineOf,
+  type Table,
+} from './oracle.js';
 import { filesOf, nameOf, type Scenario, schemaOf } from './scenario.js';
 
 export const objectsOf = (table: Table) => [...table].map(([id, cells]) => ({ id, ...cells }));
@@ -95,7 +104,7 @@ async function judgeRenaming(folder: Folder, bank: string, run: () => ReturnType
   return isTold ? [] : [`gates: the currencies of ${bank} were not read, and the exit code is ${code}`];
 }
 
-/** Runs the command with a gate, for its JSON and for its summary. */
+/** Runs the command with its default gate, and with one other gate each for its JSON and for its summary. */
 export async function throughCommand(scenario: Scenario, run = spawnCommand): Promise<string[]> {
   const { faults, profile, rateLimit, seed, renamingBank } = scenario;
   const files = filesOf(scenario, 0);
@@ -110,6 +119,7 @@ export async function throughCommand(scenario: Scenario, run = spawnCommand): Pr
       ...(loss ? ['--skip-bad-rows'] : []),
       ...paths,
     ];
+    const ungated = await run(folder.path, ...args);
     const json = await run(folder.path, ...args, '--json', '--max-breaks', '0');
     const summarise = () => run(folder.path, ...args, '--fail-on', 'not-compared');
     const summary = await summarise();
@@ -132,7 +142,10 @@ export async function throughCommand(scenario: Scenario, run = spawnCommand): Pr
     const isPartial = told.notCompared.length > 0;
     const isBroken = [...keysOf(files)].some((key) => hasBreak(scenario, files, key));
     const hasLoneKey = scenario.absence === 'abstain' && [...keysOf(files)].some((key) => isLone(files, key));
-    const codes = [json.code, summary.code];
+    // A file whose only row is unreadable is no day without rows.
+    const lacksBank = lacksWholeBank(files) || (loss !== null && keysOf(files).size === 0);
+    const codes = [ungated.code, json.code, summary.code];
+    const failures = [lacksBank, isBroken || isPartial, lacksBank || isPartial || hasLoneKey];
     return [
       ...judgeDryRun(scenario, files, told),
       ...(isClean === (json.code === 0)
@@ -143,9 +156,7 @@ export async function throughCommand(scenario: Scenario, run = spawnCommand): Pr
       // A skipped row is listed with the remedy for its refusal, which may lose something.
       ...(loss ? [] : judgeProposals(summary.stdout + folder.text('out/report.html'))),
       ...(isBroken && /Breaks +none/.test(summary.stdout) ? ['words: the summary has no breaks'] : []),
-      ...(isDeepStrictEqual(codes, [isBroken || isPartial, isPartial || hasLoneKey].map(Number))
-        ? []
-        : [`gates: the exit codes are ${codes}`]),
+      ...(isDeepStrictEqual(codes, failures.map(Number)) ? [] : [`gates: the exit codes are ${codes}`]),
       ...(renamingBank === undefined ? [] : await judgeRenaming(folder, nameOf(renamingBank), summarise)),
     ];
   } finally {

@@ -132,6 +132,11 @@ export function isolatedBanks({ absence }: Terms, files: Files): string[] {
     .map(([bank]) => bank);
 }
 
+/** Returns whether some file has rows, and some file has no key that another has. An empty file is such a one. */
+export const lacksWholeBank = (files: Files): boolean =>
+  [...files.values()].some(({ size }) => size > 0) &&
+  [...files.values()].some((table) => [...table.keys()].every((key) => isLone(files, key)));
+
 /** Returns whether exactly one file has a key. */
 export const isLone = (files: Files, key: string): boolean =>
   [...files.values()].filter((table) => table.has(key)).length === 1;

@@ -211,7 +211,7 @@ describe('two stray quotes', () => {
     [
       'in the file of another bank',
       { 'a.csv': table(6), 'b.csv': 'id,v\n1,5\n' },
-      [...ignoring, '--for=b'],
+      [...ignoring, '--for=b', '--profile=shared'],
       2,
     ],
     ['in an excluded row', { 'a.csv': table(6), 'b.csv': table(9) }, ['--key=id', '--where=id != 1'], 2],

@@ -76,7 +76,7 @@ describe('a repeated row under "vote", without an occurrence field', () => {
 
   it('is shown to its own bank, and only counted in the report of another', async () => {
     const run = (reader: string) =>
-      concordat(folder.path, 'reconcile', '--key', 'id', '--for', reader, ...files);
+      concordat(folder.path, 'reconcile', '--key', 'id', '--for', reader, '--profile', 'shared', ...files);
     const other = await run('bank-0');
     expect(other.stdout).toContain('! agreed, 2 rows repeated');
     expect(other.stdout + folder.text('out/breaks.csv')).not.toContain('line 4');

@@ -111,7 +111,7 @@ describe('canary values', () => {
     expect(keys('breaks.csv').size).toBe(9);
     for (const key of keys('breaks.csv')) expect(key).toMatch(/^(\*{3} \/ 1 )?#\d$/);
 
-    const own = await outputs(true, '--json', '--for', 'a', '--statistics', 'on');
+    const own = await outputs(true, '--json', '--for', 'a', '--profile', 'shared', '--statistics', 'on');
     expect(leaking(own)).toEqual(['reconciled.csv', 'tree.bin']);
     expect(own.terminal).toMatch(/"sum": "\*{3}",\s+"mean": "\*{3}"/);
   });

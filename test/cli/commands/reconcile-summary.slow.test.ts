@@ -65,8 +65,10 @@ it('masks sensitive keys and values, even with --unmasked-breaks', async () => {
 
 it('shows one bank neither the keys, the values nor the size of another', async () => {
   const files = tables('A,1', 'A,1', 'A,1', 'A,secret\nsecret,1');
-  const { said } = await compare(files, ['--key=id', '--for=bank-0']);
+  const { said } = await compare(files, ['--key=id', '--for=bank-0', '--profile=shared']);
   expect(said).toContain('(hidden)');
   expect(said).not.toMatch(/secret|2 rows/);
-  expect((await compare(files, ['--key=id', '--for=bank-3'])).said).toContain('A v 1 1 1 secret');
+  expect((await compare(files, ['--key=id', '--for=bank-3', '--profile=shared'])).said).toContain(
+    'A v 1 1 1 secret',
+  );
 });

@@ -30,13 +30,13 @@ async function told(flags: string[]): Promise<string> {
 }
 
 it('a bank is told the rule behind its breaks', async () => {
-  for (const text of [await told(['--for', 'c']), folder.text('out/report.html')]) {
+  for (const text of [await told(['--for', 'c', '--profile', 'shared']), folder.text('out/report.html')]) {
     expect(text).toContain('c: amount 100 times too large in 3 rows (of 4');
   }
 });
 
 it('another bank is not told the rule, from which it could compute hidden values', async () => {
-  expect(JSON.parse(await told(['--for', 'a', '--json']))).toMatchObject({
+  expect(JSON.parse(await told(['--for', 'a', '--profile', 'shared', '--json']))).toMatchObject({
     patterns: [],
   });
   expect(folder.text('out/report.html')).not.toContain('times too large');
