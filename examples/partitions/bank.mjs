@@ -15,9 +15,6 @@ import { runEpoch, runWorker } from 'concordat/temporal';
 
 const [folder, epoch, cut, address] = process.argv.slice(2);
 
-// Without a listener, this signal would open the debugger of Node.js to every local user.
-process.on('SIGUSR1', () => {});
-
 // A real bank runs `concordat partitions worker` on each of its machines instead.
 const stop = new AbortController();
 const workers = [1, 2].map(() => runWorker({ folder, address, signal: stop.signal }));
