@@ -4,7 +4,7 @@ import { crc32 } from 'node:zlib';
 import * as v from 'valibot';
 import { expectVersion } from '../crypto/encoding/versions.js';
 import { asInput, throwInputError } from './errors.js';
-import { readInput } from './input.js';
+import { readInput, readText } from './input.js';
 
 /**
  * The first member of the shape of a file that is written without a version. A later version will name
@@ -42,11 +42,9 @@ function describeIssue(issue: v.BaseIssue<unknown>): string {
   return `${member} is not valid${issue.kind === 'schema' ? `: expected ${issue.expected}` : ''}`;
 }
 
-const textOf = (file: string): string => new TextDecoder().decode(readInput(file));
-
 /** Like {@link parseJsonAs}, for a file. */
 export const readJsonAs = <S extends v.GenericSchema>(shape: S, file: string): v.InferOutput<S> =>
-  parseJsonAs(shape, textOf(file), file);
+  parseJsonAs(shape, readText(file), file);
 
 /**
  * Gives the text of a JSON object, which must not be empty, a first member with the CRC-32 of all that
@@ -59,7 +57,8 @@ export const withChecksum = (json: string): string => `{"checksum":${crc32(json.
  * @throws `INPUT_UNREADABLE`
  */
 export function readChecksummed<S extends v.GenericSchema>(shape: S, file: string) {
-  const text = textOf(file);
+  // The checksum also reveals damage that is not UTF-8.
+  const text = new TextDecoder().decode(readInput(file));
   if (text === withChecksum(text.slice(text.indexOf(',')))) return parseJsonAs(shape, text, file);
   return throwInputError(file, 'it is damaged, or not of this version of concordat');
 }
@@ -69,12 +68,15 @@ export function jsonText(document: unknown): string {
   return `${JSON.stringify(document, null, 2)}\n`;
 }
 
-/** The characters that could drive a terminal or disguise a text, and that `JSON.stringify` leaves as they are. */
+/**
+ * The characters that could drive a terminal or disguise a text, and that `JSON.stringify` leaves as they
+ * are.
+ */
 const UNSAFE_IN_JSON = /[\u007f-\u009f\p{Cf}\p{Zl}\p{Zp}]/gu;
 
 /**
- * Escapes the control, direction and other format characters in JSON text that a terminal may show. The result
- * parses to the same value.
+ * Escapes the control, direction and other format characters in JSON text that a terminal may show. The
+ * result parses to the same value.
  */
 export function printableJson(json: string): string {
   const escapeUnit = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;

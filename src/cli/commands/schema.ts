@@ -9,6 +9,7 @@ import {
 } from '../../sources/readers/bank-statements/schemas.js';
 import { jsonText } from '../../system/json-file.js';
 import { expectNew, PUBLIC_FILE, writeNewFiles } from '../../system/output.js';
+import { type EncodingFlag, encodingOption } from '../encoding-flag.js';
 import { repeated, wholeNumber } from '../options.js';
 import { type JsonFlag, printLines } from '../output.js';
 import { inputFiles } from '../wildcard.js';
@@ -31,6 +32,7 @@ export function define(command: Command): void {
       wholeNumber(1, 1_000_000),
       10_000,
     )
+    .addOption(encodingOption())
     .action(infer);
   add('ready', 'Write a ready-made schema for bank statements.')
     .addArgument(new Argument('<name>', 'the schema').choices(BANK_STATEMENT_SCHEMAS))
@@ -43,7 +45,7 @@ interface SchemaFlags extends JsonFlag {
   readonly out?: string;
 }
 
-interface InferFlags extends SchemaFlags {
+interface InferFlags extends SchemaFlags, EncodingFlag {
   readonly key?: readonly string[];
   readonly name: string;
   readonly rows: number;
@@ -53,7 +55,7 @@ async function infer(files: readonly string[], flags: InferFlags): Promise<void>
   if (flags.out !== undefined) expectNew(flags.out);
   const samples: TableSample[] = [];
   for (const [i, bank] of bankNames(files).entries()) {
-    samples.push(await readSample(bank, files[i]!, flags.rows, samples));
+    samples.push(await readSample(bank, files[i]!, flags.rows, samples, flags.encoding));
   }
   const proposed = inferSchema(flags.name, samples, flags.key);
   output(proposed, flags, [

@@ -1,4 +1,4 @@
-import { CODE_PAGES, type CodePage } from './code-pages.js';
+const DOS_PAGES = [437, 737, 775, 850, 852, 855, 857, 858, 860, 861, 863, 865, 866] as const;
 
 /**
  * The text encodings that a dialect may declare: some of the WHATWG Encoding Standard, and the DOS code
@@ -23,7 +23,7 @@ export const ENCODINGS: readonly Encoding[] = [
   'euc-kr',
   'big5',
   'gb18030',
-  ...(Object.keys(CODE_PAGES) as CodePage[]),
+  ...DOS_PAGES.map((page) => `ibm${page}` as const),
 ];
 
 /**
@@ -59,74 +59,5 @@ export function encodingNamed(name: string): Encoding | null {
   return ENCODINGS.find((encoding) => names.includes(encoding)) ?? null;
 }
 
-const isCodePage = (encoding: Encoding): encoding is CodePage => Object.hasOwn(CODE_PAGES, encoding);
-
 /** Returns whether every character of an encoding is one byte, with ASCII below 128. */
-export const isSingleByte = (encoding: Encoding): boolean =>
-  isCodePage(encoding) || /^(windows|iso)-/.test(encoding);
-
-/**
- * Decodes bytes and strips any byte-order mark. Returns null if the bytes are invalid or the platform lacks
- * the encoding.
- */
-export function decodeStrictly(encoding: Exclude<Encoding, 'utf-16'>, bytes: Uint8Array): string | null {
-  if (encoding === 'windows-1252' || encoding === 'iso-8859-1') return decodeWindows1252(bytes);
-  if (isCodePage(encoding)) {
-    const text = decodeSingleBytes(CODE_PAGES[encoding], bytes);
-    return text.includes('\ufffd') ? null : text;
-  }
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
-  } catch {
-    return null;
-  }
-}
-
-/**
- * Returns the offset of the first character that is invalid in an encoding. It advances in steps that it
- * halves when they fail. No encoding has a state or a character of more than four bytes, so one of four
- * lengths ends between two.
- */
-export function faultOffset(encoding: Exclude<Encoding, 'utf-16'>, bytes: Uint8Array): number {
-  let offset = 0;
-  const isValid = (length: number): boolean =>
-    offset + length <= bytes.length &&
-    decodeStrictly(encoding, bytes.subarray(offset, offset + length)) !== null;
-  for (let step = 2 ** 16; step >= 1; ) {
-    const length = [step, step + 1, step + 2, step + 3].find(isValid);
-    if (length === undefined) step /= 2;
-    else offset += length;
-  }
-  return offset;
-}
-
-/** The characters of the bytes 0x80 to 0x9f in windows-1252. Every other byte equals its code point. */
-const C1 = '€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ';
-/**
- * The number of units passed to one `String.fromCharCode` call, because runtimes limit the number of
- * arguments.
- */
-const CHUNK = 8192;
-
-/**
- * Decodes windows-1252, in which every byte string is valid. `TextDecoder` is avoided because several
- * releases of Node.js 20 to 23 decode windows-1252 as ISO 8859-1, so banks would read the same file
- * differently.
- */
-export function decodeWindows1252(bytes: Uint8Array): string {
-  return decodeSingleBytes(C1, bytes);
-}
-
-/**
- * Decodes an encoding with one byte for each character.
- * @param upper the characters of the bytes from 0x80 on; every other byte equals its code point
- */
-function decodeSingleBytes(upper: string, bytes: Uint8Array): string {
-  const table = Uint16Array.from({ length: 256 }, (_, byte) => upper.codePointAt(byte - 0x80) ?? byte);
-  let text = '';
-  for (let at = 0; at < bytes.length; at += CHUNK) {
-    const units = new Uint16Array(bytes.subarray(at, at + CHUNK)).map((byte) => table[byte]!);
-    text += String.fromCharCode(...units);
-  }
-  return text;
-}
+export const isSingleByte = (encoding: Encoding): boolean => /^(windows|iso|ibm)/.test(encoding);

@@ -6,8 +6,9 @@ import { unlessRefused } from '../../errors/error.js';
 import type { Dialect } from '../dialects/dialect.js';
 import { MAX_RECORD_BYTES } from '../dialects/fixed-width.js';
 import { plainNumber } from '../dialects/plain-number.js';
+import { decodeStrictly } from '../encodings/decoder.js';
 import { EBCDIC } from '../encodings/ebcdic.js';
-import { decodeStrictly, type Encoding, isSingleByte, isUtf16 } from '../encodings/encodings.js';
+import { type Encoding, isSingleByte, isUtf16 } from '../encodings/encodings.js';
 import { type Notice, remark } from '../notice.js';
 import { inBatches, type Source } from '../source.js';
 import { throwSourceError } from '../source-error.js';
@@ -149,7 +150,7 @@ class RecordReader {
         '"fixedWidth" does not apply to UTF-16: convert the file',
       );
     }
-    this.#encoding = dialect.encoding ?? 'utf-8';
+    this.#encoding = textStart(file) > 0 ? 'utf-8' : (dialect.encoding ?? 'utf-8');
     const ofTrailer = [trailer?.count, trailer?.total];
     this.names = Object.keys(positions).filter((name) => name === trailer?.of || !ofTrailer.includes(name));
     this.#unpadded = new Set([...packed, ...binary].map((name) => this.names.indexOf(name)));

@@ -42,7 +42,7 @@ function exportOf(bank: number, hasBadRows = true): Buffer {
     'Qz!filtered,2,Qz!,1,1931-01-01,Bern',
   ];
   const kept = rows.filter((row) => hasBadRows || !/^Qz!(shifted|bad|twice)/.test(row));
-  return Buffer.from(kept.join('\n'), 'latin1');
+  return Buffer.from(kept.join('\n'));
 }
 
 let world: World;

@@ -237,20 +237,15 @@ describe('reconcile', () => {
     expect(read('out/report.html')).not.toContain('<b>.csv');
   });
 
-  it('reads windows-1252 and unknown columns, and says so', async () => {
+  it('passes over unknown columns, and says so', async () => {
     const text = table()
       .replace(/\n/g, ',x\n')
       .replace('Owner 1,', 'Müller,')
       .replace('balance,x', 'balance,memo');
-    put('bank-1.csv', Buffer.from(text, 'latin1'));
+    put('bank-1.csv', text);
     const { code, stdout } = await run('--json');
     expect(code).toBe(0);
     expect(JSON.parse(stdout).notices).toEqual([
-      {
-        bank: 'bank-1',
-        file: 'bank-1.csv',
-        text: 'not UTF-8, read as windows-1252 (first at line 2: "Müller"); if letters are wrong, declare the "encoding"',
-      },
       { bank: 'bank-1', file: 'bank-1.csv', text: 'ignored column "memo"' },
     ]);
   });

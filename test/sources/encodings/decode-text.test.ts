@@ -23,27 +23,25 @@ describe('the text of a file without a declared encoding', () => {
     expect(text(utf8('\ufeffa,é'))).toBe('a,é');
   });
 
-  it('is refused with the position of an invalid byte if the rest is UTF-8', () => {
+  it('is refused with the line of an invalid byte if the rest is UTF-8', () => {
     const bytes = concatBytes(
       utf8('id,name\r\n1,Müller\r\n2,Zoë\r\n3,caf'),
       Uint8Array.of(0xe9),
       utf8('\r\n4,x'),
     );
-    expect(() => text(bytes)).toThrow(refused({ code: 'CSV_ENCODING', line: 4, offset: 33, byte: 0xe9 }));
-    expect(() => text(bytes)).toThrow(/^b\.csv:4: byte 0xe9 at offset 33 is not UTF-8: fix it, or declare/);
+    expect(() => text(bytes)).toThrow(refused({ code: 'CSV_ENCODING', line: 4 }));
+    expect(() => text(bytes)).toThrow(/^b\.csv:4: the text is not UTF-8: .*"encoding".*--encoding/);
   });
 
   it('is refused where most bytes outside ASCII are of another encoding, even if some pass for letters', () => {
     const bytes = Uint8Array.of(0xc3, 0xa9, 0x0a, 0x8b, 0xe0, 0x8a, 0x7a);
-    expect(() => text(bytes)).toThrow(/^b\.csv:2: byte 0x8b at offset 3 is not UTF-8: fix it, or declare/);
+    expect(() => text(bytes)).toThrow(/^b\.csv:2: the text is not UTF-8/);
   });
 
-  it('is read as windows-1252, with a notice, if no non-ASCII character is valid UTF-8', () => {
-    const bytes = concatBytes(utf8('id\n'), Uint8Array.of(0x80, 0xe9), utf8('\n'));
-    expect(decodeTable('b.csv', bytes, null)).toEqual({
-      text: 'id\n€é\n',
-      notices: [{ kind: 'encoding', line: 2, cell: '€é' }],
-    });
+  it('is refused if it is in a code page, even after a true replacement character', () => {
+    const lodz = Uint8Array.of(0xa3, 0xf3, 0x64, 0x9f);
+    expect(() => text(concatBytes(utf8('id\r'), lodz))).toThrow(refused({ code: 'CSV_ENCODING', line: 2 }));
+    expect(() => text(concatBytes(utf8('\ufffd\n\n'), lodz))).toThrow(refused({ line: 3 }));
   });
 
   it.each([
@@ -54,20 +52,20 @@ describe('the text of a file without a declared encoding', () => {
     ['a continuation alone', [0x80]],
   ])('names the place of bytes that are %s', (_, bad) => {
     const bytes = concatBytes(utf8('é\n\n'), Uint8Array.from(bad));
-    expect(() => text(bytes)).toThrow(refused({ code: 'CSV_ENCODING', line: 3, offset: 4, byte: bad[0] }));
+    expect(() => text(bytes)).toThrow(refused({ code: 'CSV_ENCODING', line: 3 }));
   });
 
   it('names a byte that lies far into a file of letters of every length', () => {
     const good = utf8('aé☃😀\n'.repeat(20_000));
     expect(() => text(concatBytes(good, Uint8Array.of(0xf0, 0x9f), good))).toThrow(
-      refused({ code: 'CSV_ENCODING', line: 20_001, offset: good.length, byte: 0xf0 }),
+      refused({ code: 'CSV_ENCODING', line: 20_001 }),
     );
   });
 
-  it('refuses UTF-16, and says what to declare', () => {
+  it('is UTF-16 only with a mark', () => {
     for (const isLittle of [true, false]) {
-      expect(() => text(utf16('\ufeffid,name', isLittle))).toThrow(/declare "encoding": "utf-16"/);
-      expect(() => text(utf16('id,name', isLittle))).toThrow(/declare "encoding": "utf-16le" or "utf-16be"/);
+      expect(text(utf16('\ufeffid,é', isLittle))).toBe('id,é');
+      expect(() => text(utf16('id,name', isLittle))).toThrow(/name "utf-16le" or "utf-16be"/);
     }
   });
 });
@@ -83,6 +81,10 @@ describe('the text of a file with a declared encoding', () => {
     ['iso-8859-1', Uint8Array.of(0xe9, 0x2c, 0x80)],
     ['iso-8859-15', Uint8Array.of(0xe9, 0x2c, 0xa4)],
     ['windows-1250', Uint8Array.of(0xe9, 0x2c, 0x80)],
+    // The mark decides.
+    ['windows-1252', utf8('\ufeffé,€')],
+    ['windows-1252', utf16('\ufeffé,€', true)],
+    ['utf-16le', utf16('\ufeffé,€', false)],
   ])('is read in %s', (encoding, bytes) => expect(text(bytes, encoding)).toBe('é,€'));
 
   it.each<[Encoding, number[], string]>([
@@ -97,19 +99,25 @@ describe('the text of a file with a declared encoding', () => {
     ['euc-kr', [0xb1, 0xdd, 0xbe, 0xd7], '금액'],
     ['big5', [0xaa, 0xf7, 0xc3, 0x42], '金額'],
     ['gb18030', [0xbd, 0xf0, 0xb6, 0xee], '金额'],
+    ['ibm852', [0x9d, 0xa2, 0x64, 0xab], 'Łódź'],
+    ['windows-1252', [0x80, 0x81, 0x9f], '€\x81Ÿ'],
+    // The decoder of Node.js misreads these.
+    ['big5', [0x96, 0xf5, 0x90, 0x68], '埗邨'],
+    ['euc-kr', [0x8c, 0x63], '똠'],
+    ['shift_jis', [0x93, 0x8c, 0x1a], '東\x1a'],
   ])('of one or two bytes a letter, is read in %s', (encoding, bytes, letters) =>
     expect(text(Uint8Array.from(bytes), encoding)).toBe(letters),
   );
 
-  it('is refused with the position of the first invalid byte, also after multi-byte characters', () => {
+  it('is refused with the line of the first invalid byte, also after multi-byte characters', () => {
     const japanese = [0x8b, 0xe0, 0x0a, 0x8a, 0x7a, 0x41];
     for (const bad of [[0x8b, 0x20], [0x8b], [0xfd]])
       expect(() => text(Uint8Array.from([...japanese, ...bad, 0x0a, 0x42]), 'shift_jis')).toThrow(
-        refused({ code: 'CSV_ENCODING', line: 2, offset: 6, byte: bad[0] }),
+        refused({ code: 'CSV_ENCODING', line: 2 }),
       );
     const units = [0x41, 0x0a, 0xd83d, 0xde00, 0xd83d, 0x42].flatMap((unit) => [unit & 255, unit >> 8]);
     expect(() => text(Uint8Array.from(units), 'utf-16le')).toThrow(
-      refused({ code: 'CSV_ENCODING', line: 2, offset: 8 }),
+      refused({ code: 'CSV_ENCODING', line: null }),
     );
   });
 
@@ -118,8 +126,6 @@ describe('the text of a file with a declared encoding', () => {
     ['UTF-16 without a mark', 'utf-16', utf16('a', true)],
     ['UTF-16 of odd length', 'utf-16le', Uint8Array.of(0x61, 0, 0x62)],
     ['half a surrogate pair', 'utf-16be', Uint8Array.of(0xd8, 0x3d)],
-    ['windows-1252 with a mark of UTF-8', 'windows-1252', utf8('\ufeffa')],
-    ['windows-1252 with a mark of UTF-16', 'windows-1252', utf16('\ufeffa', true)],
   ])('is refused if it is %s', (_, encoding, bytes) =>
     expect(() => text(bytes, encoding)).toThrow(refused({ code: 'CSV_ENCODING' })),
   );
@@ -167,7 +173,7 @@ describe('a file of another kind', () => {
     // "reference,amount" and a line end in code page 500.
     const hex = '998586859985958385' + '6b' + '8194968495a3' + '25';
     const bytes = Uint8Array.from(hex.match(/../g)!, (byte) => Number.parseInt(byte, 16));
-    expect(() => text(bytes)).toThrow(/^b\.csv: the file is in EBCDIC/);
+    expect(() => text(bytes)).toThrow(refused({ code: 'CSV_ENCODING' }));
   });
 
   it('is not confused with a table that begins with similar characters', () => {

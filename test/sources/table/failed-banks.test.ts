@@ -27,15 +27,6 @@ describeWithExternalData('the ten copies of the failed-banks list', () => {
     expect(keys.size).toBe(569);
   });
 
-  it('are in windows-1252 once, with a notice', () => {
-    const encodings = tables.flatMap((table) => table.notices).filter((notice) => notice.includes('UTF-8'));
-    expect(encodings).toEqual([
-      expect.stringMatching(
-        /^bank-03\.csv: not UTF-8, read as windows-1252 \(first at line \d+: "First–Citizens"\)/,
-      ),
-    ]);
-  });
-
   it('agree in form: dates and states are the same values in all', () => {
     const column = (name: string) => schema.fields.findIndex((field) => field.name === name);
     for (const { dataset } of tables)

@@ -1,29 +1,31 @@
 /** The choice of an XML file's encoding, after appendix F of XML 1.0. */
 
 import { isAscii, isUtf8 } from 'node:buffer';
+import { markedEncoding } from '../../../system/unicode.js';
 import { type Encoding, encodingNamed } from '../../encodings/encodings.js';
 import type { Diagnostics } from './bank-statement.js';
 
 const DECLARATION = /^\s*<\?xml\s[^>]*?encoding\s*=\s*["']([^"']*)["']/;
 /** The number of bytes or characters in which a declaration is sought. */
 const DECLARATION_LENGTH = 512;
+const UTF_16_BY_START: Readonly<Record<string, Encoding>> = { '3c00': 'utf-16le', '003c': 'utf-16be' };
 
 /** Returns the lower-case encoding name in a document's XML declaration, or undefined if there is none. */
 export const declaredLabel = (document: string): string | undefined =>
   DECLARATION.exec(document.slice(0, DECLARATION_LENGTH))?.[1]?.toLowerCase();
 
 /**
- * Returns the encoding of an XML file: the one that it declares or its first bytes show, or else UTF-8. A
- * declaration that the bytes contradict is refused. The dialect overrides the declaration with a notice,
- * because that is the only way to read a file whose declaration is wrong.
+ * Returns the encoding of an XML file: that of its byte-order mark, or else the one that it declares, or else
+ * UTF-8. A declaration that the other bytes contradict is refused. The dialect overrides the declaration with
+ * a notice, because that is the only way to read a file whose declaration is wrong.
  * @throws `BankStatementError`
  */
 export function xmlEncoding(bytes: Buffer, ofDialect: Encoding | null, diagnostics: Diagnostics): Encoding {
-  const shown = shownEncoding(bytes);
-  const label = declaredLabel(
-    new TextDecoder(shown ?? 'utf-8').decode(bytes.subarray(0, DECLARATION_LENGTH)),
-  );
-  if (label === undefined) return ofDialect ?? shown ?? 'utf-8';
+  // In UTF-16 without a mark, the first `<` shows the byte order.
+  const shown = markedEncoding(bytes) ?? UTF_16_BY_START[bytes.toString('hex', 0, 2)];
+  if (shown) return shown;
+  const label = declaredLabel(bytes.toString('latin1', 0, DECLARATION_LENGTH));
+  if (label === undefined) return ofDialect ?? 'utf-8';
   const declared = encodingOf(label);
   if (ofDialect) {
     if (!declared || familyOf(declared) !== familyOf(ofDialect)) {
@@ -34,23 +36,10 @@ export function xmlEncoding(bytes: Buffer, ofDialect: Encoding | null, diagnosti
   const refuse = (reason: string) =>
     diagnostics.refuse(1, `the XML declares ${reason}: declare the true "encoding" in a dialect`);
   if (!declared) return refuse('an encoding that is not supported');
-  if (shown) {
-    return familyOf(shown) === familyOf(declared)
-      ? shown
-      : refuse(`${declared}, but its byte-order mark or first character is ${shown}`);
-  }
   if (familyOf(declared) === 'utf-16') refuse(`${declared}, but is not written in it`);
   // Text in another encoding is hardly ever valid UTF-8 by chance, so the file was probably converted.
   if (declared !== 'utf-8' && !isAscii(bytes) && isUtf8(bytes)) refuse(`${declared}, but looks like utf-8`);
   return declared;
-}
-
-/** Returns the encoding that a byte-order mark or a first `<` of two bytes shows, or null. */
-function shownEncoding(bytes: Buffer): Encoding | null {
-  const start = bytes.toString('hex', 0, 2);
-  if (start === 'fffe' || start === '3c00') return 'utf-16le';
-  if (start === 'feff' || start === '003c') return 'utf-16be';
-  return bytes.toString('hex', 0, 3) === 'efbbbf' ? 'utf-8' : null;
 }
 
 /** Returns the supported encoding with this name or WHATWG alias, such as `latin1`. */

@@ -294,8 +294,6 @@ describe('the encoding of camt', () => {
   });
 
   it.each([
-    ['byte-order mark', Buffer.from(`\ufeff${day(0, { label: 'ISO-8859-1' })}`), 'utf-8'],
-    ['byte-order mark', utf16(`\ufeff${day(0)}`), 'utf-16'],
     ['looks like utf-8', Buffer.from(day(0, { label: 'ISO-8859-1' })), 'utf-8'],
     ['is not written in it', Buffer.from(day(0, { label: 'UTF-16' })), 'utf-8'],
     ['not supported', latin1(day(0, { label: 'ANSI' })), 'windows-1252'],
@@ -307,8 +305,15 @@ describe('the encoding of camt', () => {
     expect(notices).toContain(`read as the dialect's ${encoding}`);
   });
 
-  it('is refused if the dialect contradicts a byte-order mark, or a later document the first', async () => {
-    await expect(read(`\ufeff${day(0)}`, { encoding: 'windows-1252' })).rejects.toThrow(/byte-order mark/);
+  it.each([
+    [Buffer.from(`\ufeff${day(0, { label: 'ISO-8859-1' })}`), null],
+    [utf16(`\ufeff${day(0)}`), null],
+    [Buffer.from(`\ufeff${day(0)}`), 'windows-1252'],
+  ])('is that of the byte-order mark, whatever is declared: %#', async (bytes, encoding) => {
+    expect((await read(bytes, { encoding })).rows).toMatchObject([{ debtor: 'Jörg' }]);
+  });
+
+  it('is refused if a later document contradicts the first', async () => {
     const mixed = latin1(day(0, { label: 'ISO-8859-1' }) + day(1, { label: 'ISO-8859-2' }));
     await expect(read(mixed)).rejects.toThrow(/a.xml:7: this document declares another encoding/);
   });
