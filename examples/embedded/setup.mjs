@@ -1,6 +1,6 @@
 // Creates a consortium of four banks. This program plays them all, whereas in production each bank makes only its own calls.
 // docs/tutorials/embedding.md explains it. Run it with: node setup.mjs
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { parseSchema } from 'concordat';
 import { createConsortium, createKeys } from 'concordat/node';
 
@@ -32,4 +32,11 @@ const agreed = {
 const results = await Promise.all(
   banks.map(({ bank }) => createConsortium({ ...agreed, ...own(bank), rows: 2 })),
 );
+
+// A bank keeps every epoch by default, and this schedule seals 8,640 of them a day.
+for (const { bank } of banks) {
+  const file = `${bank}/node.json`;
+  const config = { ...JSON.parse(readFileSync(file, 'utf8')), keepResults: 1000, keepEpochs: 1000 };
+  writeFileSync(file, JSON.stringify(config, null, 2));
+}
 console.log(`created the consortium ${results[0].consortiumId}`);

@@ -1,6 +1,6 @@
 /**
- * Compares each read of an export with the previous one, and reports a collapse or a new notice. Agreement
- * cannot find a collapse, if the exports of most banks fail in the same way.
+ * Compares each read of an export with the previous one, refuses a collapse, and reports a new notice.
+ * Agreement cannot find a collapse, if the exports of most banks fail in the same way.
  */
 
 import { join } from 'node:path';
@@ -11,6 +11,7 @@ import type { StateFile } from '../../host/storage/state-file.js';
 import { counted, grouped } from '../../report/text/numbers.js';
 import { type Notice, noticeText, topicOf, withoutCell } from '../../sources/notice.js';
 import { readJson } from '../../system/input.js';
+import { facility } from '../../system/platform.js';
 import { wallTime } from '../../system/time.js';
 import { bankError } from '../service/bank-error.js';
 import { errorFields, type NodeLog } from '../service/logger.js';
@@ -35,49 +36,83 @@ export interface Collapse {
 export const collapseCodec = struct({ rows: u53, previous: u53, at: u53 });
 
 /**
- * Checks the number of a bank's rows against the setting `minRows`.
- * @throws `RECORDS_TOO_FEW`
+ * Returns the `minRows` that applies, given the configured one. A test's Byzantine bank has 0, because an
+ * attacker would not refuse its own records.
  */
-export function expectMinRows(rows: number, minRows = 0): void {
-  if (rows >= minRows) return;
-  throw bankError(
-    { code: 'RECORDS_TOO_FEW', rows, minRows },
-    [
-      `the export has ${counted(rows, 'row')}, but "minRows" is ${grouped(minRows)}.`,
-      'Complete the export.',
-      'If the table has really shrunk, lower "minRows" and restart the node',
-    ].join(' '),
-  );
-}
+export const minRowsInForce = facility((configured: number | undefined) => configured);
+
+/** Returns the fewest rows that are no collapse. A table may halve, as a tiny one often does. */
+const fewestRowsAfter = (previous: number): number => Math.ceil(previous / 2);
 
 /**
- * Returns the details of the last export that the results mention. Unlike the state folder, they are part of
- * a backup.
+ * Checks the number of a bank's rows against the setting `minRows` or, if that is unset, against the last
+ * accepted read.
+ * @throws `RECORDS_TOO_FEW`
  */
-function lastOffered(results: string): { rows: number; hasLineEnd: boolean } {
+export function expectEnoughRows(rows: number, previous: number, minRows: number | undefined): void {
+  if (minRows !== undefined && rows < minRows) {
+    throw bankError(
+      { code: 'RECORDS_TOO_FEW', rows, minRows },
+      [
+        `the export has ${counted(rows, 'row')}, but "minRows" is ${grouped(minRows)}.`,
+        'Complete the export.',
+        'If the table has really shrunk, lower "minRows" and restart the node',
+      ].join(' '),
+    );
+  }
+  if (minRows === undefined && rows < fewestRowsAfter(previous)) {
+    throw bankError(
+      { code: 'RECORDS_TOO_FEW', rows, minRows: fewestRowsAfter(previous), previous },
+      [
+        `the export has ${counted(rows, 'row')}, but the last accepted one had ${grouped(previous)}.`,
+        'Complete the export.',
+        'If the table has really shrunk, or is a daily table, set "minRows" to the fewest rows that it may have,',
+        'which may be 0, and restart the node',
+      ].join(' '),
+    );
+  }
+}
+
+/** The facts about an accepted export with which the next one is compared. */
+interface LastExport {
+  readonly rows: number;
+  readonly hasLineEnd: boolean;
+}
+
+/** The facts that are assumed before the first export. They refuse nothing. */
+export const NO_EXPORT: LastExport = { rows: 0, hasLineEnd: false };
+
+/** Returns the last export that the results mention. Unlike the state folder, they are part of a backup. */
+function lastOffered(results: string): LastExport {
   const folders = unlessRefused(() => epochFolders(results)) ?? [];
   for (const folder of folders.reverse()) {
     const info = unlessRefused(() => readJson(join(folder, 'epoch.json')) as EpochInfo | null);
     const { records, otherPartitionRows = 0, hasLineEnd = false } = info ?? {};
     if (Number.isSafeInteger(records)) return { rows: records! + otherPartitionRows, hasLineEnd };
   }
-  return { rows: 0, hasLineEnd: false };
+  return NO_EXPORT;
 }
 
-/** Returns whether a node's last accepted export ended with a line end. */
-export const lastExportHadLineEnd = (state: StateFile, results: string): boolean =>
-  state.get('export-line-end', bool) ?? lastOffered(results).hasLineEnd;
+/**
+ * Returns a node's last accepted export.
+ * @throws `INPUT_UNREADABLE` if the state file is damaged
+ */
+export function lastExport(state: StateFile, results: string): LastExport {
+  const rows = state.get('export-rows', u53);
+  const hasLineEnd = state.get('export-line-end', bool);
+  if (rows !== null && hasLineEnd !== null) return { rows, hasLineEnd };
+  const offered = lastOffered(results);
+  return { rows: rows ?? offered.rows, hasLineEnd: hasLineEnd ?? offered.hasLineEnd };
+}
 
 /**
  * Remembers the number of rows, the ending and the notices of the last export. They survive a restart, which
  * `--once` makes daily.
  */
 export class RowWatch {
-  /** The latest collapse, or null if there was none. */
+  /** The latest collapse, whether or not it was refused, or null if there was none. */
   collapse: Collapse | null;
-  /** Whether the last accepted export ended with a line end. */
-  hadLineEnd: boolean;
-  #previous: number;
+  #loaded: LastExport | null = null;
   /** The topics of the last whole read's notices, without those of selections. */
   #topics: ReadonlySet<string>;
 
@@ -85,42 +120,64 @@ export class RowWatch {
   constructor(
     private readonly state: StateFile,
     private readonly log: NodeLog,
-    results: string,
-    private readonly minRows = 0,
+    private readonly results: string,
+    private readonly minRows?: number,
   ) {
-    this.#previous = state.get('export-rows', u53) ?? lastOffered(results).rows;
-    this.hadLineEnd = lastExportHadLineEnd(state, results);
     this.collapse = state.get('export-collapse', collapseCodec);
     this.#topics = new Set(
       Array.from(state.pieces('export-notices'), (bytes) => Buffer.from(bytes).toString()),
     );
   }
 
+  /** The last accepted export. It is found on first use, or a node without records would search all results. */
+  get #last(): LastExport {
+    this.#loaded ??= lastExport(this.state, this.results);
+    return this.#loaded;
+  }
+
+  /** Whether the last accepted export ended with a line end. */
+  get hadLineEnd(): boolean {
+    return this.#last.hasLineEnd;
+  }
+
   /** Returns whether a read of this many rows would be refused or reported. */
   isAlarming(rows: number): boolean {
-    return rows < Math.max(this.minRows, this.#previous / 2);
+    return rows < Math.max(this.minRows ?? 0, fewestRowsAfter(this.#last.rows));
   }
 
   /**
-   * Takes the number of rows of a read. A collapse only warns, because a daily table shrinks so on a holiday.
+   * Takes the number of rows of a read. A collapse is refused, unless the operator has set `minRows`: a daily
+   * table shrinks so on a holiday. It is reported in either case.
    * @throws `RECORDS_TOO_FEW`, and the read then does not count as the previous one
    */
   accept(epoch: number, rows: number, hasLineEnd?: boolean | null): void {
-    expectMinRows(rows, this.minRows);
-    const previous = this.#previous;
-    const hadLineEnd = this.hadLineEnd;
-    this.hadLineEnd = hasLineEnd ?? hadLineEnd;
-    if (rows === previous && this.hadLineEnd === hadLineEnd) return;
-    const collapse = this.isAlarming(rows) ? { rows, previous, at: Math.floor(wallTime()) } : null;
-    this.#previous = rows;
-    this.collapse = collapse ?? this.collapse;
-    if (collapse) this.log.alert('warn', 'export collapsed', { epoch, rows, previous });
-    try {
-      if (collapse) this.state.set('export-collapse', collapseCodec, collapse);
+    const last = this.#last;
+    const minRows = minRowsInForce()(this.minRows);
+    if (rows >= (minRows ?? 0) && rows < fewestRowsAfter(last.rows)) this.#reportCollapse(epoch, rows);
+    expectEnoughRows(rows, last.rows, minRows);
+
+    const next = { rows, hasLineEnd: hasLineEnd ?? last.hasLineEnd };
+    if (isDeepStrictEqual(next, last)) return;
+    this.#loaded = next;
+    this.#save(() => {
       this.state.set('export-rows', u53, rows);
-      if (this.hadLineEnd !== hadLineEnd) this.state.set('export-line-end', bool, this.hadLineEnd);
+      if (next.hasLineEnd !== last.hasLineEnd) this.state.set('export-line-end', bool, next.hasLineEnd);
+    });
+  }
+
+  #reportCollapse(epoch: number, rows: number): void {
+    const previous = this.#last.rows;
+    const collapse = { rows, previous, at: Math.floor(wallTime()) };
+    this.collapse = collapse;
+    this.log.alert('warn', 'export collapsed', { epoch, rows, previous });
+    this.#save(() => this.state.set('export-collapse', collapseCodec, collapse));
+  }
+
+  /** Writes to the state file. The results repeat its facts, so a full disk must not fail the read. */
+  #save(write: () => void): void {
+    try {
+      write();
     } catch (error) {
-      // The results repeat these facts, so a full disk must not make the records unreadable.
       this.log.throttled('warn', 'row count not saved', errorFields(error));
     }
   }

@@ -35,6 +35,10 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
     runAmongServices('job', ['none', 'missed', 'early', 'early']),
   'a program that starts before the services does not get the epoch that it has missed': () =>
     runAmongServices('program', ['none', 'missed', 'early']),
+  'a program refuses a table that has collapsed, and returns on the next night': () =>
+    runAmongServices('program', ['none', 'failed-read', 'none'], 'collapsed'),
+  'a job refuses the export of last night, and returns on the next night': () =>
+    runAmongServices('job', ['none', 'failed-read', 'none'], 'stale'),
 };
 
 /**
@@ -63,6 +67,7 @@ const runNight = (type: Night['type']): Promise<void> =>
 async function runAmongServices(
   role: Role,
   nights: Exclude<Incident, { afterMs: number } | { from: string }>['type'][],
+  flaw?: 'collapsed' | 'stale',
 ): Promise<void> {
   const service = { role: 'service', startMs: 0 } as const;
   const week = {
@@ -71,7 +76,7 @@ async function runAmongServices(
     banks: { a: service, b: service, c: service, d: { role, startMs: -30_000 } },
     hasCommonSchedule: false,
     victim: 'd',
-    nights: nights.map((type) => ({ type })),
+    nights: nights.map((type) => ({ type, flaw })),
   } as const;
   const { violations } = await runWeek(week, await cryptography());
   if (violations.length > 0) throw new Error(violations[0]);

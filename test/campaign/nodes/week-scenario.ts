@@ -22,8 +22,11 @@ export type Incident =
   | { readonly type: 'crash' | 'blackout'; readonly afterMs: number }
   /** A restore of the first night's backup before the start. An archive lacks the state folder, and a snapshot has it. */
   | { readonly type: 'snapshot' | 'archive' }
-  /** The `records` function throws all night, or the export has an invalid row. */
-  | { readonly type: 'failed-read' }
+  /**
+   * The `records` function throws all night, or the export has an invalid row. With a `flaw`, the read itself
+   * succeeds: the table has lost its rows, or a job's export is last night's.
+   */
+  | { readonly type: 'failed-read'; readonly flaw?: 'collapsed' | 'stale' | undefined }
   /** The disk is full until the next evening: all night, or from this event of the victim's log on. */
   | { readonly type: 'full-disk'; readonly from: 'evening' | 'epoch begun' | 'epoch sealed' };
 
@@ -95,7 +98,11 @@ function drawNights(random: Random, hasRestore: boolean): Incident[] {
  */
 function drawFailingNights(random: Random): Incident[] {
   const from = random.pick(['evening', 'epoch begun', 'epoch sealed'] as const);
-  const failure = random.pick<Incident>([{ type: 'failed-read' }, { type: 'full-disk', from }]);
+  const flaw = random.fork('flaw').pick([undefined, 'collapsed', 'stale', 'stale'] as const);
+  const failure = random.pick<Incident>([
+    { type: 'failed-read', flaw },
+    { type: 'full-disk', from },
+  ]);
   const nights: Incident[] = [failure, { type: 'none' }, { type: 'none' }];
   return random.chance(0.25) ? [{ type: 'missed' }, ...nights] : nights;
 }

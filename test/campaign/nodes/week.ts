@@ -35,6 +35,8 @@ export const MIN_WEEK_COVERAGE = {
   'a return after a restore': 0.05,
   'a return beside a false epoch': 0.04,
   'a return after a failed read': 0.05,
+  'a collapsed table': 0.01,
+  'a stale export': 0.01,
   'a return after a full disk': 0.05,
   'a program that is thrown its failed read': 0.01,
   'a program or a job that gives up on its disk': 0.03,
@@ -86,6 +88,8 @@ class WeekSimulation {
   readonly #leftOut = new Set<string>();
   /** The incidents for whose error the victim's program or job has ended. */
   readonly #thrown = new Set<Incident['type']>();
+  /** The flaws that the victim's records have had. */
+  readonly #flaws = new Set<string | undefined>();
   #night = 0;
   #incident: Incident = { type: 'none' };
   #restoredAt = Number.NEGATIVE_INFINITY;
@@ -121,6 +125,7 @@ class WeekSimulation {
         ...(banks[bank]!.role === 'job' && { data: { source: 'export.csv' } }),
       }),
       records: (bank) => {
+        if (this.#flawAt(bank) === 'collapsed') return [];
         if (bank === week.victim && this.#incident.type === 'failed-read') throw DATABASE_DOWN;
         return this.#table;
       },
@@ -142,6 +147,8 @@ class WeekSimulation {
       'a return after a restore': returns.has('snapshot') || returns.has('archive'),
       'a return beside a false epoch': falseEpoch !== undefined && returns.size > 0,
       'a return after a failed read': returns.has('failed-read'),
+      'a collapsed table': this.#flaws.has('collapsed'),
+      'a stale export': this.#flaws.has('stale'),
       'a return after a full disk': returns.has('full-disk'),
       'a program that is thrown its failed read': this.#thrown.has('failed-read'),
       'a program or a job that gives up on its disk': this.#thrown.has('full-disk'),
@@ -161,6 +168,13 @@ class WeekSimulation {
 
   get #table() {
     return [{ k: DAY_KEY, v: this.#night }];
+  }
+
+  /** Returns the flaw of a bank's records tonight. Only a job has a file, which may be stale. */
+  #flawAt(bank: string) {
+    const incident = this.#incident;
+    if (bank !== this.week.victim || incident.type !== 'failed-read') return undefined;
+    return incident.flaw === 'stale' && this.week.banks[bank]!.role !== 'job' ? undefined : incident.flaw;
   }
 
   #node(bank: string): SimulatedNode {
@@ -195,6 +209,9 @@ class WeekSimulation {
     const isFailure = event === 'evidence' || (event === 'failed' && !computer.isDiskFull);
     if (isFailure) this.#violate('failure', bank, `logs "${event}"`);
     if (event === 'epoch sealed') this.#lastSealed = Math.max(this.#lastSealed, fields.epoch as number);
+    // A resumed run has the records of an earlier night, but no crash precedes a night with a flaw.
+    const flaw = this.#flawAt(bank);
+    if (flaw && event === 'epoch begun') this.#violate('validity', bank, `offers a ${flaw} table`);
 
     const incident = this.#incident;
     if (bank === this.week.victim && incident.type === 'full-disk' && event === incident.from) {
@@ -214,9 +231,10 @@ class WeekSimulation {
     const { scheduler, nodes } = this.cluster;
     const { victim, falseEpoch } = this.week;
     const evening = Date.UTC(2030, 0, 1 + this.#night, 22) - OFF_TIME_MS;
+    this.#incident = incident;
     for (const node of nodes.values()) {
       node.computer.clockOffset = evening - scheduler.now;
-      node.write('export.csv', csvOf(this.#table));
+      if (this.#flawAt(node.name) !== 'stale') node.write('export.csv', csvOf(this.#table));
     }
     this.#prepare(incident);
 
@@ -238,10 +256,12 @@ class WeekSimulation {
   #prepare(incident: Incident): void {
     const node = this.#node(this.week.victim);
     const { type } = incident;
-    this.#incident = incident;
+    const flaw = this.#flawAt(node.name);
+    this.#flaws.add(flaw);
     this.#interruption = 'afterMs' in incident ? incident : null;
     node.computer.isDiskFull = type === 'full-disk' && incident.from === 'evening';
-    if (type === 'failed-read') node.write('export.csv', `${csvOf(this.#table)}no key,no value\n`);
+    if (flaw === 'collapsed') node.write('export.csv', 'k,v\n');
+    if (type === 'failed-read' && !flaw) node.write('export.csv', `${csvOf(this.#table)}no key,no value\n`);
     if (type === 'missed' || type === 'late') node.computer.crash('kill');
     if (type !== 'snapshot' && type !== 'archive') return;
     node.replaceDisk(this.#backup);
@@ -336,7 +356,12 @@ class WeekSimulation {
 
   /** Returns whether an error has the program's own failure, and names an epoch of tonight that is on the bank's disk. */
   #isLeftOutError(node: SimulatedNode, error: unknown): boolean {
-    if (!isConcordatError(error, 'RECORDS_FAILED') || error.cause !== DATABASE_DOWN) return false;
+    if (!isConcordatError(error, 'RECORDS_FAILED')) return false;
+    const { cause } = error;
+    const isTrueCause = this.#flawAt(node.name)
+      ? isConcordatError(cause, 'RECORDS_TOO_FEW')
+      : cause === DATABASE_DOWN;
+    if (!isTrueCause) return false;
     const { epoch } = (error as ConcordatError<Extract<BankError, { code: 'RECORDS_FAILED' }>>).detail;
     return epoch > this.#sealedBeforeTonight && this.#epochsOf(node).includes(epoch);
   }

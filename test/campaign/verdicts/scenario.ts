@@ -33,7 +33,10 @@ export interface Day {
   /** The fault of each bank's file. */
   readonly faults: readonly Fault[];
   /** The trouble of one bank's node. */
-  readonly trouble?: { readonly bank: number; readonly kind: 'down' | 'late' | 'too different' };
+  readonly trouble?: {
+    readonly bank: number;
+    readonly kind: 'down' | 'late' | 'too different' | 'collapsed';
+  };
 }
 
 export interface Scenario extends Terms {
@@ -46,6 +49,8 @@ export interface Scenario extends Terms {
   readonly renamingBank?: number;
   /** The bank whose file in a dry run has one more row: a copy of its first under `vote`, and otherwise an unreadable one. */
   readonly carelessBank?: number;
+  /** The bank whose node has no `minRows`, and so refuses a collapsed file. The others offer any file. */
+  readonly guardedBank?: number;
 }
 
 export const nameOf = (bank: number): string => `bank-${bank}`;
@@ -104,7 +109,38 @@ export function drawNodes(seed: number): Scenario {
     };
     days.push({ faults, ...(banks > 2 && random.chance(0.6) && { trouble }) });
   }
-  return { ...scenario, days: [...days, { faults: faults.map(() => 'none') }] };
+  const shrinking = days
+    .slice(1)
+    .flatMap((day) =>
+      day.faults.flatMap((fault, bank) => (fault === 'empty' || fault === 'cut' ? [bank] : [])),
+    );
+  return {
+    ...scenario,
+    days: [...days, { faults: faults.map(() => 'none') }],
+    ...(banks > 2 && shrinking.length > 0 && random.chance(0.7) && { guardedBank: random.pick(shrinking) }),
+  };
+}
+
+/**
+ * Makes each collapse of the guarded bank's file the trouble of its day. That bank has no other trouble, so
+ * it offers every other file.
+ */
+export function withCollapses(scenario: Scenario): Scenario {
+  const bank = scenario.guardedBank;
+  if (bank === undefined) return scenario;
+  const calm = {
+    ...scenario,
+    days: scenario.days.map((day) => (day.trouble?.bank === bank ? { faults: day.faults } : day)),
+  };
+
+  let offered = 0;
+  const days = calm.days.map((day, i): Day => {
+    const { size } = filesOf(calm, i).get(nameOf(bank))!;
+    if (offered - size > size) return { ...day, trouble: { bank, kind: 'collapsed' } };
+    offered = size;
+    return day;
+  });
+  return { ...scenario, days };
 }
 
 export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {

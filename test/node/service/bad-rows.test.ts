@@ -1,3 +1,4 @@
+import { mkdirSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { concordat } from '../../cli/built.js';
 import { World } from './world.js';
@@ -21,6 +22,18 @@ it('node check refuses an export below minRows', async () => {
   const { code, stderr } = await concordat(world.at('a'), 'node', 'check');
   expect(code).toBe(2);
   expect(stderr).toContain('the export has 2 rows, but "minRows" is 3');
+});
+
+it('node check refuses a collapsed export, until minRows allows it', async () => {
+  await world.configure();
+  mkdirSync(world.at('a/results/000000'), { recursive: true });
+  world.write('a/results/000000/epoch.json', { records: 5 });
+  world.write('a/data.csv', 'k,v\n1,1\n2,2\n');
+  const check = () => concordat(world.at('a'), 'node', 'check', '--log', 'lost');
+  expect((await check()).stderr).toContain('the export has 2 rows, but the last accepted one had 5');
+
+  world.write('a/node.json', { ...world.json('a/node.json'), minRows: 0 });
+  expect((await check()).code).toBe(0);
 });
 
 describe('node check, of rows that cannot be read,', () => {

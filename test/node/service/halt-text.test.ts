@@ -6,7 +6,10 @@ import { describeReadFailure } from '../../../src/node/service/read-failure.js';
 const SEVEN = ['barclays', 'bnp-paribas', 'commerzbank', 'deutsche-bank', 'nordea', 'rabobank', 'santander'];
 const CAUSES = Object.keys(HALT_CAUSES) as HaltFindings['cause'][];
 
-function readFailure(detail: { code: string; refusal?: string }, hasOwnReader = false): string {
+function readFailure(
+  detail: { code: string; refusal?: string; previous?: number },
+  hasOwnReader = false,
+): string {
   return `${describeReadFailure(new ConcordatError(detail, ''), hasOwnReader).fact} (${detail.code})`;
 }
 
@@ -18,6 +21,7 @@ const READ_FAILURES = [
   readFailure({ code: 'CSV_COLUMN_AMBIGUOUS' }),
   readFailure({ code: 'SOURCE_UNREADABLE' }),
   readFailure({ code: 'RECORDS_TOO_FEW' }),
+  readFailure({ code: 'RECORDS_TOO_FEW', previous: 2 }),
   readFailure({ code: 'RECORDS_FAILED' }, true),
 ];
 

@@ -84,8 +84,31 @@ function bankWith(kind: string, minRows?: number) {
   };
 }
 
-it.each(KINDS)('%s gives both counts once when it loses more than half of its rows', async (kind) => {
+it.each(KINDS)('%s is refused while it lacks more than half of its rows, with the remedy', async (kind) => {
   const bank = bankWith(kind);
+  await bank.read(41);
+  for (const rows of [20, 20, 11, 0]) {
+    const error = await bank.read(rows).catch((thrown) => thrown);
+    expect(error.detail).toEqual({ code: 'RECORDS_TOO_FEW', rows, minRows: 21, previous: 41 });
+    const { fact, reason } = describeReadFailure(error, kind.includes('program'));
+    expect([fact, reason]).toEqual([
+      expect.stringContaining('half'),
+      expect.stringContaining('set "minRows"'),
+    ]);
+  }
+  expect(bank.alerts[0]).toBe('export collapsed: epoch 0 rows 20 previous 41');
+  await bank.read(21);
+});
+
+it.each(KINDS)('%s may halve down to its last row, but not lose that', async (kind) => {
+  const bank = bankWith(kind);
+  for (const rows of [4, 2, 1]) await bank.read(rows);
+  expect(bank.alerts).toEqual([]);
+  await expect(bank.read(0)).rejects.toMatchObject({ code: 'RECORDS_TOO_FEW' });
+});
+
+it.each(KINDS)('%s with a minRows of 0 is offered after a collapse, which is reported once', async (kind) => {
+  const bank = bankWith(kind, 0);
   for (const rows of [40, 19, 19, 10, 40, 20]) await bank.read(rows);
   expect(bank.alerts).toEqual(['export collapsed: epoch 0 rows 19 previous 40']);
 });
@@ -106,7 +129,9 @@ it('the previous count and the collapse survive a restart', async () => {
   const bank = bankWith('a file');
   await bank.read(5);
   await bank.restart();
-  await bank.read(0);
+  await expect(bank.read(0)).rejects.toMatchObject({ code: 'RECORDS_TOO_FEW' });
+  await bank.restart();
+  await expect(bank.read(0)).rejects.toMatchObject({ code: 'RECORDS_TOO_FEW' });
   expect((await bank.restart()).rowWatch.collapse).toMatchObject({ rows: 0, previous: 5 });
 });
 
@@ -117,7 +142,7 @@ it('a bank that has lost its state compares its export with the last one in its 
     bank.folder.write(`00000${epoch}/epoch.json`, info);
   }
   await bank.restart();
-  await bank.read(19);
+  await expect(bank.read(19)).rejects.toMatchObject({ code: 'RECORDS_TOO_FEW' });
   expect(bank.alerts).toEqual(['export collapsed: epoch 0 rows 19 previous 40']);
 });
 
@@ -126,7 +151,8 @@ it('a count that cannot be saved neither fails the read nor hides a collapse', a
   vi.spyOn(bank.state, 'set').mockImplementation(() => {
     throw new Error('the disk is full');
   });
-  for (const rows of [5, 2]) await bank.read(rows);
+  await bank.read(5);
+  await expect(bank.read(2)).rejects.toMatchObject({ code: 'RECORDS_TOO_FEW' });
   expect(bank.alerts).toHaveLength(1);
 });
 
@@ -137,7 +163,7 @@ it('an empty export does not make a node forget that its exports end with a line
     state.close();
     folder.remove();
   });
-  const start = () => new RowWatch(state, new NodeLog(), folder.path);
+  const start = () => new RowWatch(state, new NodeLog(), folder.path, 0);
   const watch = start();
   watch.accept(0, 2, true);
   watch.accept(1, 0, null);
