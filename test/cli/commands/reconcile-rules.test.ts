@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { concordat } from '../built.js';
 
 const cwd = mkdtempSync(`${tmpdir()}/concordat-rules-`);
@@ -58,4 +58,27 @@ it('names a row whose length makes disputes expensive under the private profile'
     'private',
   );
   expect(stdout.replace(/\s+/g, ' ')).toMatch(/Notices .*the row with the key "L1" .* at least 2048 bytes/);
+});
+
+describe('a payment that one of five banks would compose', () => {
+  const fields = { amount: { type: 'integer' }, currency: { type: 'string' } };
+  const rows = ['15000,JPY', '15000,JPY', '100,USD', '100,USD', '15000,USD'];
+
+  it('stays unresolved, and the files and the page say why', async () => {
+    const { code } = await reconcile(fields, 'amount,currency', rows, '--fail-on', 'unresolved');
+    expect(code).toBe(1);
+    expect(read('reconciled.csv')).toContain('L1,,,amount;currency');
+    for (const file of ['breaks.csv', 'report.html'])
+      expect(read(file)).toContain('the row would mix different');
+  });
+
+  it.each([[[]], [['--baseline']]])('is sealed under --protocol 12, with the flags %j', async (flags) => {
+    await reconcile(fields, 'amount,currency', rows, '--protocol', '12', ...flags);
+    expect(read('reconciled.csv')).toContain('L1,15000,USD');
+  });
+
+  it('is refused under a protocol that this release does not run', async () => {
+    const { code, stderr } = await reconcile(fields, 'amount,currency', rows, '--protocol', '11');
+    expect([code, stderr]).toEqual([2, expect.stringMatching(/--protocol .*12.*13/)]);
+  });
 });
