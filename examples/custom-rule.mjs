@@ -1,6 +1,6 @@
 // Defines a custom reconcile function. Five desks value the same bonds. Where they disagree, the function picks the
 // lowest price that Byzantine desks cannot have pushed below all honest prices. Run after `npm run build`.
-import { defineSchema, perField, reconcile } from 'concordat';
+import { defineSchema, perKey, reconcile } from 'concordat';
 
 const schema = defineSchema({
   name: 'bond-prices',
@@ -11,22 +11,35 @@ const schema = defineSchema({
     isin: { type: 'string' },
     issuer: { type: 'string' },
     price: { type: 'decimal', scale: 3 },
+    currency: { type: 'string' },
   },
 });
 
 /**
- * Picks the lowest price after discarding the f lowest. Among at least 2f + 1 prices, some honest price is at
- * or below it and some honest price is at or above it, so f Byzantine banks cannot move it out of the honest
- * range. The schema's rules decide the issuer.
+ * Picks the lowest price after discarding the f lowest, in a currency that more than 2f desks have. Some honest
+ * price in that currency is at or below it, and some is at or above it, so f Byzantine desks cannot move it out
+ * of the honest range. The schema's rules decide the issuer.
  */
 const prudent = {
   name: 'prudent',
   version: 1,
-  run: perField('price', (prices, { faults }) => (prices.length > 2 * faults ? prices[faults] : undefined)),
+  run: perKey(({ versions, sorted }, { faults }) => {
+    const records = versions.flatMap(({ row, banks }) => banks.map(() => row));
+    records.sort((a, b) => sorted.price.indexOf(a.price) - sorted.price.indexOf(b.price));
+    for (const currency of new Set(sorted.currency)) {
+      const alike = records.filter((record) => record.currency === currency);
+      if (alike.length > 2 * faults) return { price: alike[faults].price, currency };
+    }
+  }),
 };
 
 const rowsOf = (...prices) =>
-  prices.map((price, i) => ({ isin: `XS000000000${i + 1}`, issuer: `Issuer ${i + 1}`, price }));
+  prices.map((price, i) => ({
+    isin: `XS000000000${i + 1}`,
+    issuer: `Issuer ${i + 1}`,
+    price,
+    currency: 'EUR',
+  }));
 const { rows, explanations, breaks, seal } = await reconcile({
   schema,
   reconcileFunction: prudent,

@@ -1,7 +1,7 @@
 // Explores the models within larger bounds than the tests do, and prints the counts. See docs/explanation/testing.md.
 //
 //   node tools/run.mjs test/model/main.ts            runs all parts
-//   node tools/run.mjs test/model/main.ts PART…      runs some: consensus, reduction, removals, inclusion, runs, base, barrier, stop, oprf-key, holder-threshold, slices, recovery, resolution
+//   node tools/run.mjs test/model/main.ts PART…      runs some: consensus, reduction, removals, inclusion, runs, base, barrier, stop, oprf-key, holder-threshold, slices, recovery, resolution, rows
 //   node tools/run.mjs test/model/main.ts golden     writes the counterexample for each removed rule to test/golden
 
 import { writeFileSync } from 'node:fs';
@@ -24,6 +24,8 @@ import { searchShares, WEAKENINGS } from './oprf-key/shares.js';
 import { SUCCESSORS, searchRecovery } from './recovery/search.js';
 import { sealEpoch } from './resolution/executor.js';
 import { searchResolution } from './resolution/search.js';
+import { searchRows } from './rows/search.js';
+import { ROW_WORLDS } from './rows/worlds.js';
 import { RUN_WEAKENINGS, searchRuns } from './runs/search.js';
 import { checkBaseRows, checkClaims } from './slices/claims.js';
 import { checkAttestationsToAll, checkLists } from './slices/lists.js';
@@ -214,6 +216,15 @@ const parts: Record<string, () => void | Promise<void>> = {
       const { states, bankStates, found } = searchResolution(epoch, 2);
       return { counts: `${states} states, ${bankStates} of a bank`, failure: found };
     });
+  },
+
+  rows() {
+    for (const [name, world] of Object.entries(ROW_WORLDS))
+      for (const banks of [2, 3, 4, 5, 7].filter((banks) => banks <= world.mostBanks))
+        report(`rows of ${name}: n = ${banks}`, () => {
+          const { cases, composed, found } = searchRows(world, banks);
+          return { counts: `${cases} cases, ${composed} composed`, failure: found };
+        });
   },
 
   'holder-threshold'() {

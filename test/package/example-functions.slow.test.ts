@@ -10,6 +10,7 @@ import { inputOf, resultOf } from '../../src/protocol/model/outcome/function-cal
 import { reconcileByRules } from '../../src/protocol/model/outcome/outcome.js';
 import { callOf, resolveOutcome } from '../../src/protocol/model/outcome/resolution.js';
 import { ROOT } from '../cli/built.js';
+import { choices } from '../model/rows/search.js';
 import { requestOf } from '../protocol/model/outcome/reconcile-fixture.js';
 import { blocksOf, docstringExamples, markdownFiles, type Snippet, textOf } from './documents.js';
 
@@ -42,9 +43,9 @@ const found = [
 
 /** A program that applies the function of a module to disputed amounts. */
 const CALLER = `
-const fields = { payment: { type: 'integer' }, amount: { type: 'decimal', scale: 2 } };
+const fields = { payment: { type: 'integer' }, amount: { type: 'decimal', scale: 2 }, currency: { type: 'string' } };
 const schema = concordat.defineSchema({ name: 'payments', version: 1, absence: 'vote', key: ['payment'], fields });
-const paid = (amount) => [{ payment: 1, amount }];
+const paid = (amount) => [{ payment: 1, amount, currency: 'EUR' }];
 const datasets = { a: paid('1.00'), b: paid('2.00'), c: paid('3.00'), d: paid('4.00') };
 await concordat.reconcile({ schema, datasets, reconcileFunction });`;
 
@@ -133,6 +134,31 @@ function expectHonest(
   return decided.length;
 }
 
+/**
+ * Rejects if one of four banks can give a row an amount outside the range of the honest banks with its currency. The other
+ * three hold any of a few amounts in two currencies.
+ */
+async function attackAcrossCurrencies(example: Example): Promise<void> {
+  const { fields } = example.schema;
+  const currency = fields.findIndex(({ name }) => name === 'currency');
+  const amount = fields.findIndex(({ name }) => name === 'amount' || name === 'price');
+  const [first] = concordat.Dataset.fromObjects(example.schema, Object.values(example.datasets)[0]!).entries;
+  const records = ['JPY', 'USD'].flatMap((unit) =>
+    [100n, 15000n, 15001n].map((number) => first!.values.with(amount, number).with(currency, unit)),
+  );
+  for (const chosen of choices(records.length, 4, true)) {
+    const held = chosen.map((i) => records[i]!);
+    const tables = held.map((record) => [record]);
+    for (const { values } of await decide(example, tables, [])) {
+      if (values[amount] === undefined || values[currency] === undefined) continue;
+      for (const byzantine of held.keys()) {
+        const alike = held.filter((own, bank) => bank !== byzantine && own[currency] === values[currency]);
+        expectHonest(example.schema, values, alike);
+      }
+    }
+  }
+}
+
 it('finds functions in the documents, the docstrings and the examples', () => {
   const folders = found.map(({ place }) => place.split(/[/\\]/)[0]);
   expect(folders).toEqual(expect.arrayContaining(['docs', 'src', 'examples']));
@@ -140,6 +166,20 @@ it('finds functions in the documents, the docstrings and the examples', () => {
 
 it.each(found)('the function of $place withstands a Byzantine bank', async ({ code }) => {
   await attack(await exampleOf(code));
+});
+
+it.each(found.filter(({ code }) => /\bprice\b|prudent-amount/.test(code)))(
+  'the function of $place takes no amount across currencies',
+  async ({ code }) => {
+    await attackAcrossCurrencies(await exampleOf(code));
+  },
+);
+
+it('catches a function that sorts amounts whatever their currency', async () => {
+  const example = await exampleOf(textOf('examples/prudent-amount.mjs'));
+  const run = concordat.perField('amount', (amounts, { faults }) => amounts[faults]);
+  const naive = { ...example, reconcileFunction: { name: 'naive', version: 1, run } };
+  await expect(attackAcrossCurrencies(naive)).rejects.toThrow('outside the honest range');
 });
 
 it.each(found.filter(({ code }) => /\bper(Key|Field)\(/.test(code)))(
