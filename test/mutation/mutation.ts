@@ -73,6 +73,7 @@ export interface ScriptedCampaign {
     | 'recovery-checks'
     | 'rejoining'
     | 'resolution'
+    | 'rows'
     | 'runs'
     | 'restart'
     | 'positions'

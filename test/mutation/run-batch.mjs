@@ -26,6 +26,7 @@ const SCRIPTED = {
   profiles: ['attacks/profiles.ts', 'profileAttacks'],
   rejoining: ['attacks/rejoining.ts', 'rejoiningAttacks'],
   resolution: ['../protocol/steps/resolve/function-certifier-attacks.ts', 'certifierAttacks'],
+  rows: ['attacks/rows.ts', 'rowAttacks'],
   runs: ['attacks/runs.ts', 'runAttacks'],
   stop: ['attacks/stop.ts', 'stopAttacks'],
   voting: ['attacks/voting.ts', 'votingAttacks'],
