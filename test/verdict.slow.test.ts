@@ -57,6 +57,6 @@ it('an epoch without a bank is not clean, for the others or for that bank', asyn
   await consortium.runEpoch();
 
   const west = await consortium.restart('west');
-  expect(await west.result(without.epoch)).toMatchObject({ state: 'seal-only', isClean: false, tree: null });
+  expect(await west.result(without.epoch)).toMatchObject({ isFetched: true, isClean: false, breaks: [] });
   expect((await consortium.runEpoch()).isClean).toBe(true);
 });

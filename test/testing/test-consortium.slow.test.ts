@@ -80,7 +80,10 @@ describe('faults', () => {
     const restarted = await consortium.restart('west', { loseDisk });
     await consortium.runEpoch();
     expect(restarted.status().epoch).toBe(3);
-    expect((await restarted.results().next()).value!.state).toBe(loseDisk ? 'seal-only' : 'complete');
+    expect((await restarted.results().next()).value).toMatchObject({
+      state: 'complete',
+      isFetched: loseDisk,
+    });
   });
 
   it('an epoch goes on without a bank that crashes while it is asked', async () => {

@@ -9,6 +9,7 @@ import { runOf, scheduledTimeOf } from '../../consortium/signing/run.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../errors/error.js';
 import { isCleanResult } from '../../protocol/model/outcome/not-compared.js';
+import { countRows } from '../../protocol/model/outcome/result.js';
 import { resultRoot } from '../../protocol/model/outcome/result-tree.js';
 import { readSeal, sealDocument } from '../../protocol/model/seal/documents.js';
 import {
@@ -29,7 +30,7 @@ import { openResultFolder } from '../reconciliation/stored-result.js';
 import type { NodeConfig } from '../service/config.js';
 import { partitionConfig } from '../service/partition-nodes.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
-import { epochFolder, folderWithSeal } from '../storage/result-folders.js';
+import { bestFolder, epochFolder, folderWithSeal } from '../storage/result-folders.js';
 import { readNode } from './read-node.js';
 import type { TableSummary } from './table-summary.js';
 
@@ -38,6 +39,7 @@ export interface StoredEpoch extends SealedPartition {
   readonly config: NodeConfig;
   /** The node's latest configuration. */
   readonly consortium: ConsortiumConfiguration;
+  /** The epoch's folder, or the subfolder of its late result. */
   readonly folder: string;
 }
 
@@ -56,7 +58,7 @@ export function storedEpoch(
   epoch: number,
 ): StoredEpoch {
   const { manifest } = configurationAt(consortium, epoch);
-  const folder = epochFolder(config.results, epoch);
+  const folder = bestFolder(epochFolder(config.results, epoch));
   if (!existsSync(folder)) {
     throwInputError(config.results, `it has no epoch ${epoch}, which is not sealed yet or is no longer kept`);
   }
@@ -118,29 +120,37 @@ export function tableReport(table: StoredTable): TableReport {
   const { parts, document } = table;
   const { unanimous, settled, disputed, unvouched } = document.totals;
   const incomplete = incompletePartitions(table);
-  const complete = parts.filter((_, partition) => !incomplete.includes(partition));
+  const fetched = indexesOf(parts, isFetched);
+  const computed = parts.filter((part, partition) => !incomplete.includes(partition) && !isFetched(part));
+  const findings = tableFindings(parts, () => outcomesOf(computed));
+  let { rows } = findings.differences;
+  for (const { outcome } of outcomesOf(parts.filter(isFetched))) rows += countRows(outcome);
+
   return {
-    ...tableFindings(parts, () => outcomesOf(complete)),
+    ...findings,
+    differences: { ...findings.differences, rows },
     bank: parts[0]!.config.bank,
     partitions: parts,
     root: document.root,
     keys: { total: unanimous + settled + disputed + unvouched, ...document.totals },
     incomplete,
+    fetched,
     notRewritten: staleExports(table),
   };
 }
 
 /** Returns the part of a report that programs receive. */
 export function tableSummary(report: TableReport): TableSummary {
-  const { bank, partitions, notCompared, incomplete } = report;
+  const { bank, partitions, notCompared, incomplete, fetched } = report;
   const { rows, breaks, keys, unresolved, unvouched, divergent, byBank } = report.differences;
   const byField = report.differences.byField.map(({ field, open, decided }) => ({ field, open, decided }));
   return {
-    isClean: incomplete.length === 0 && isCleanResult(breaks, notCompared),
+    isClean: incomplete.length === 0 && fetched.length === 0 && isCleanResult(breaks, notCompared),
     keys: report.keys,
     differences: { rows, breaks, keys, unresolved, unvouched, divergent, byField, byBank },
     notCompared,
     incomplete,
+    fetched,
     leftOut: indexesOf(
       partitions,
       ({ manifest, seal }) => !seal.header.inputs.includes(manifest.indexOf(bank)),
@@ -152,6 +162,9 @@ export function tableSummary(report: TableReport): TableSummary {
 /** Returns the partitions of which the bank has the seal, but not the sealed result. */
 export const incompletePartitions = ({ parts }: StoredTable): number[] =>
   indexesOf(parts, (part) => detailsOf(part).state !== 'complete');
+
+/** Returns whether the bank has fetched an epoch's rows from other banks, and so lacks its breaks. */
+export const isFetched = (epoch: StoredEpoch): boolean => detailsOf(epoch).isFetched === true;
 
 /**
  * Returns the partitions whose export was there at the previous cut, if that of another partition was not.
@@ -181,7 +194,11 @@ function cutBefore({ config, consortium, seal }: StoredEpoch, cut: number): numb
 }
 
 const detailsOf = ({ folder }: StoredEpoch) =>
-  readJson(join(folder, 'epoch.json')) as { readonly state?: string; readonly exported?: string };
+  readJson(join(folder, 'epoch.json')) as {
+    readonly state?: string;
+    readonly isFetched?: boolean;
+    readonly exported?: string;
+  };
 
 const indexesOf = <T>(items: readonly T[], matches: (item: T) => boolean): number[] =>
   items.flatMap((item, index) => (matches(item) ? [index] : []));

@@ -10,14 +10,14 @@ import type { KeyCounts } from '../../report/model/report.js';
  */
 export interface TableSummary {
   /**
-   * Whether the table has no break, everything was compared, and this bank has the result of every partition.
+   * Whether the table has no break, everything was compared, and this bank has computed the result of every partition.
    */
   readonly isClean: boolean;
   /** The number of keys in each class, as the seals state them. */
   readonly keys: KeyCounts;
   /**
-   * The totals of the rows and the breaks, without the partitions in `incomplete`. They quote no key and no
-   * value.
+   * The totals of the rows and the breaks, without the partitions in `incomplete`. Of those in `fetched`,
+   * only the rows are counted. The totals quote no key and no value.
    */
   readonly differences: {
     /** The number of rows in the table. */
@@ -59,6 +59,8 @@ export interface TableSummary {
    * The partitions of which this bank has the seal but not the sealed result, usually because it was late.
    */
   readonly incomplete: readonly number[];
+  /** The partitions whose rows this bank has fetched from other banks. Their breaks are unknown. */
+  readonly fetched: readonly number[];
   /** The partitions that were sealed without this bank's records, so that those were not compared. */
   readonly leftOut: readonly number[];
   /**

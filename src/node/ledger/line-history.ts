@@ -106,6 +106,15 @@ export class LineHistory {
   }
 
   /**
+   * Returns whether a version is stored, without reading its lines. The file stays open until `close`.
+   * @throws `INPUT_UNREADABLE`
+   */
+  has(changedIn: number): boolean {
+    const [header] = this.#file.pieces(`${changedIn}`);
+    return header !== undefined;
+  }
+
+  /**
    * Returns a version, or null if one of its deltas is missing. The file stays open until `close`.
    * @throws `INPUT_UNREADABLE`
    */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import * as v from 'valibot';
 import { unlessRefused } from '../../errors/error.js';
 import { readJson } from '../../system/input.js';
-import { epochFolder } from '../storage/result-folders.js';
+import { bestFolder, epochFolder } from '../storage/result-folders.js';
 import type { Halt } from './bank-error.js';
 
 /** The causes of a halt that a retry meets: the other banks have ended, or wait for the next night. */
@@ -20,10 +20,11 @@ const aboutShape = v.object({ run: v.number(), state: v.string() });
 export function retryAdvice(results: string, { epoch, cause }: Halt): string {
   if (epoch === 0 || !RETRY_CAUSES.includes(cause)) return '';
   const previous = epoch - 1;
-  const about = unlessRefused(() => readJson(join(epochFolder(results, previous), 'epoch.json')));
+  const folder = epochFolder(results, previous);
+  const about = unlessRefused(() => readJson(join(folder, 'epoch.json')));
   if (!v.is(aboutShape, about)) return '';
 
-  const hasRows = about.state === 'complete';
+  const hasRows = about.state === 'complete' || bestFolder(folder) !== folder;
   const held = hasRows ? 'the result' : 'the seal, but not the rows,';
   const command = `\`concordat export --epoch ${previous}\``;
   const action = hasRows

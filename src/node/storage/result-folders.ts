@@ -8,6 +8,15 @@ import { pathsIn } from '../../system/input.js';
 export const epochFolder = (results: string, epoch: number): string =>
   join(results, String(epoch).padStart(6, '0'));
 
+/** Returns the subfolder for a result that has come after its epoch's folder was written. */
+export const lateFolder = (folder: string): string => join(folder, 'late');
+
+/** Returns the late subfolder of an epoch's folder if there is one, and otherwise that folder itself. */
+export function bestFolder(folder: string): string {
+  const late = lateFolder(folder);
+  return existsSync(late) ? late : folder;
+}
+
 /** Returns the folder that keeps the seals of pruned epochs, and what the ledger needs of them. */
 export const sealsFolder = (results: string): string => join(results, 'seals');
 

@@ -25,6 +25,8 @@ export interface TableReport extends TableFindings {
   readonly keys: KeyCounts;
   /** The partitions of which the bank lacks the result. */
   readonly incomplete: readonly number[];
+  /** The partitions of which it has the rows, but not the breaks. */
+  readonly fetched: readonly number[];
   /** The partitions whose export is older than the previous cut, while that of another is newer. */
   readonly notRewritten: readonly number[];
 }
@@ -34,7 +36,7 @@ export interface TableReport extends TableFindings {
  * @param lastFacts the facts that end the summary, such as where its files are
  */
 export function tableSummaryLines(table: TableReport, paint: Paint, lastFacts: readonly Fact[]): string[] {
-  const { partitions, incomplete, keys } = table;
+  const { partitions, incomplete, fetched, keys } = table;
   const { manifest, seal } = partitions[0]!;
   const isComplete = incomplete.length === 0;
   const report = resultSummaryOf(table);
@@ -51,10 +53,11 @@ export function tableSummaryLines(table: TableReport, paint: Paint, lastFacts: r
     `epoch ${seal.header.epoch}`,
   ];
 
-  const verdict = isComplete ? verdictOf(report, findings) : incompleteVerdict(report, incomplete);
+  const hasAllBreaks = isComplete && fetched.length === 0;
+  const verdict = hasAllBreaks ? verdictOf(report, findings) : incompleteVerdict(report, table);
   // The count of rows and the advice on breaks would pass for those of the whole table.
   const facts = resultFacts(report, findings).filter(([name]) => isComplete || name !== 'Rows');
-  const steps = isComplete ? nextSteps(report, findings) : [INCOMPLETE_STEP];
+  const steps = hasAllBreaks ? nextSteps(report, findings) : [isComplete ? FETCHED_STEP : INCOMPLETE_STEP];
   return [
     '',
     ...titleLines(manifest.schema.name, verdict, settings, paint),
@@ -69,6 +72,7 @@ export function tableSummaryLines(table: TableReport, paint: Paint, lastFacts: r
 }
 
 const INCOMPLETE_STEP = 'Ask another bank for this epoch’s table, which `concordat export` writes';
+const FETCHED_STEP = 'Compare your records with this epoch’s table, which `concordat export` writes';
 
 /** Returns the facts on which the verdict and the next steps are based. */
 function resultSummaryOf({ partitions, keys, notCompared }: TableReport): ResultSummary {
@@ -93,14 +97,17 @@ function resultSummaryOf({ partitions, keys, notCompared }: TableReport): Result
 }
 
 /** Returns the verdict that the seals support, for a bank that lacks some results. */
-function incompleteVerdict(report: ResultSummary, incomplete: readonly number[]): Verdict {
+function incompleteVerdict(report: ResultSummary, { incomplete, fetched }: TableReport): Verdict {
   const { text } = verdictOf(report, { differences: null });
-  return { tone: 'odd', mark: '!', text: `${text}, but this bank lacks ${partitionsInWords(incomplete)}` };
+  const lacked =
+    incomplete.length > 0 ? partitionsInWords(incomplete) : `the breaks of ${partitionsInWords(fetched)}`;
+  return { tone: 'odd', mark: '!', text: `${text}, but this bank lacks ${lacked}` };
 }
 
 function tableBreakLines(table: TableReport, { schema, banks }: Manifest, paint: Paint): string[] {
-  const { breaks, incomplete, notCompared } = table;
-  const limits = incomplete.length > 0 ? [`those of ${partitionsInWords(incomplete)} are unknown`] : [];
+  const { breaks, incomplete, fetched, notCompared } = table;
+  const unknown = [...incomplete, ...fetched].sort((a, b) => a - b);
+  const limits = unknown.length > 0 ? [`those of ${partitionsInWords(unknown)} are unknown`] : [];
   if (breaks.total === 0) {
     return labelledLines([['Breaks', limits[0] ?? noBreaksInWords(notCompared.length === 0)]], paint);
   }

@@ -161,7 +161,7 @@ describe('nodes in service', () => {
     expect(stored.sort()).toEqual(['history', 'lock', 'log']);
   });
 
-  it('go on without a bank that cannot read its records, which gets the seals; a jump of the clock makes one epoch', async () => {
+  it('go on without a bank that cannot read its records, which fetches the rows; a jump of the clock makes one epoch', async () => {
     // The clock starts in the middle of a year, so that only its jump makes an epoch due.
     const { now } = Date;
     let offset = Date.UTC(2031, 5) - now();
@@ -174,7 +174,7 @@ describe('nodes in service', () => {
     await world.said('d', 'records unreadable');
     await world.said('abcd', 'clock jumped');
     world.request('ab');
-    expect(await world.sealed('ad', 1)).toEqual(['complete', 'seal-only']);
+    expect(await world.sealed('ad', 1)).toEqual(['complete', 'complete']);
     const scheduled = [0, 1].map((epoch) => world.json(`a/results/00000${epoch}/epoch.json`).scheduled);
     expect(scheduled).toEqual(['2034-01-01T00:00:00.000Z', null]);
     // As if it was killed between store and folder.

@@ -1,0 +1,292 @@
+/**
+ * Gives a node every result of the manifest in force, from protocol 13 on. docs/reference/protocol.md,
+ * "Fetching results", specifies it.
+ *
+ * This folder decides which result to fetch and when, stores it, and answers the requests of other banks. The
+ * bank's `ResultFetcher` makes each attempt and verifies what arrives, and its `ResultServer` limits what
+ * peers draw.
+ */
+
+import { join } from 'node:path';
+import { unlessRefused } from '../../../errors/error.js';
+import type { StatusBoard } from '../../../protocol/bank/barrier/status.js';
+import { gracePeriodOf } from '../../../protocol/bank/sync/epoch-sync.js';
+import type {
+  FetchedResult,
+  Output,
+  ResultRequest,
+  SealedOutput,
+  WantedResult,
+} from '../../../protocol/effects/effects.js';
+import { needsResolution } from '../../../protocol/model/seal/seal.js';
+import { monotonicTime } from '../../../system/time.js';
+import type { Node } from '../../epochs/node.js';
+import { storeFolder } from '../../service/config.js';
+import { type ConsortiumConfiguration, tableEpochOf } from '../../service/reconfiguration.js';
+import type { SessionDependencies } from '../connected-bank.js';
+import { GAPS_FILE, Gaps, type Need } from './gaps.js';
+import { OwnResults } from './own-results.js';
+import { ResultSupplier } from './result-supplier.js';
+
+/** The number of epochs that one tick examines, so that years of results do not delay an epoch. */
+const EXAMINED_PER_TICK = 32;
+/** The most gaps that are worked on. Older epochs are examined once some of these have closed. */
+const MAX_GAPS = 10_000;
+/** The first pause for a peer that has failed, in Δ. Each further failure doubles it. */
+const PAUSE_DELTAS = 4;
+/** The pause doubles at most this often. */
+const MAX_DOUBLINGS = 10;
+
+type RoundEnd = Extract<Output, { type: 'result-round' }>;
+
+/** The time until which a peer is not asked, on the monotonic clock, and the number of its failures. */
+interface Pause {
+  readonly until: number;
+  readonly failures: number;
+}
+
+/** Fetches and serves the results of one session. */
+export class ResultSync {
+  readonly #own: OwnResults;
+  readonly #supplier: ResultSupplier;
+  readonly #gaps: Gaps;
+  /** The epochs that have yet to be examined for a gap, in ascending order. */
+  readonly #unexamined: number[];
+  /** The end of the wait, on the monotonic clock, of each epoch whose folder waits for its rows. */
+  readonly #deadlineByHeldEpoch = new Map<number, number>();
+  readonly #pauseByPeer = new Map<number, Pause>();
+  /** The round that the bank is running, or that it has ended since the last tick. */
+  #round: RoundEnd | 'running' | null = null;
+  /** The requests whose senders say that they have a certificate, until the next tick. */
+  readonly #announcements: ResultRequest[] = [];
+  #linked: readonly number[] = [];
+
+  constructor(
+    private readonly consortium: ConsortiumConfiguration,
+    private readonly dependencies: SessionDependencies,
+    private readonly board: StatusBoard,
+  ) {
+    const { config, results } = dependencies;
+    const { manifest, chain } = consortium;
+    this.#own = new OwnResults(consortium, config, results);
+    this.#supplier = new ResultSupplier(this.#own, manifest.size);
+    this.#gaps = new Gaps(join(storeFolder(config.directory, chain.epoch), GAPS_FILE));
+    const written = unlessRefused(() => results.index.allFrom(chain.epoch)) ?? [];
+    this.#unexamined = [...new Set([...written, ...this.#gaps.epochs])].sort((a, b) => a - b);
+  }
+
+  /** Whether a linked bank is being asked or is about to be, so that the banks should stay for this one. */
+  get isFetching(): boolean {
+    return this.#round !== null || this.#gaps.epochs.some((epoch) => this.#peersToAsk(epoch).length > 0);
+  }
+
+  /** Whether a base may be arriving to which no folder refers yet, so that none may be pruned. */
+  get isInRound(): boolean {
+    return this.#round !== null;
+  }
+
+  /** The first epoch whose folder waits for its rows, or infinity. All later folders wait for that one. */
+  get firstHeldEpoch(): number {
+    const now = monotonicTime();
+    let first = Number.POSITIVE_INFINITY;
+    for (const [epoch, deadline] of this.#deadlineByHeldEpoch) {
+      if (now >= deadline) this.#deadlineByHeldEpoch.delete(epoch);
+      else first = Math.min(first, epoch);
+    }
+    return first;
+  }
+
+  /**
+   * Notes a seal, after it has been queued for writing.
+   * @param hasBegun whether this session has begun the epoch
+   */
+  onSealed({ epoch, seal, outcome }: SealedOutput, hasBegun: boolean): void {
+    const { manifest, chain } = this.consortium;
+    const { results, isBatchRun } = this.dependencies;
+    if (epoch < chain.epoch) return;
+    // A seal renews the allowances of the peers that have stopped answering.
+    this.#pauseByPeer.clear();
+    // A crash would lose the bank's own breaks, so they never wait for an earlier epoch.
+    if (outcome) this.#deadlineByHeldEpoch.clear();
+
+    const unwritten = results.unwrittenAt(epoch);
+    if (!unwritten) {
+      this.#unexamined.push(epoch);
+      return;
+    }
+    this.#note(epoch, { seal, hasList: unwritten.list !== null });
+    // A nightly program returns only the epoch that it began, so the next changes must start from no other.
+    const mayHold = !outcome && !unwritten.list && (hasBegun || !isBatchRun);
+    if (mayHold) this.#deadlineByHeldEpoch.set(epoch, monotonicTime() + gracePeriodOf(manifest));
+  }
+
+  /** Takes an output of the bank. The next tick acts on it. */
+  onOutput(event: Output): void {
+    if (event.type === 'result-round') {
+      this.#round = event;
+    } else if (event.type === 'result-request') {
+      this.#supplier.add(event.request);
+      if (event.request.isCertified) this.#announcements.push(event.request);
+    } else return;
+    this.dependencies.wake();
+  }
+
+  /**
+   * Does the work that is due.
+   * @param mayBegin whether a round may begin. During an epoch, its parts would delay the epoch's messages.
+   */
+  async tick(node: Node, linked: readonly number[], mayBegin: boolean): Promise<void> {
+    for (const peer of linked) if (!this.#linked.includes(peer)) this.#pauseByPeer.delete(peer);
+    this.#linked = linked;
+
+    // A certificate must not be forgotten in a crash once it has been stored, or its sender has an answer.
+    const isNews = this.#announcements.length > 0;
+    for (const request of this.#announcements.splice(0)) this.#askAgain(request, node);
+    const ended = this.#round === 'running' ? null : this.#round;
+    if (ended) this.#endRound(ended, node);
+    if (isNews || ended?.result?.seal.resolution || !this.isFetching) await this.#save();
+
+    this.#supplier.serve((request, kept) => node.add({ type: 'result-response', request, kept }));
+    this.#examineSome(node);
+    this.#releaseHolds();
+    if (mayBegin && !this.#round) this.#beginRound(node);
+  }
+
+  /** Stores which peers have answered. Failing that, they are asked again in the next session. */
+  close(): void {
+    this.#deadlineByHeldEpoch.clear();
+    unlessRefused(() => this.#gaps.save());
+  }
+
+  async #save(): Promise<void> {
+    await this.dependencies.attempt('answers of peers not stored', () => this.#gaps.save());
+  }
+
+  /** Examines the newest of the epochs that have not been examined, and forgets gaps beyond the limit. */
+  #examineSome(node: Node): void {
+    if (this.#gaps.size > MAX_GAPS) {
+      const oldest = this.#gaps.epochs.sort((a, b) => a - b).slice(0, -MAX_GAPS);
+      for (const epoch of oldest) {
+        this.#gaps.delete(epoch);
+        this.#unexamined.push(epoch);
+      }
+    }
+
+    const count = Math.min(EXAMINED_PER_TICK, MAX_GAPS - this.#gaps.size, this.#unexamined.length);
+    if (count === 0) return;
+    for (const epoch of this.#unexamined.splice(-count)) this.#examine(epoch, node);
+    if (this.#unexamined.length > 0) this.dependencies.wake();
+  }
+
+  /** Brings an epoch's gap up to date with what the bank holds, and returns that. */
+  #examine(epoch: number, node: Node): WantedResult | null {
+    const own = this.#own.stateOf(epoch, node.bases);
+    this.#note(epoch, own);
+    return own;
+  }
+
+  #note(epoch: number, own: WantedResult | null): void {
+    const known = this.#gaps.get(epoch)?.need;
+    const need = own && this.#needOf(own, known);
+    if (!need) this.#gaps.delete(epoch);
+    else if (need !== known) this.#gaps.set(epoch, need);
+  }
+
+  #needOf({ seal, hasList }: WantedResult, known: Need | undefined): Need | null {
+    if (!hasList) return 'rows';
+    if (seal.resolution) return known === 'announcement' ? known : null;
+    return needsResolution(this.consortium.manifest, seal) ? 'certificate' : null;
+  }
+
+  /** Rule 6 of "Fetching results" in protocol.md: a peer that has got a certificate is asked once more. */
+  #askAgain({ to, epoch }: ResultRequest, node: Node): void {
+    this.#examine(epoch, node);
+    const gap = this.#gaps.get(epoch);
+    if (!gap?.answered.has(to) || gap.need === 'announcement') return;
+    const others = [...gap.answered].filter((peer) => peer !== to);
+    this.#gaps.set(epoch, gap.need, others);
+  }
+
+  /** Returns the linked peers that have yet to answer about an epoch, and have not failed lately. */
+  #peersToAsk(epoch: number): number[] {
+    const gap = this.#gaps.get(epoch);
+    if (!gap) return [];
+    const isPaused = (peer: number): boolean => monotonicTime() < (this.#pauseByPeer.get(peer)?.until ?? 0);
+    return this.#linked.filter((peer) => !gap.answered.has(peer) && !isPaused(peer));
+  }
+
+  /** Lets the folders be written for which nothing more can be expected. */
+  #releaseHolds(): void {
+    for (const epoch of this.#deadlineByHeldEpoch.keys()) {
+      const gap = this.#gaps.get(epoch);
+      const hasUnaskedPeer = gap?.need === 'rows' && gap.answered.size < this.consortium.manifest.size - 1;
+      const mayBeCertified = gap?.need === 'certificate' && this.#peersToAsk(epoch).length > 0;
+      if (hasUnaskedPeer || mayBeCertified) continue;
+      this.#deadlineByHeldEpoch.delete(epoch);
+      this.dependencies.wake();
+    }
+  }
+
+  /** Asks about the oldest epoch whose folder waits, or else about the newest one with a gap. */
+  #beginRound(node: Node): void {
+    // A peer that is still in the epoch may yet get its result or a certificate.
+    const readyPeers = (epoch: number): number[] =>
+      this.#peersToAsk(epoch).filter((peer) => (this.board.statuses.get(peer)?.epoch ?? 0) > epoch);
+    const due = this.#gaps.epochs.filter((each) => readyPeers(each).length > 0).sort((a, b) => a - b);
+    const epoch = due.find((each) => this.#deadlineByHeldEpoch.has(each)) ?? due.at(-1);
+    if (epoch === undefined) return;
+
+    const wanted = this.#examine(epoch, node);
+    const peers = readyPeers(epoch);
+    if (!wanted || peers.length === 0) {
+      this.dependencies.wake();
+      return;
+    }
+    this.#round = 'running';
+    node.add({ type: 'fetch-result', wanted, peers });
+  }
+
+  #endRound({ epoch, result, answers, failed }: RoundEnd, node: Node): void {
+    const { size, faults } = this.consortium.manifest;
+    this.#round = null;
+    for (const peer of failed) this.#pause(peer);
+    const gap = this.#gaps.get(epoch);
+    if (!gap) return;
+
+    if (result) this.#store(result, node);
+    if (result?.seal.resolution) {
+      // Rule 5: one of f + 1 holders is honest, so the other banks learn of the certificate without this one.
+      const holders = answers.filter(({ isCertified }) => isCertified).map(({ peer }) => peer);
+      if (holders.length > faults) this.#gaps.delete(epoch);
+      else this.#gaps.set(epoch, 'announcement', holders);
+    } else {
+      const answered = [...gap.answered, ...answers.map(({ peer }) => peer)];
+      const need = result ? this.#needOf({ seal: result.seal, hasList: true }, undefined) : gap.need;
+      const isAnnounced = need === 'announcement' && answered.length === size - 1;
+      if (need && !isAnnounced) this.#gaps.set(epoch, need, answered);
+      else this.#gaps.delete(epoch);
+    }
+  }
+
+  /** Queues a result for writing, unless the base was all that its folder lacked. */
+  #store(result: FetchedResult, node: Node): void {
+    const { results, config, log, wake } = this.dependencies;
+    const { seal } = result;
+    const { epoch } = seal.header;
+    const own = this.#own.stateOf(epoch, node.bases);
+    const isBetter = own && (!own.hasList || (seal.resolution && !own.seal.resolution));
+    const { manifest } = this.consortium;
+    const tableEpoch = tableEpochOf(this.consortium);
+    if (isBetter) results.addFetched({ manifest, bank: config.bank, tableEpoch }, result);
+    this.#supplier.forget(epoch);
+    log.write('info', 'result fetched', { epoch });
+    wake();
+  }
+
+  #pause(peer: number): void {
+    const failures = this.#pauseByPeer.get(peer)?.failures ?? 0;
+    const deltas = PAUSE_DELTAS * 2 ** Math.min(failures, MAX_DOUBLINGS);
+    const until = monotonicTime() + deltas * this.consortium.manifest.parameters.delta;
+    this.#pauseByPeer.set(peer, { until, failures: failures + 1 });
+  }
+}
