@@ -23,7 +23,7 @@ import { isRecordOfItem } from '../../model/slices/slice-payload.js';
 import type { MessageOf } from '../../wire/messages.js';
 import type { RefusalCode } from '../../wire/refusal-code.js';
 import { commonSketchRequestStatement } from '../../wire/statements.js';
-import { commonSketch } from '../compare/inclusion.js';
+import { commonSketch } from '../compare/inclusion-request.js';
 import { type EpochContext, verifyAndObserve } from '../shared/context.js';
 import { requestRecords } from './record-exchange.js';
 

@@ -11,7 +11,7 @@ import {
   AWAIT_TIMER,
   ProofDeadlines,
 } from '../../../../src/protocol/steps/agree/waits.js';
-import { makeInclusionRequest } from '../../../../src/protocol/steps/compare/inclusion.js';
+import { makeInclusionRequest } from '../../../../src/protocol/steps/compare/inclusion-request.js';
 import { SliceStore } from '../../../../src/protocol/steps/escrow/slice-store.js';
 import { acknowledgement, attestation, draftOf, type TestBank, testBankOf } from '../../fixtures/drafting.js';
 import { DELTA, dealingConsortium, type Fixture, sampleDataset } from '../../fixtures/network.js';

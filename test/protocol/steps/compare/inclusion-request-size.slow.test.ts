@@ -16,7 +16,7 @@ import {
   makeInclusionRequest,
   maxRequestSymbols,
   symbolsToList,
-} from '../../../../src/protocol/steps/compare/inclusion.js';
+} from '../../../../src/protocol/steps/compare/inclusion-request.js';
 import { symbolCounts } from '../../../../src/sim/invariants/sketches.js';
 import { Random } from '../../../../src/virtual/random.js';
 import { draftOf, testBankOf } from '../../fixtures/drafting.js';

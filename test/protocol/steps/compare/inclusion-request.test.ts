@@ -13,7 +13,7 @@ import {
   decodeInclusionRequest,
   makeInclusionRequest,
   matchesInclusionRequest,
-} from '../../../../src/protocol/steps/compare/inclusion.js';
+} from '../../../../src/protocol/steps/compare/inclusion-request.js';
 import type { InclusionRequest } from '../../../../src/protocol/wire/messages.js';
 import { draftOf, signDraft, type TestBank, testBankOf } from '../../fixtures/drafting.js';
 import { consortium, type Fixture, RECORDS, sampleDataset } from '../../fixtures/network.js';
