@@ -79,6 +79,8 @@ async function epochs(banks?: number, isGuarded = false): Promise<Campaign<Scena
       const situations = Object.keys(MIN_BASE_COVERAGE) as BaseSituation[];
       const baseCoverage = Object.fromEntries(situations.map((name) => [name, verdict.situations.has(name)]));
       const coverage = {
+        'protocol 12': scenario.protocol === 12,
+        'protocol 13': scenario.protocol === undefined,
         'the private profile': Boolean(scenario.oprf),
         'the guarded profile': Boolean(scenario.guarded),
         'a change of profile': verdict.reconfigured && Boolean(scenario.reconfiguration!.profile),
@@ -106,6 +108,8 @@ async function epochs(banks?: number, isGuarded = false): Promise<Campaign<Scena
     smaller: smallerScenarios,
     maxShrinkRuns: 60,
     minCoverage: {
+      'protocol 12': 0.1,
+      'protocol 13': 0.5,
       ...(!isGuarded && { 'the private profile': 0.15 }),
       'the guarded profile': 0.1,
       'a view change': 0.3,

@@ -1,4 +1,5 @@
 import { PROFILES, type Profile, STATISTICS_MODES } from '../../../src/consortium/manifest/parameters.js';
+import { OLDEST_PROTOCOL } from '../../../src/consortium/manifest/protocol-version.js';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { adversaries, LEADER_STRATEGIES, OPRF_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
@@ -28,6 +29,10 @@ const PRIVATE_SIZES = [4, 4, 4, 4, 4, 4, 4, 5, 5, 7];
 const PRIVATE_SHARE = 1 / 3;
 /** The share of the other scenarios that are under the `guarded` profile. */
 const GUARDED_SHARE = 0.4;
+/** The share of scenarios under the oldest protocol. */
+const OLDEST_PROTOCOL_SHARE = 0.25;
+/** The share of the scenarios with vouchers in which the Byzantine bank also omits them. */
+const VOUCHERS_SHARE = 0.15;
 /** The share of scenarios that require proofs of statistics. */
 const PROOFS_SHARE = 0.1;
 /** The share of scenarios whose epochs have several runs. Those that are first drawn with a reconfiguration have none. */
@@ -108,7 +113,27 @@ export function variantOf(scenario: Scenario): string {
  * @param isGuarded whether the first manifest or its successor must be `guarded`
  */
 export function drawEpochScenario(seed: number, banks?: number, isGuarded = false): Scenario {
-  return withStop(withByzantineAuthority(withMinorityVersions(drawUnderAnyProfile(seed, banks, isGuarded))));
+  const drawn = withMinorityVersions(withAttackOnVouchers(drawUnderAnyProfile(seed, banks, isGuarded)));
+  return withProtocol(withStop(withByzantineAuthority(drawn)));
+}
+
+/** Puts some scenarios under the oldest protocol. Half of their reconfigurations move to the newest. */
+export function withProtocol(scenario: Scenario): Scenario {
+  const random = new Random(scenario.seed).fork('protocol');
+  if (!random.chance(OLDEST_PROTOCOL_SHARE)) return scenario;
+  const plan = scenario.reconfiguration;
+  const raised = plan && random.chance(0.5) && { reconfiguration: { ...plan, raisesProtocol: true } };
+  return { ...scenario, protocol: OLDEST_PROTOCOL, ...raised };
+}
+
+/** In some scenarios with the rules against blind claims, makes the Byzantine bank omit vouchers. */
+function withAttackOnVouchers(scenario: Scenario): Scenario {
+  const { seed, faults, outages } = scenario;
+  const hasVouchers = faults === 1 && profileIn(scenario) !== 'shared';
+  if (!hasVouchers || outages?.length || !new Random(seed).fork('vouchers').chance(VOUCHERS_SHARE)) {
+    return scenario;
+  }
+  return withStrategy(scenario, 'omit-vouchers');
 }
 
 /**
@@ -334,7 +359,7 @@ function drawByzantine(banks: number, faults: number, delta: number, random: Ran
             (name) =>
               ![...OPRF_STRATEGIES, ...BASE_STRATEGIES, ...ON_NOTICES, ...ON_DISPUTES].includes(name) &&
               ![...PROVING, ...ON_OPENINGS, ...ON_RESOLUTIONS, ...ON_REVEALS].includes(name) &&
-              name !== 'stale-run',
+              !['stale-run', 'omit-vouchers'].includes(name),
           ),
         )
         .slice(0, several);

@@ -1,5 +1,6 @@
 import { type ChainState, chainCodec } from '../../../src/consortium/manifest/chain.js';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { PROTOCOL_VERSION } from '../../../src/consortium/manifest/protocol-version.js';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import {
   assembleReconfiguration,
@@ -160,7 +161,7 @@ export class ReconfigurationRun {
 
   #nextConfiguration(): Configuration & { readonly consortium: Consortium } {
     const { scenario } = this;
-    const { joining, leaving, rekeyed, profile } = scenario.reconfiguration!;
+    const { joining, leaving, rekeyed, profile, raisesProtocol } = scenario.reconfiguration!;
     const staying = [...Array(scenario.banks).keys()].filter((bank) => !leaving.includes(bank));
     const spare = this.spare(joining + rekeyed.length);
     const added = Array.from({ length: joining }, (_, i) => scenario.banks + i);
@@ -182,6 +183,7 @@ export class ReconfigurationRun {
       faults: maxFaults(banks),
       byzantine,
       epochs: 1,
+      ...(raisesProtocol && { protocol: PROTOCOL_VERSION }),
       ...(profile === 'guarded' && { guarded: true }),
       ...(profile === 'private' && { oprf: {} }),
     };
@@ -196,6 +198,7 @@ export class ReconfigurationRun {
   ): Consortium {
     return createConsortium({
       name,
+      protocol: scenario.protocol,
       ids,
       faults: scenario.faults,
       schema: this.#old.schema,

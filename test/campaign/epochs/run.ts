@@ -245,6 +245,7 @@ export class EpochCampaign {
         onSend: checker.onSend,
         onTrace: checker.onTrace,
       }),
+      protocol: scenario.protocol,
       schema,
       banks: datasets.map((dataset, i) => ({ id: ids[i]!, dataset })),
       faults: scenario.faults,
@@ -337,6 +338,7 @@ export class EpochCampaign {
     const { schema } = datasetsOf(scenario, 0);
     const { manifest } = createConsortium({
       name: schema.name,
+      protocol: scenario.protocol,
       ids: idsOf(banks),
       faults,
       schema,

@@ -21,6 +21,8 @@ export interface ByzantineBank {
 export interface Scenario {
   /** Seeds the datasets, the network and the Byzantine banks' choices. */
   readonly seed: number;
+  /** The protocol version; the newest by default. */
+  readonly protocol?: number;
   readonly banks: number;
   readonly faults: number;
   readonly epochs: number;
@@ -124,6 +126,8 @@ export interface ReconfigurationPlan {
   readonly leaving: readonly number[];
   /** Indices of the banks that stay with new keys. */
   readonly rekeyed: readonly number[];
+  /** Moves the successor to the newest protocol. Otherwise it keeps the one in force. */
+  readonly raisesProtocol?: boolean;
   /** The successor's profile, if it is stronger. */
   readonly profile?: 'guarded' | 'private';
   /** Generates a new OPRF key even if the old one could be reshared. */

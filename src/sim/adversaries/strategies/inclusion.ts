@@ -3,7 +3,11 @@
  */
 
 import { lastSlotIndex } from '../../../consortium/signing/slot.js';
+import { decode, encode } from '../../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../../errors/error.js';
+import type { Input } from '../../../protocol/effects/effects.js';
 import { ownOpening } from '../../../protocol/steps/shared/column-totals/openings.js';
+import { messageCodec, messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import type { Message, MessageOf, MessageType } from '../../../protocol/wire/messages.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
 import { honestBanks, isLeader, remember, signMessage, withhold } from '../toolkit/attack-steps.js';
@@ -258,4 +262,31 @@ export const commitAfterDraft = defineAdversary({
   name: 'commit-after-draft',
   description: 'withholds its commitment until it has read a draft, and then requests inclusion',
   attack: (outgoing) => withhold(outgoing, 'commitment'),
+});
+
+/**
+ * Tries to keep rows of three honest banks closed. It makes one of them late, and then drafts as if nobody
+ * had vouched for that bank. The other holders must not attest such a draft.
+ */
+export const omitVouchers = defineAdversary({
+  name: 'omit-vouchers',
+  description:
+    'as leader, makes honest banks join by request, and then hides who confirmed that they know their keys',
+  accepts: (context) => {
+    const { input, received, manifest, random } = context;
+    if (input.type !== 'message' || received?.type !== 'commitment') return true;
+    const drawVictims = () => random.shuffle(honestBanks(context)).slice(0, manifest.size - manifest.quorum);
+    return !remember(context, 'made late', drawVictims).includes(input.from);
+  },
+  core: ({ bank, manifest }) => {
+    const codec = messageCodec(manifest.size);
+    const withoutVouchers = (input: Input): Input => {
+      if (input.type !== 'message' || messageTypeOf(input.bytes) !== 'refusal') return input;
+      const message = unlessRefused(() => decode(codec, input.bytes));
+      if (message?.type !== 'refusal') return input;
+      const { vouchesFor: _, ...refusal } = message;
+      return { ...input, bytes: encode(codec, refusal) };
+    };
+    return { step: (input) => bank.step(withoutVouchers(input)) };
+  },
 });

@@ -1,0 +1,68 @@
+/**
+ * The rows that the rules against blind claims close. `PrivacyChecker` checks that a blind claim opens
+ * nothing. This file checks the converse: that nobody can use those rules to close the rows of honest banks.
+ */
+
+import { toHex } from '../../crypto/encoding/bytes.js';
+import type { ConflictRow } from '../../protocol/model/conflict/conflict.js';
+import { type Alarm, type CheckerFacts, stopsBlindTheft } from './facts.js';
+
+/** What a sealed draft says about its inputs. */
+export interface SealedDraft {
+  /** The inputs, as indexes of banks. */
+  readonly inputs: readonly number[];
+  /** The bank that made the draft. */
+  readonly leader: number;
+  /** The banks that it includes by request. */
+  readonly late: readonly number[];
+  /** For each of those, the positions among the inputs that the leader states as its vouchers. */
+  readonly vouchers: readonly (readonly number[])[];
+}
+
+/** Returns the banks that hold a row's key, if the base lacks that key and they are three. Otherwise none. */
+function narrowHolders({ id, column }: ConflictRow, { inputs }: SealedDraft): number[] {
+  const isNew = id.at(-1)! < 0x80;
+  const holders = isNew ? inputs.filter((_, place) => column[place] !== 0) : [];
+  return holders.length === 3 ? holders : [];
+}
+
+/** Returns whether the leader is one of these holders, and the others are all late. */
+const lacksWitness = (holders: readonly number[], { leader, late }: SealedDraft): boolean =>
+  holders.includes(leader) && holders.every((bank) => bank === leader || late.includes(bank));
+
+/** Returns whether a late holder has no voucher among the punctual holders, although there are some. */
+function lacksVoucher(holders: readonly number[], { inputs, late, vouchers }: SealedDraft): boolean {
+  const punctual = holders.filter((bank) => !late.includes(bank));
+  const isVouched = (i: number) => vouchers[i]?.some((place) => punctual.includes(inputs[place]!));
+  return punctual.length > 0 && late.some((bank, i) => holders.includes(bank) && !isVouched(i));
+}
+
+/** Returns whether a row must stay closed, because the draft has no proof that all holders know its key. */
+export function isUnproven(row: ConflictRow, facts: CheckerFacts, draft: SealedDraft | null): boolean {
+  if (!draft || !stopsBlindTheft(facts)) return false;
+  const holders = narrowHolders(row, draft);
+  return lacksWitness(holders, draft) || lacksVoucher(holders, draft);
+}
+
+/**
+ * Checks that no row of three honest holders lacks a voucher, which holds under any leader while Δ holds. It
+ * judges by who is honest, so a leader that omits vouchers cannot hide that.
+ *
+ * @param outliers honest banks that differ so much that their requests need not be accepted
+ */
+export function checkVouchers(
+  facts: CheckerFacts,
+  rows: readonly ConflictRow[],
+  draft: SealedDraft | null,
+  outliers: ReadonlySet<number>,
+  alarm: Alarm,
+): void {
+  if (!draft?.late.length || !stopsBlindTheft(facts)) return;
+  const isProtected = (bank: number) => facts.honest.includes(bank) && !outliers.has(bank);
+  for (const row of rows) {
+    const holders = narrowHolders(row, draft);
+    if (holders.every(isProtected) && lacksVoucher(holders, draft)) {
+      alarm('inclusion', `row ${toHex(row.id)} of three honest banks stays closed for want of a voucher`);
+    }
+  }
+}
