@@ -59,6 +59,7 @@ export interface ScriptedCampaign {
     | 'barrier'
     | 'barrier-nodes'
     | 'base'
+    | 'blind-claims'
     | 'decision-host'
     | 'dispersal'
     | 'dkg'

@@ -1,6 +1,7 @@
 // @ts-check
 
 import { agreement } from './mutations/agreement.mjs';
+import { blindClaims } from './mutations/blind-claims.mjs';
 import { confidentiality } from './mutations/confidentiality.mjs';
 import { decisions } from './mutations/decisions.mjs';
 import { dkg } from './mutations/dkg.mjs';
@@ -23,6 +24,7 @@ export const MUTATIONS_BY_SUBJECT = {
   Validity: validity,
   'The reconcile function': resolution,
   Confidentiality: confidentiality,
+  'Blind claims': blindClaims,
   'Inclusion in the linear start': linearStart,
   Freshness: freshness,
   'Recovery and reconfiguration': recovery,

@@ -16,6 +16,7 @@ import { mutations } from './mutations.mjs';
 const SCRIPTED = {
   barrier: ['attacks/barrier.ts', 'barrierAttacks'],
   base: ['attacks/base.ts', 'baseAttacks'],
+  'blind-claims': ['attacks/blind-claims.ts', 'blindClaimAttacks'],
   dispersal: ['attacks/dispersal.ts', 'dispersalAttacks'],
   dkg: ['attacks/dkg.ts', 'dkgAttacks'],
   engines: ['attacks/engines.ts', 'engineAttacks'],

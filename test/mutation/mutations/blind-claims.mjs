@@ -1,0 +1,145 @@
+// @ts-check
+
+/** The privacy checker's alarm for a record of two honest banks that others can read. */
+const THEFT = /^privacy: .* whose only honest holders are bank-1 and bank-2$/;
+/** The alarm for rows of three honest banks that a leader keeps closed. */
+const CLOSED = /^inclusion: .* stays closed for want of a voucher$/;
+
+/**
+ * Faults in the rules against blind claims, which let an attacker open records of two honest banks, or close those of three.
+ *
+ * @type {readonly import('../mutation.js').Mutation[]}
+ */
+export const blindClaims = [
+  {
+    name: 'blind-claims-count',
+    fault: 'runs protocol 13 without its rules against blind claims',
+    file: 'consortium/manifest/protocol-version.ts',
+    find: 'closesBlindClaims: true',
+    replace: 'closesBlindClaims: false',
+    campaign: 'blind-claims',
+    attack: 'the leader claims ids',
+    alarm: THEFT,
+  },
+  {
+    name: 'leader-tag-unchecked',
+    fault: "attests a draft without checking the leader's tags",
+    file: 'protocol/model/conflict/blind-claims.ts',
+    find: 'equalBytes(ownTag(ids), value)',
+    replace: 'true',
+    campaign: 'blind-claims',
+    attack: 'the leader claims ids',
+    alarm: THEFT,
+  },
+  {
+    name: 'leader-tag-unwitnessed',
+    fault: 'votes for a proposal although no witness of a tag has attested',
+    file: 'protocol/steps/agree/attester.ts',
+    find: '!areTagsAttested(header, decoded.table, { nonAttesters })',
+    replace: 'false',
+    campaign: 'blind-claims',
+    attack: 'the leader does without the attestations',
+    alarm: /^rows are sealed under a wrong tag/,
+  },
+  {
+    name: 'late-witnesses-count',
+    fault:
+      "opens a key of the leader whose other two holders are late, so that nobody checks the leader's tag",
+    file: 'protocol/model/conflict/blind-claims.ts',
+    find: 'witnessesOf(row, readers)?.every((input) => readers.late.includes(input))',
+    replace: 'false',
+    campaign: 'blind-claims',
+    attack: 'the leader makes both holders late',
+    alarm: /^rows are sealed under a wrong tag/,
+  },
+  {
+    name: 'late-tag-unchecked',
+    fault: 'vouches for a late bank without checking its tag',
+    file: 'protocol/steps/compare/inclusion.ts',
+    find: 'isTagRight(this.context, this.#partial!, message)',
+    replace: 'true',
+    campaign: 'blind-claims',
+    attack: 'a late bank claims ids',
+    alarm: THEFT,
+  },
+  {
+    name: 'unvouched-claim-counts',
+    fault: 'opens a key although no other holder vouches for its late holder',
+    file: 'protocol/model/conflict/blind-claims.ts',
+    find: 'return holdersWithoutVoucher(row, readers.late, vouchers).length > 0;',
+    replace: 'return false;',
+    campaign: 'blind-claims',
+    attack: 'a late bank claims ids',
+    alarm: THEFT,
+  },
+  {
+    name: 'voucher-for-other-request',
+    fault: 'takes a voucher for one request of a bank as a voucher for another that claims more',
+    file: 'protocol/steps/compare/inclusion.ts',
+    find: 'valid && covers(request, valid.claimed)',
+    replace: 'valid',
+    campaign: 'blind-claims',
+    attack: 'a late bank hides its claims',
+    alarm: THEFT,
+  },
+  {
+    name: 'request-to-omitted-bank',
+    fault: 'sends its inclusion request to another omitted bank, which can claim the ids in it',
+    file: 'protocol/steps/compare/inclusion.ts',
+    find: 'stopsBlindClaims(manifest) && !inputs.includes(to)',
+    replace: 'false',
+    campaign: 'blind-claims',
+    attack: 'an omitted bank asks',
+    alarm: /^an omitted bank is shown the ids/,
+  },
+  {
+    name: 'second-draft-after-restart',
+    fault: 'builds a second draft on a first one that it could not sign after a restart',
+    file: 'protocol/steps/agree/proposer.ts',
+    find: 'stopsBlindClaims(manifest) && !wal.permits(statement)',
+    replace: 'false',
+    campaign: 'blind-claims',
+    attack: 'a bank commits after the leader has restarted',
+    alarm: /^a bank that has seen ids counts as punctual/,
+  },
+  {
+    name: 'blind-row-shows-prefixes',
+    fault: 'shows leading bits of the versions of a row that is closed as blind',
+    file: 'protocol/model/conflict/conflict.ts',
+    find: 'mayBeBlind(row, disclosure?.idReaders, vouchers)',
+    replace: 'false',
+    campaign: 'blind-claims',
+    attack: 'a late bank reads the prefixes',
+    alarm: /^a row that is closed as blind shows bits/,
+  },
+  {
+    name: 'omitted-voucher-attests',
+    fault: 'attests a draft that closes its rows by omitting it as a voucher',
+    file: 'protocol/steps/agree/attester.ts',
+    find: '!this.inclusion.verdicts.isWronglyOmitted(decoded, self)',
+    replace: 'true',
+    campaign: 'blind-claims',
+    attack: 'the leader omits the vouchers',
+    alarm: CLOSED,
+  },
+  {
+    name: 'relayed-tag-counts',
+    fault: 'judges a late bank by a tag that another bank has delivered',
+    file: 'protocol/steps/compare/inclusion.ts',
+    find: "if (from !== message.commitment.bank) return 'inclusion-request-invalid';",
+    replace: 'from = message.commitment.bank;',
+    campaign: 'blind-claims',
+    attack: 'the leader relays a request',
+    alarm: CLOSED,
+  },
+  {
+    name: 'spare-punctual-input',
+    fault: 'accepts a draft with late inputs that needs no attestation from one of its punctual inputs',
+    file: 'protocol/steps/compare/draft-checks.ts',
+    find: 'hasSpare && stopsBlindClaims(manifest)',
+    replace: 'false',
+    campaign: 'blind-claims',
+    attack: 'the leader adds a spare input',
+    alarm: /^a leader can do without the attestation/,
+  },
+];
