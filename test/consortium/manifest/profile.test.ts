@@ -53,8 +53,8 @@ describe('a proposal', () => {
       oprf: { version: 1, allowances: [1000, 1000, 1000, 1000] },
     }));
 
-  it('opens totals by default under shared', () =>
-    expect(propose({ profile: 'shared', banks: withoutOffers }).parameters.statistics).toBe('on'));
+  it('opens no totals by default, even under shared', () =>
+    expect(propose({ profile: 'shared', banks: withoutOffers }).parameters.statistics).toBe('none'));
 
   it.each([
     ['OPRF_KEY_PLAN_INVALID', { oprf: { version: 1, allowances: [0] } }],
@@ -110,6 +110,7 @@ it.each([1, 2, 255, 256, 100_000, 1_000_000_000])(
 
 describe('the privacy notice', () => {
   const shared = {
+    protocol: 13,
     banks: [...'abcdefg'].map((id) => ({ id })),
     faults: 2,
     schema,
@@ -142,9 +143,13 @@ describe('the privacy notice', () => {
       'With 100,000 rows, 1 Byzantine bank can test 5,100,000 guesses in 30 days',
     ));
 
-  it('says that a leader reads a record of two banks, but only where it can', () => {
-    const [amongFour] = privacyNotice({ ...hidden, banks: shared.banks.slice(3), faults: 1, oprf: {} });
-    expect(amongFour).toMatch(/without knowing the key.*4 banks.*two honest banks hold/);
+  it('says who reads a record of two banks, and whether that takes its key', () => {
+    const four = { ...hidden, banks: shared.banks.slice(3), faults: 1, oprf: {} };
+    expect(privacyNotice(four)[0]).toMatch(/4 banks, a member that knows or guesses a key.*two honest banks/);
+    expect(privacyNotice(four)[0]).not.toContain('without knowing');
+    expect(privacyNotice({ ...four, protocol: 12 })[0]).toMatch(
+      /without knowing the key.*two honest banks hold/,
+    );
     expect(privacyNotice(hidden)[0]).toMatch(/without knowing the key\.$/);
   });
 
