@@ -17,6 +17,16 @@ export const freshness = [
     alarm: /^a dead feed votes/,
   },
   {
+    name: 'invisible-commit-not-awaited',
+    fault: 'reads its source before that shows a commit which its feed has dropped',
+    file: 'node/feeds/fed-table.ts',
+    find: 'await this.feed.awaitVisible(signal);',
+    replace: 'void signal;',
+    campaign: 'feeds',
+    attack: 'a feed is ahead of its source',
+    alarm: /^a dropped commit is lost/,
+  },
+  {
     name: 'other-run-draft-accepted',
     fault: 'works on a fresh draft of another run',
     file: 'protocol/steps/view.ts',

@@ -231,6 +231,25 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
     expect(said.match(/workflow cancel/g)).toHaveLength(1);
   });
 
+  it('an epoch fails after its time limit although no worker runs, and leaves no workflow behind', async () => {
+    const cut = new Date('2026-03-31T20:00Z');
+    const limits = { parallel: 1, timeoutMs: 1000, heartbeatTimeoutMs: 1000 };
+    await expect(
+      runEpoch({ folder: folder.at('north'), address, epoch: 0, cut, ...limits }),
+    ).rejects.toMatchObject({
+      code: 'TEMPORAL_EPOCH_FAILED',
+      message: expect.stringContaining('Check that a worker runs'),
+    });
+
+    const id = workflowIdOf('north', 0, cut);
+    const line = `workflow describe --output json --address ${address} --workflow-id ${id}`;
+    expect(JSON.parse((await run(TEMPORAL_BIN!, line.split(' '))).stdout)).toMatchObject({
+      // The two partitions run one after the other, so each has its whole limit.
+      executionConfig: { workflowExecutionTimeout: '5s' },
+      workflowExecutionInfo: { status: 'WORKFLOW_EXECUTION_STATUS_TIMED_OUT' },
+    });
+  });
+
   it('partitions on two workers a bank give one verified seal, although a bank is late and a worker hangs', async () => {
     const create = vi.spyOn((await import('@temporalio/worker')).Worker, 'create');
     northWorkers.push(startWorkerCommand('north'), startWorkerCommand('north'));
