@@ -65,8 +65,8 @@ function leftOut(
     return { error: bankError({ code: 'RECORDS_FAILED', epoch }, message, { cause }), reason };
   }
   if (!isReading) return failure({ code: 'RECORDS_LEFT_OUT', epoch }, reason);
-  const action = 'Check whether the source hangs';
-  return failure({ code: 'RECORDS_LATE', epoch }, `${fact}. Their read had not ended. ${action}; ${advice}`);
+  const action = 'Check whether the source hangs. If it is only slow, raise "epochs.gatherMs" at all banks';
+  return failure({ code: 'RECORDS_LATE', epoch }, `${fact}. Their read had not ended. ${action}`);
 }
 
 function unresolved(epoch: number, { why, failedCall }: NonNullable<OwnResult['uncertified']>): NightFailure {
