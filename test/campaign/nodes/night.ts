@@ -1,6 +1,6 @@
 /**
  * A night that interrupts an epoch, and the check of the requests of the next morning. The epoch that a request names must have no
- * records that its bank read more than an hour before the call. The check knows only what each bank's source returned and when, the
+ * records that its bank read more than a minute before the call, unless they are still the same. The check knows only what each bank's source returned and when, the
  * numbers that the calls returned, and the results.
  */
 
@@ -11,6 +11,7 @@ import { Random } from '../../../src/virtual/random.js';
 import type { NodeScenario } from './scenario.js';
 import type { Table } from './tables.js';
 
+const MINUTE_MS = 60_000;
 const HOUR_MS = 3_600_000;
 /** The key of the row whose value changes overnight. */
 export const DAY_KEY = -2;
@@ -33,7 +34,8 @@ export function withNight(scenario: NodeScenario): NodeScenario {
     share: random.int(100) / 100,
     hours: random.pick([1.01, 24]),
   };
-  return { ...scenario, night };
+  // Within the hour, the banks compare their records with a new read.
+  return { ...scenario, night: random.int(3) === 0 ? { ...night, hours: 50 / 60 } : night };
 }
 
 /** Returns the value of the day's row that a bank has contributed, null if it lacked the row, or undefined if the result does not say. */
@@ -145,15 +147,15 @@ export class NightChecker {
     }
   }
 
-  /** Yields each call whose epoch has records that the bank's source last returned more than an hour before it. */
+  /** Yields each call whose epoch has records that the bank's source last returned more than a minute before it. */
   *violations(): Iterable<string> {
     for (const { bank, at, epoch } of this.#calls) {
       const day = this.#dayByEpoch.get(`${bank}/${epoch}`);
       if (day === undefined) continue;
       // Records without the day's row were read before this check began, and so before the night.
       const readAt = this.#readAtByDay.get(`${bank}/${day}`) ?? Number.NEGATIVE_INFINITY;
-      if (at - readAt > HOUR_MS)
-        yield `freshness: a request of ${bank} names epoch ${epoch}, whose records it read over an hour earlier`;
+      if (at - readAt > MINUTE_MS)
+        yield `freshness: a request of ${bank} names epoch ${epoch}, whose records it read over a minute earlier`;
     }
   }
 }

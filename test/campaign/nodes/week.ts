@@ -66,12 +66,26 @@ async function dateResult(result: EpochResult, bank: string): Promise<DatedResul
 
 /** The results that a bank's own program has got in one night. */
 interface Report {
-  /** The result that a program was returned, the last one that a job has left, or those that a service was yielded. */
+  /** The result that a program was returned or told of, the last one that a job has left, or those that a service was yielded. */
   readonly results: readonly DatedResult[];
-  /** Whether a job has exited with 0. */
+  /** Whether a job has exited with 0, or a program's call has resolved. */
   readonly isDone?: boolean;
   /** The error with which a program or a job has ended. */
   readonly error?: unknown;
+}
+
+/** Returns whether a call has failed because a sealed epoch lacks the bank's records, or the bank lacks its rows. */
+const isSealedFailure = (error: unknown): error is ConcordatError<BankError & { epoch: number }> =>
+  isConcordatError(error) && /^(RECORDS_(FAILED|LATE|LEFT_OUT)|RESULT_UNAVAILABLE)$/.test(error.code);
+
+/** Waits for the end of `runOnce`. If it fails after a seal, the report has the result that it left on disk. */
+async function reportOfProgram(bank: RunningBank, name: string): Promise<Report> {
+  try {
+    return { results: [await dateResult(await bank.onlyResult(), name)], isDone: true };
+  } catch (error) {
+    if (!isSealedFailure(error)) throw error;
+    return { results: [await dateResult(await bank.result(error.detail.epoch), name)], isDone: false, error };
+  }
 }
 
 const isWriteFailure = (error: unknown): boolean =>
@@ -292,8 +306,7 @@ class WeekSimulation {
       node.computer.crash('kill');
     });
     try {
-      if (this.week.banks[node.name]!.role === 'program')
-        return { results: [await dateResult(await bank.onlyResult(), node.name)] };
+      if (this.week.banks[node.name]!.role === 'program') return await reportOfProgram(bank, node.name);
       await bank.closed;
       const isDone = await node.outcome;
       return { results: [await dateResult(await bank.result(), node.name)], isDone };
@@ -348,6 +361,10 @@ class WeekSimulation {
     } else if (hasFailedRead && role === 'program' && size > quorum) {
       if (this.#isLeftOutError(node, error)) this.#thrown.add('failed-read');
       else this.#violate('cause', bank, `cannot read its records, and ${got}`);
+    } else if (isSealedFailure(error)) {
+      // Whether the night did fail is judged with its result.
+      if (error.code === 'RECORDS_FAILED' && !hasFailedRead)
+        this.#violate('cause', bank, `can read, and ${got}`);
     } else if (error && !isConcordatError(error, 'BANK_CLOSED') && !isConcordatError(error, 'EPOCH_HALTED')) {
       // A crash ends a call with `BANK_CLOSED`. Whether a halt was justified shows in the count of nights without the bank.
       this.violations.push(violationOf(error));
@@ -366,19 +383,18 @@ class WeekSimulation {
     return epoch > this.#sealedBeforeTonight && this.#epochsOf(node).includes(epoch);
   }
 
-  /** Checks that no program or job takes an earlier night's result for tonight's. */
+  /** Checks that a program or a job succeeds exactly if it has a result with its records of tonight. */
   #judgeFreshness(bank: string, { results, isDone }: Report): void {
     const { role } = this.week.banks[bank]!;
     const [result] = results;
     if (role === 'service' || !result) return;
     const { epoch, night } = result;
     const isInput = night === this.#night;
-    if (role === 'job') {
-      if (isDone !== isInput)
-        this.#violate('freshness', bank, `exits with ${isDone ? 0 : 1} after epoch ${epoch}`);
-    } else if (night !== undefined && !isInput) {
-      this.#violate('freshness', bank, `gets its records of night ${night}`);
-    } else if (epoch <= this.#sealedBeforeTonight) {
+    if (isDone !== isInput) {
+      this.#violate('freshness', bank, `${isDone ? 'succeeds' : 'fails'} after epoch ${epoch}`);
+    }
+    // A job that has failed may have no result of tonight.
+    if (role === 'program' && epoch <= this.#sealedBeforeTonight) {
       this.#violate('freshness', bank, `gets epoch ${epoch}, which was sealed on an earlier night`);
     }
   }

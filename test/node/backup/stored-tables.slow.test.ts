@@ -35,6 +35,7 @@ afterAll(() => original.remove());
 function copy(): Folder {
   const folder = original.copy();
   fs.chmodSync(folder.at('a/state'), 0o700);
+  folder.alter('a/node.json', { data: { source: folder.at('export.csv') } });
   onTestFinished(() => folder.remove());
   return folder;
 }

@@ -30,6 +30,7 @@ interface Options
     > {
   readonly banks?: string;
   readonly delta?: number;
+  readonly protocol?: number | undefined;
   readonly config?: Partial<BankConfig>;
 }
 
@@ -43,6 +44,7 @@ export class TableCluster extends Cluster {
   constructor({
     banks = BANKS,
     delta = 200,
+    protocol,
     schema = SCHEMA,
     parameters,
     config,
@@ -61,7 +63,13 @@ export class TableCluster extends Cluster {
       deal,
       machine,
       ...program,
-      terms: { schema, profile, oprf, parameters: { delta, statistics: 'none', ...parameters } },
+      terms: {
+        schema,
+        profile,
+        oprf,
+        ...(protocol && { protocol }),
+        parameters: { delta, statistics: 'none', ...parameters },
+      },
       random: new Random(1),
       startTime: Date.UTC(2026, 0, 1),
       configOf: () => ({
