@@ -36,6 +36,7 @@ export function judgeSealedNight(own: OwnResult, results: string): NightFailure 
   const { epoch, absence, uncertified } = own;
   if (absence) return leftOut(epoch, absence);
 
+  // A result in the subfolder `late` does not count, because the next night's changes do not start from it.
   const folder = epochFolder(results, epoch);
   const hasFile = (name: string, shape: v.GenericSchema): boolean =>
     v.is(
@@ -49,7 +50,7 @@ export function judgeSealedNight(own: OwnResult, results: string): NightFailure 
     ].join(' ');
     return failure({ code: 'RESULT_UNAVAILABLE', epoch }, reason);
   }
-  // The certificate may have arrived after the seal.
+  // The certificate may have been fetched before the folder was written.
   return uncertified && !hasFile('seal.json', certifiedShape) ? unresolved(epoch, uncertified) : null;
 }
 

@@ -121,9 +121,10 @@ describe('a request on the day after an interrupted epoch', () => {
 
 describe('a request while the bank holds records that it read', () => {
   it.each([
-    [59, 1, 'old'],
+    [0.9, 1, 'old'],
+    [2, 2, 'new'],
     [61, 2, 'new'],
-  ])('%i minutes ago, as a quorum waits for a bank, names epoch %i', async (minutes, epoch, value) => {
+  ])('%d minutes ago, as a quorum waits for a bank, names epoch %i', async (minutes, epoch, value) => {
     const banks = await new RequestingBanks(180 * MINUTE_MS).start();
     banks.cluster.kill('d');
     await banks.request('abc');

@@ -2,7 +2,7 @@
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { RecordReader } from '../../../src/node/reconciliation/record-reader.js';
-import { BANKS, TableCluster } from './table-cluster.js';
+import { BANKS, TableCluster } from '../bank/table-cluster.js';
 
 const MINUTE_MS = 60_000;
 type Row = { k: number; v: string };
