@@ -41,6 +41,11 @@ const newCut = (): Date => new Date(1000 * Math.ceil(Date.now() / 1000));
 const pathsOf = (partition: number): string =>
   `--manifest partitions/${partition}/manifest.json --successors partitions/${partition}/successors`;
 
+/** A program that runs a worker with Temporal's default runtime. */
+const WORKER_PROGRAM = `
+  import { runWorker } from ${JSON.stringify(join(ROOT, 'dist/node/temporal/index.js'))};
+  await runWorker({ folder: process.argv[1], address: process.argv[2], logger: console });`;
+
 const missing = TEMPORAL_BIN ? missingInstall('@temporalio/worker') : 'TEMPORAL_BIN';
 const title = `partitions on Temporal${missing ? ` (needs ${missing})` : ''}`;
 
@@ -248,6 +253,28 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
       executionConfig: { workflowExecutionTimeout: '5s' },
       workflowExecutionInfo: { status: 'WORKFLOW_EXECUTION_STATUS_TIMED_OUT' },
     });
+  });
+
+  it.each([
+    [
+      'the command',
+      (folder: string) => [BUNDLED_CLI, 'partitions', 'worker', '--folder', folder, '--address', address],
+    ],
+    ['a program', (folder: string) => ['--input-type=module', '-e', WORKER_PROGRAM, folder, address]],
+  ])('a worker in %s outlives the signals of log rotation, and stops on SIGTERM', async (_, argsFor) => {
+    const worker = spawn(process.execPath, argsFor(folder.at('north')), { detached: true });
+    processes.push(worker);
+    let said = '';
+    for (const stream of [worker.stdout, worker.stderr]) stream.on('data', (chunk) => (said += chunk));
+    await until(() => said.includes('worker started'));
+
+    for (const signal of ['SIGUSR1', 'SIGUSR2'] as const) worker.kill(signal);
+    // No event says that the worker goes on.
+    await delay(1000);
+    expect(said).not.toMatch(/STOPPING|Debugger/);
+    worker.kill('SIGTERM');
+    expect(await once(worker, 'close')).toEqual([0, null]);
+    expect(said).toContain('STOPPING');
   });
 
   it('partitions on two workers a bank give one verified seal, although a bank is late and a worker hangs', async () => {
