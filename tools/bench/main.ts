@@ -4,6 +4,7 @@
 //   npm run bench -- operations [PART…] the replication engines: etcd (set ETCD to its program), heap
 //   npm run bench -- nodes [PART…]      whole epochs of real nodes, and `reconcile`; see nodes --help
 //   npm run bench -- partitions         a large table on Temporal, beside one node; see partitions --help
+//   npm run bench -- kept-epochs        the disk and start-up of a node that keeps 10,000 epochs
 //
 // `npm run bench -- --against COMMIT` compares simulated epochs with those of another build; see --help.
 // `npm run bench -- truth` prints the figures of docs/explanation/compared-with.md.
@@ -16,6 +17,7 @@ else if (process.argv[2] === 'truth') await import('./truth/main.js');
 else if (process.argv[2] === 'sweep') await import('./sweep/main.js');
 else if (process.argv[2] === 'sweep-estimate') await import('./sweep/estimate.js');
 else if (process.argv[2] === 'camt') await import('./camt/main.js');
+else if (process.argv[2] === 'kept-epochs') await import('./kept-epochs/main.js');
 else if (process.argv[2] === 'nodes') await import('./nodes/main.js');
 else if (process.argv[2] === 'partitions') await import('./partitions/main.js');
 else await (hasOptions ? import('./epochs/main.js') : import('./cryptography.js'));
