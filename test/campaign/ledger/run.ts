@@ -42,7 +42,7 @@ class Run {
         profile,
         ...(profile === 'private' && { oprf: { allowances: banks.map(() => 100_000) } }),
       },
-      configOf: () => ({ data: { source: 'export.csv' }, epochs: { gatherMs: 2000 } }),
+      configOf: () => ({ data: { source: 'export.csv' }, minRows: 0, epochs: { gatherMs: 2000 } }),
     });
     for (const bank of banks)
       this.#readers.set(bank, { epoch: -1, oracles: keys.map(() => new KeyOracle(scenario, banks, bank)) });

@@ -92,7 +92,7 @@ it.each(Array.from({ length: sweep(2, 20) }, (_, i) => i + 1))(
   'claims, rows and breaks follow the raw exports through generated days, with the seed %i',
   async (seed) => {
     const random = new Random(seed);
-    const cluster = new TableCluster();
+    const cluster = new TableCluster({ config: { minRows: 0 } });
     const claimed = watchClaims();
     const exports: Exports = new Map([...BANKS].map((bank) => [bank, KEYS.map(() => null)]));
     const met = new Set<string>();

@@ -10,7 +10,7 @@ import { TableCluster } from './table-cluster.js';
 function consortium(banks: string, absence: 'vote' | 'abstain') {
   const fields = { k: { type: 'string' }, v: { type: 'string' } } as const;
   const schema = defineSchema({ name: 'x', version: 1, absence, key: ['k'], fields });
-  const cluster = new TableCluster({ banks, schema });
+  const cluster = new TableCluster({ banks, schema, config: { minRows: 0 } });
   return async (...keys: (string | null)[]): Promise<string[]> => {
     const epoch = await cluster.sealRows(keys.map((own) => own?.replace(/./g, '$&,1\n') ?? null));
     const node = cluster.node('a');

@@ -49,7 +49,7 @@ export class DailyCluster extends TableCluster {
     super({
       banks,
       schema: PAYMENTS,
-      config: { ...settings, data: { source: 'data.csv', ...settings.data } },
+      config: { minRows: 0, ...settings, data: { source: 'data.csv', ...settings.data } },
       onLog: (bank, level, event, { reason, url }) => {
         if (event === 'page served') this.#urls.set(bank, url);
         const isWarning = ['warn', 'error'].includes(level) && !/^(link|clock jumped)/.test(event);

@@ -19,7 +19,7 @@ it('a correction clears its break under the private profile', async () => {
 it('outvoted banks correct nothing by agreeing with each other once the others lack the row', async () => {
   const fields = { k: { type: 'integer' }, v: { type: 'string' } } as const;
   const schema = defineSchema({ name: 'x', version: 1, absence: 'abstain', key: ['k'], fields });
-  const cluster = new TableCluster({ banks: 'abcde', schema });
+  const cluster = new TableCluster({ banks: 'abcde', schema, config: { minRows: 0 } });
   expect(await statusesAfter(cluster, ['1,y', '1,y', '1,x', '1,x', '1,x'])).toEqual(['open']);
   expect(await statusesAfter(cluster, ['1,y', '1,y', '', '', ''])).toEqual(['lapsed']);
 });

@@ -46,7 +46,7 @@ async function start(
     banks: [...'abcd'],
     random: new Random(1),
     startTime,
-    configOf: () => ({ http: HTTP, epochs: { cron: '30 18 * * 1-5' } }),
+    configOf: () => ({ http: HTTP, minRows: 0, epochs: { cron: '30 18 * * 1-5' } }),
     onLog(bank, _level, event, fields) {
       if (event === 'page served' && bank === 'a') url = `${fields.url}/metrics`;
     },

@@ -167,7 +167,7 @@ it('a dialect that comes with a successor applies although the schema stays, and
 });
 
 it('a node logs and shows a notice when it is new, without the cell', async () => {
-  const cluster = new ServedCluster({ banks: 'a' });
+  const cluster = new ServedCluster({ banks: 'a', config: { minRows: 0 } });
   await cluster.start('a');
   // These rows let the node compare an export with the previous one, instead of reading it whole.
   const unchanged = Array.from({ length: 200 }, (_, i) => `${i + 2},x\n`).join('');

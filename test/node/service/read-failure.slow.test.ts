@@ -59,7 +59,7 @@ it.each([
 ])('the log says "%s", and quotes nothing', async (words, content, data) => {
   const source = fileWith('export.csv', content);
   if (content !== null) utimesSync(source, 1, 1);
-  const settings = { bank: 'a', data: { source, ...data }, hadLineEnd: true };
+  const settings = { bank: 'a', data: { source, maxAgeSeconds: null, ...data }, hadLineEnd: true };
   const error = await readRecords(settings, { schema: parseSchema(SCHEMA), proofs: null }, 0).catch(
     (each) => each,
   );

@@ -166,7 +166,10 @@ describe('nodes in service', () => {
     const { now } = Date;
     let offset = Date.UTC(2031, 5) - now();
     vi.spyOn(Date, 'now').mockImplementation(() => now() + offset);
-    await world.configure({ epochs: { cron: '0 0 1 1 *', gatherMs: 0 } });
+    await world.configure({
+      data: { source: 'data.csv', maxAgeSeconds: null },
+      epochs: { cron: '0 0 1 1 *', gatherMs: 0 },
+    });
     world.write('d/data.csv', 'k,v\nconfidential,x\n');
     await world.start('abcd', { log: 'new' });
     offset = Date.UTC(2034, 5) - now();

@@ -12,6 +12,11 @@ import { BANKS, MANIFEST, until, World } from './world.js';
 const DAY = 86_400_000;
 /** Every day at noon, by a clock that the tests move. */
 const DAILY = { cron: '0 12 * * *' };
+/** The files have the real time, which is years behind that clock. */
+const SETTINGS = {
+  data: { source: 'data.csv', maxAgeSeconds: null },
+  epochs: { ...DAILY, gatherMs: 600_000 },
+};
 const FIRST_NOON = Date.UTC(2031, 4, 5, 12);
 
 let world: World;
@@ -64,7 +69,7 @@ describe('a state file', () => {
 describe('records that waited for a quorum', () => {
   it('are not sealed days later, when one export was late and another bank died', async () => {
     // The three banks that are ready must still be waiting for d when c dies.
-    await world.configure({ epochs: { ...DAILY, gatherMs: 600_000 } });
+    await world.configure(SETTINGS);
     exportBalance('abc', 'old');
     rmSync(world.at('d/data.csv'));
     await world.start(BANKS, { log: 'new' });
@@ -82,7 +87,7 @@ describe('records that waited for a quorum', () => {
   });
 
   it('are withdrawn by banks that began the epoch and then lost touch', async () => {
-    await world.configure({ epochs: { ...DAILY, gatherMs: 600_000 } });
+    await world.configure(SETTINGS);
     exportBalance(BANKS, 'old');
     // The banks begin, and the leader commits, but no message of the epoch gets through.
     let isCutOff = true;
