@@ -24,6 +24,7 @@ import {
   nodes,
   OLD,
   outputOf,
+  proposedCommand,
   type Release,
   type Run,
   recover,
@@ -64,7 +65,7 @@ export default {
   },
 };`;
 
-const [versionLine, startLine, checkLine, historyLine] = guideLines('sh');
+const [versionLine, startLine, protocolLine, checkLine, historyLine] = guideLines('sh');
 const guardLine = 'node change --config $BANK/node.json --profile guarded';
 const [versionOutput, checkOutput] = guideLines('text');
 
@@ -82,7 +83,7 @@ const restartedTwice = new Set<Run>();
 const roundBalanceOf = (epoch: number): number => 100 * (epoch + 1);
 
 /** Writes each bank's export: a constant row, a row that changes, one that west has wrong, and a disputed one. */
-function writeExports(epoch: number): void {
+function writeExports(epoch: number, time = scheduled.at(-1) ?? firstHour): void {
   for (const [i, bank] of BANKS.entries()) {
     const rows = [
       '1,10',
@@ -92,15 +93,15 @@ function writeExports(epoch: number): void {
       ...(i < 2 ? rowsOfTwoBanks : []),
     ];
     const text = `account,balance\n${rows.join('\n')}\n`;
-    replaceText(`${bank}.csv`, bank === 'north' ? text.replaceAll(/,(?=[1-9])/g, ',-') : text);
+    replaceText(`${bank}.csv`, bank === 'north' ? text.replaceAll(/,(?=[1-9])/g, ',-') : text, time);
   }
 }
 
 /** Changes the exports, lets the scheduled time after this many hours come, and returns the number of its epoch. */
 function beginEpoch(hours = 1): number {
   const epoch = scheduled.length;
-  writeExports(epoch);
   scheduled.push((scheduled.at(-1) ?? firstHour) + hours * HOUR_MS);
+  writeExports(epoch);
   setClock(scheduled[epoch]!);
   submitters.submitNow();
   return epoch;
@@ -184,15 +185,18 @@ async function createConsortium(profile: 'shared' | 'private', absence = 'vote')
   for (const [bank, api] of apis) submitters.add(bank, api);
 }
 
+/** Waits until every node has switched to a new manifest, after this many events `listening`. */
+const awaitSwitches = (before: number) =>
+  until(() => {
+    submitters.submitNow();
+    return logged('listening').length === before + BANKS.length;
+  });
+
 /** Runs `node change` at all banks, each with the release of its node, and waits until the nodes have switched to the new manifest. */
 async function changeTerms(line: string): Promise<void> {
-  const countSwitches = () => logged('listening').length;
-  const before = countSwitches();
+  const before = logged('listening').length;
   await Promise.all(BANKS.map((bank) => outputOf(start(nodes.get(bank)!.release, line, bank))));
-  await until(() => {
-    submitters.submitNow();
-    return countSwitches() === before + BANKS.length;
-  });
+  await awaitSwitches(before);
 }
 
 /** Runs a subcommand of `breaks` at west, and returns its output. */
@@ -260,7 +264,9 @@ function useScheduledStory(): void {
   afterAll(() => submitters.abort());
 }
 
-describe('a rolling upgrade from the shared profile to the guarded one', { timeout: 300_000 }, () => {
+describe('a rolling upgrade, followed by moves to protocol 13 and to the guarded profile', {
+  timeout: 300_000,
+}, () => {
   useScheduledStory();
 
   /** Returns the accounts in the agreed table of east, whose own export lacks account 5. */
@@ -298,13 +304,41 @@ describe('a rolling upgrade from the shared profile to the guarded one', { timeo
   it('changes the terms while two banks have each release', async () => {
     await changeTerms(DELTA_CHANGE);
     for (const bank of BANKS) {
-      expect(folder.json(`${bank}/${FIRST_SUCCESSOR}`)).toMatchObject({ parameters: { delta: 600 } });
+      expect(folder.json(`${bank}/${FIRST_SUCCESSOR}`)).toMatchObject({
+        protocol: 12,
+        parameters: { delta: 600, statistics: 'on' },
+      });
     }
+    expect(await outputOf(start(OLD, protocolLine!, 'east'), 2)).toContain('not protocol 13');
     // A switch of manifest asks for missed seals as a start does, so a restart right after it would be a quick double one.
     await expectService(NEW, NEW, OLD, OLD);
   });
 
   it.each(['east', 'west'])('continues under the new terms after the upgrade of %s', upgrade);
+
+  it('moves to protocol 13 as node check proposes, and seals epochs while the banks join in one at a time', async () => {
+    expect(await proposedCommand('north')).toBe(protocolLine!.replace('$BANK', 'north'));
+    const switches = logged('listening').length;
+    const changing: Run[] = [];
+    for (const bank of BANKS.slice(0, -1)) {
+      const run = start(NEW, protocolLine!, bank);
+      changing.push(run);
+      await until(() => run.output.includes('waiting for'));
+      await awaitResults(beginEpoch());
+    }
+    expect(logged('listening')).toHaveLength(switches);
+
+    changing.push(start(NEW, protocolLine!, BANKS.at(-1)));
+    await Promise.all(changing.map((run) => outputOf(run)));
+    await awaitSwitches(switches);
+    expect(logged('listening', nodes.values()).filter(({ protocol }) => protocol === 13)).toHaveLength(
+      BANKS.length,
+    );
+    await expectService(NEW, NEW, NEW, NEW);
+    expect(await outputOf(start(NEW, checkLine!, 'north'))).toMatch(
+      new RegExp(`^${checkOutput}\\n(?!Protocol)`, 'm'),
+    );
+  });
 
   it('keeps a row that two banks hold', async () => {
     expect(await agreedAccounts()).toEqual(['1', '2', '3', '4', '5']);
@@ -314,7 +348,6 @@ describe('a rolling upgrade from the shared profile to the guarded one', { timeo
     await changeTerms(guardLine);
     unresolved = rowsOfTwoBanks.length;
     await expectService(NEW, NEW, NEW, NEW);
-    expect(await outputOf(start(NEW, checkLine!, 'north'))).toContain(checkOutput);
     expect(await agreedAccounts()).toEqual(['1', '2', '3', '4']);
     const back = guardLine.replace('guarded', 'shared');
     expect(await outputOf(start(NEW, back, 'north'), 2)).toContain('the manifest in force is guarded');
@@ -433,7 +466,7 @@ describe('a rolling upgrade and rollback under the private profile', {
     expect(after).toMatchObject({ profile: 'private', oprf: before.oprf, parameters: { delta: 600 } });
     // A successor that started empty would have a store of bases of its own.
     expect(readdirSync(folder.at(`north/state/from-${first}`))).not.toContain('bases');
-    expect(await outputOf(start(NEW, checkLine!, 'east'))).toContain(checkOutput);
+    expect(await outputOf(start(NEW, checkLine!, 'east'))).toContain('Protocol 12 is in force');
   });
 
   it.each(['east', 'west'])('continues under the new terms after the rollback of %s', rollBack);
@@ -485,7 +518,7 @@ describe('days without an epoch, while one bank changes its release', {
     await runLedger(release, 'verify');
     expect(statesOf(await daysIn(release))).toEqual(statesOf(listed));
 
-    const copy = `copy-of-${release.version}`;
+    const copy = release === OLD ? 'copy-of-old' : 'copy-of-new';
     await outputOf(start(release, `node backup ${copy}.tgz --config west/node.json`));
     await outputOf(start(other, `node restore ${copy}.tgz --out ${copy}`));
     expect(statesOf(await daysIn(other, `${copy}/node.json`))).toEqual(statesOf(listed));

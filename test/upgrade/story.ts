@@ -5,11 +5,10 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, renameSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
-import { PROTOCOL_VERSION } from '../../src/consortium/manifest/protocol-version.js';
 import { epochFolder } from '../../src/node/storage/result-folders.js';
 import type { SealDocument } from '../../src/protocol/model/seal/documents.js';
 import { Folder } from '../cli/folder.js';
@@ -107,9 +106,7 @@ export async function startNode(release: Release, bank: string, line = startLine
   nodes.set(bank, node);
   await until(() => logged('in service', [node]).length > 0 || node.child.exitCode !== null);
   expect(node.child.exitCode, node.output).toBeNull();
-  expect(logged('listening', [node])).toMatchObject([
-    { protocol: PROTOCOL_VERSION, software: release.version },
-  ]);
+  expect(logged('listening', [node])).toMatchObject([{ software: release.version }]);
 }
 
 export async function stopNode(bank: string): Promise<void> {
@@ -119,8 +116,17 @@ export async function stopNode(bank: string): Promise<void> {
   await outputOf(node);
 }
 
-export function replaceText(name: string, text: string): void {
-  renameSync(folder.write(`${name}.new`, text), folder.at(name));
+/** @param time the file's time of modification, by the clock of the nodes */
+export function replaceText(name: string, text: string, time = Date.now()): void {
+  const next = folder.write(`${name}.new`, text);
+  utimesSync(next, new Date(time), new Date(time));
+  renameSync(next, folder.at(name));
+}
+
+/** Returns the command that the new release's `node check` proposes to a bank, without the program's name. */
+export async function proposedCommand(bank: string): Promise<string> {
+  const checked = await outputOf(start(NEW, 'node check --config $BANK/node.json', bank));
+  return /`concordat (node change .*?)`/.exec(checked)![1]!;
 }
 
 export const setClock = (time: number): void => replaceText('offset', String(time - Date.now()));
