@@ -31,7 +31,12 @@ export class OperatedWorld extends World {
   /** All that commands have printed, on one line. */
   printed = '';
 
-  static async create(banks: string, terms: object = {}): Promise<OperatedWorld> {
+  /** @param files further files that the terms name, by their names */
+  static async create(
+    banks: string,
+    terms: object = {},
+    files: Record<string, object> = {},
+  ): Promise<OperatedWorld> {
     const world = new OperatedWorld();
     vi.stubEnv('CONCORDAT_PASSWORD', PASSWORD);
     for (const stream of [process.stdout, process.stderr])
@@ -48,6 +53,7 @@ export class OperatedWorld extends World {
     const addresses = await freeAddresses(banks.length);
     world.write('schema.json', { ...SCHEMA, dialects: { '*': DIALECT } });
     world.write('next.json', { ...NEXT_SCHEMA, dialects: { '*': NEXT_DIALECT } });
+    for (const [name, json] of Object.entries(files)) world.write(name, json);
     world.write('terms.json', {
       schema: 'schema.json',
       profile: 'shared',
