@@ -1,6 +1,6 @@
 // Removes the temporary files and folders that a killed command leaves beside its output. They hold the same
-// records as the output. A temporary name includes the id of its process, so that a command can tell them from
-// those of another command that is still writing to the same place.
+// records as the output. A temporary name includes the id of its process, so that a command can tell them
+// from those of another command that is still writing to the same place.
 
 import { basename, dirname, join } from 'node:path';
 import { systemCode } from './errors.js';
@@ -17,8 +17,8 @@ export function temporaryOfProcess(target: string): string {
 }
 
 /**
- * Removes the temporaries of `target` whose processes have ended. Call it before this process creates its own.
- * It never fails, because a leftover that belongs to another user must not prevent new output.
+ * Removes the temporaries of `target` whose processes have ended. Call it before this process creates its
+ * own. It never fails, because a leftover that belongs to another user must not prevent new output.
  */
 export function removeLeftovers(target: string): void {
   const folder = dirname(target);

@@ -4,8 +4,8 @@
 const INVISIBLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]|(?! )\p{Zs}/gu;
 
 /**
- * Quotes one word for the shells of this system, if necessary. Every path, name or other text of a user that a
- * message puts into a proposed command goes through this function.
+ * Quotes one word for the shells of this system, if necessary. Every path, name or other text of a user that
+ * a message puts into a proposed command goes through this function.
  */
 export const shellQuoted = (word: string): string =>
   globalThis.process?.platform === 'win32' ? windowsQuoted(word) : posixQuoted(word);

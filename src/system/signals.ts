@@ -132,6 +132,7 @@ export function deferSignals(farewell = stoppedAfterWriting): void {
       process.exit(code);
     });
   }
-  // A pending signal does not keep the event loop alive, so the loop gets one more turn in which to deliver it.
+  // A pending signal does not keep the event loop alive, so the loop gets one more turn in which to deliver
+  // it.
   process.once('beforeExit', () => setImmediate(() => {}));
 }

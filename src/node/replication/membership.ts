@@ -35,8 +35,8 @@ export interface MemberOptions {
 export const MEMBER_OPTIONS = { manifest: true, bank: true, secrets: true, transport: true } as const;
 
 /**
- * Checks the options of a member, and returns the bank's index. The program has opened the keys itself, so this
- * is also where SIGUSR1 stops opening the debugger.
+ * Checks the options of a member, and returns the bank's index. The program has opened the keys itself, so
+ * this is also where SIGUSR1 stops opening the debugger.
  * @throws `OPTION_INVALID`, `NODE_BANK_UNKNOWN`, `NODE_KEYS_MISMATCH`
  */
 export function memberIndex({ manifest, bank, secrets, transport }: MemberOptions, suite: Suite): number {
