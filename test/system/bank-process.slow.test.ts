@@ -12,6 +12,7 @@ import { reservePort } from '../ports.js';
 
 const BANK = "North's $(Bank)";
 const CONFIG = `${BANK}/node.json`;
+const KEYS = `${BANK}/${BANK}.pub.json`;
 const CLI = join(ROOT, 'dist/cli/main.js');
 const LIBRARY = JSON.stringify(pathToFileURL(join(ROOT, 'dist/node/index.js')).href);
 const folder = new Folder();
@@ -80,16 +81,25 @@ describe.skipIf(LACKS_MODES || LACKS_SIGNALS)('a real bank', () => {
     expect(paths.filter((path) => statSync(folder.at(path)).mode & 0o027)).toEqual([]);
   });
 
-  it('is exported whole if SIGTERM arrives meanwhile, and the command says so', () => {
-    const signaller = `
+  it.each([
+    ['export', ['--config', CONFIG, '--out', 'stopped'], 'stopped/reconciled.csv'],
+    ['ceremony', ['start', 'keys', '--practice', '--beacon-source', 'dice', KEYS], 'keys/transcript.json'],
+  ])(
+    'has the output of %s written if SIGTERM arrives meanwhile, and the command says so',
+    (command, args, file) => {
+      const signaller = `
       const fs = require('node:fs');
       const { renameSync } = fs;
-      fs.renameSync = (from, to) => (process.kill(process.pid, 'SIGTERM'), renameSync(from, to));`;
-    const preload = ['--require', folder.write('signaller.cjs', signaller)];
-    const { status, stderr } = node(...preload, CLI, 'export', '--config', CONFIG, '--out', 'stopped');
-    expect([status, stderr]).toEqual([143, expect.stringContaining('stopped by SIGTERM')]);
-    expect(folder.text('stopped/reconciled.csv')).toContain('Ada');
-  });
+      fs.renameSync = (from, to) => {
+        if (/(stopped|transcript\\.json)$/.test(to)) process.kill(process.pid, 'SIGTERM');
+        renameSync(from, to);
+      };`;
+      const preload = ['--require', folder.write('signaller.cjs', signaller)];
+      const { status, stderr } = node(...preload, CLI, command, ...args);
+      expect([status, stderr]).toEqual([143, expect.stringContaining('stopped by SIGTERM')]);
+      expect(folder.text(file)).toMatch(/.\n$/);
+    },
+  );
 
   it.each([[['schema', 'infer']], [['check', '--json', '--schema', 'schema.json']]])(
     'has its header escaped in the JSON of %j',

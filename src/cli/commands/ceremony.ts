@@ -1,4 +1,5 @@
 import { constants } from 'node:os';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
@@ -108,6 +109,9 @@ async function run(
       const key = status.key && toHex(status.key.digest);
       printFacts(flags, { valid: true, ...status, key }, statusFacts(status));
     });
+    // A signal that arrived during the last write is delivered in the event loop's next full turn.
+    await nextTurn();
+    await nextTurn();
     if (stop.signal.aborted) process.stderr.write(stoppedAfterWriting(stop.signal.reason));
   } catch (error) {
     if (!stop.signal.aborted) throw error;
