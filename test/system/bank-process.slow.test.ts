@@ -41,7 +41,7 @@ describe.skipIf(LACKS_MODES || LACKS_SIGNALS)('a real bank', () => {
     folder.write('a.csv', 'id,owner\n1,Ada\n');
     folder.write('b.csv', 'id,owner,x\u009b2J\u202e\n1,Eve,x\n');
     const banks = { [BANK]: `127.0.0.1:${await reservePort()}` };
-    folder.write('terms.json', { schema: 'schema.json', profile: 'shared', banks });
+    folder.write('terms.json', { schema: 'schema.json', profile: 'shared', banks, delta: 500 });
     setupOutput = succeed(
       CLI,
       'node',
