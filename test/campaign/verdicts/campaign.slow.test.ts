@@ -24,6 +24,11 @@ const THREE = dayOf('none', 'none', 'none');
 const FOUR = dayOf('none', 'none', 'none', 'none');
 const ONE_WRONG = dayOf('none', 'none', 'none', 'wrong column');
 const PRIVATE: Scenario = { ...PLAIN, profile: 'private', faults: 1, rows: 3, days: [FOUR] };
+const TIPPED: Scenario = {
+  ...PLAIN,
+  faults: 1,
+  days: [dayOf('none', 'none', 'in yen', 'in yen', 'yen as euros')],
+};
 
 describe.each<[string, Scenario]>([
   [
@@ -56,6 +61,9 @@ describe.each<[string, Scenario]>([
     'a file is rounded within the tolerance',
     { ...PLAIN, rule: 'median', tolerance: 1, days: [dayOf('none', 'none', 'rounding')] },
   ],
+  ['one of five files tips two votes', TIPPED],
+  ['one of five files tips two votes under protocol 12', { ...TIPPED, protocol: 12 }],
+  ['a median would come from another currency', { ...TIPPED, rule: 'median' }],
   ['the files are drawn from a seed', drawDryRun(10)],
 ])('if %s', (_, scenario) => {
   it('the library tells the truth', async () => expect(await throughLibrary(scenario)).toEqual([]));

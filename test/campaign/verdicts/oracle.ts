@@ -1,5 +1,5 @@
-// Computes from raw files what the result must be. It follows docs/reference/schema.md and "Key classes and thresholds" of the
-// specification, and imports nothing from src/, so that it cannot share a mistake with the protocol.
+// Computes from raw files what the result must be. It follows docs/reference/schema.md and two sections of the specification,
+// "Key classes and thresholds" and "Composed rows". It imports nothing from src/, so that it cannot share a mistake with the protocol.
 
 export const FIELDS = ['amount', 'currency', 'day'] as const;
 export type Field = (typeof FIELDS)[number];
@@ -15,6 +15,8 @@ export const RULES = ['majority', 'median', 'trimmed-mean', 'latest', 'authority
 export const AUTHORITY = 'bank-0';
 
 export interface Terms {
+  /** The protocol version; 13 by default. */
+  readonly protocol?: 12 | 13;
   readonly faults: number;
   readonly absence: 'vote' | 'abstain';
   readonly profile: 'shared' | 'guarded' | 'private';
@@ -52,7 +54,8 @@ function latestOf(held: readonly Cells[], faults: number) {
   return isDecided ? { amount: first.amount, day: first.day } : { amount: undefined };
 }
 
-function decideFields({ rule, faults }: Terms, held: readonly Cells[], trusted?: Cells): DecidedCells {
+function decideFields(terms: Terms, held: readonly Cells[], trusted?: Cells): DecidedCells {
+  const { rule, faults } = terms;
   const column = (field: Field) => held.map((cells) => cells[field]);
   const voted = {
     amount: majorityOf(column('amount'), faults),
@@ -68,12 +71,46 @@ function decideFields({ rule, faults }: Terms, held: readonly Cells[], trusted?:
     return { ...voted, amount, currency };
   }
   if (rule === 'majority' || held.length <= 2 * faults) return voted;
-  const sorted = column('amount')
-    .map(Number)
-    .sort((a, b) => a - b);
-  if (rule === 'median') return { ...voted, amount: String(sorted[(sorted.length - 1) >> 1]) };
+  return { ...voted, amount: statisticOf(terms, held) };
+}
+
+/** Returns the median or the trimmed mean of more than 2f amounts. */
+function statisticOf({ rule, faults }: Terms, held: readonly Cells[]): string {
+  const sorted = held.map(({ amount }) => Number(amount)).sort((a, b) => a - b);
+  if (rule === 'median') return String(sorted[(sorted.length - 1) >> 1]);
   const kept = sorted.slice(faults, sorted.length - faults);
-  return { ...voted, amount: String(roundHalfEven(kept.reduce((a, b) => a + b) / kept.length)) };
+  return String(roundHalfEven(kept.reduce((a, b) => a + b) / kept.length));
+}
+
+/** Returns what protocol 13 keeps of a row that was decided field by field. */
+function guardRow(terms: Terms, held: readonly Cells[], row: DecidedCells): DecidedCells {
+  const { rule, faults } = terms;
+  const decided = FIELDS.filter((field) => row[field] !== undefined);
+  if (held.filter((cells) => decided.every((field) => cells[field] === row[field])).length > faults)
+    return row;
+
+  const backersOf = (fields: readonly Field[]) =>
+    held.filter((cells) => !wrongCells(terms, cells, row).some((field) => fields.includes(field as Field)));
+  const isFirm = (field: Field): boolean => {
+    const group: Field[] = rule === 'with' && field !== 'day' ? ['amount', 'currency'] : [field];
+    return backersOf([field]).length === held.length || 2 * backersOf(group).length > held.length + faults;
+  };
+  const isStatistic = (rule === 'median' || rule === 'trimmed-mean') && held.length > 2 * faults;
+  const estimate = isStatistic && !isFirm('amount') ? 'amount' : null;
+  const derivedDate = rule === 'latest' && row.amount !== undefined ? 'day' : null;
+  const trusted = rule === 'authority' ? 'amount' : null;
+
+  const voted = decided.filter((field) => field !== estimate && field !== derivedDate);
+  const isBacked = backersOf(voted).length > faults;
+  const stays = (field: Field) => isBacked || isFirm(field) || field === estimate || field === trusted;
+  const [amount, currency, day] = FIELDS.map((field) => (stays(field) ? row[field] : undefined));
+  if (!estimate) return { amount, currency, day };
+
+  const agreeing = backersOf(voted.filter(stays));
+  if (agreeing.length > 2 * faults) return { amount: statisticOf(terms, agreeing), currency, day };
+  const amounts = agreeing.map((cells) => cells.amount);
+  const elected = amounts.find((each) => countOf(amounts, each) > Math.max(held.length / 2, faults));
+  return { amount: elected, currency, day };
 }
 
 /** @param presumed the number of absent banks that count towards the holder threshold */
@@ -91,7 +128,9 @@ export function fateOf(terms: Terms, files: Files, key: string, presumed = 0): F
   const winner = held.find((cells) => countOf(votes, lineOf(cells)) >= needed);
   const trusted = rule === 'authority' ? files.get(AUTHORITY)?.get(key) : undefined;
   const isSettled = winner && (!trusted || lineOf(trusted) === lineOf(winner));
-  return isSettled ? winner : decideFields(terms, held, trusted);
+  if (isSettled) return winner;
+  const row = decideFields(terms, held, trusted);
+  return terms.protocol === 12 ? row : guardRow(terms, held, row);
 }
 
 export const keysOf = (files: Files): Set<string> =>

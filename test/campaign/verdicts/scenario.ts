@@ -26,7 +26,18 @@ const FAULTS = {
   rounding: (rows, random) => rows.map(([key, cells]) => [key, shifted(cells, random.int(2))]),
 } satisfies Record<string, (rows: Row[], random: Random) => Row[]>;
 
-type Fault = keyof typeof FAULTS;
+/** The faults whose values can be composed into a record that no sound file has. */
+const CURRENCY_FAULTS = {
+  'in yen': (rows) => rows.map(([key, cells]) => [key, { ...shifted(cells, 15_000), currency: 'JPY' }]),
+  'yen as euros': (rows) => rows.map(([key, cells]) => [key, shifted(cells, 15_000)]),
+  'euros as yen': (rows) => rows.map(([key, cells]) => [key, { ...cells, currency: 'JPY' }]),
+  'in yen tomorrow': (rows) =>
+    rows.map(([key, cells]) => [key, { ...shifted(cells, 15_000), currency: 'JPY', day: '2026-03-03' }]),
+} satisfies Record<string, (rows: Row[]) => Row[]>;
+
+const ALL_FAULTS = { ...FAULTS, ...CURRENCY_FAULTS };
+
+type Fault = keyof typeof ALL_FAULTS;
 
 /** The events of one epoch. */
 export interface Day {
@@ -68,6 +79,19 @@ function drawFaults(random: Random, banks: number): Fault[] {
   );
 }
 
+/** Splits the banks between two currencies, apart from one or two that take a value from each side. */
+function drawCurrencyFaults(random: Random, banks: number): Fault[] {
+  const mixers = 1 + random.int(banks < 7 ? 1 : 2);
+  const mixed = random.pick(['yen as euros', 'euros as yen'] as const);
+  const sides = [
+    () => random.pick(['none', 'none', 'rounding'] as const),
+    () => random.pick(['in yen', 'in yen', 'in yen tomorrow'] as const),
+  ];
+  return random.shuffle(
+    Array.from({ length: banks }, (_, bank) => (bank < mixers ? mixed : sides[bank % 2]!())),
+  );
+}
+
 /** Draws a dry run. Among 3f + 3 banks a leader can leave one out without objection, so those sizes are more frequent. */
 export function drawDryRun(seed: number, sizes = [2, 3, 3, 3, 4, 4, 5, 6, 6, 7, 8, 9, 10]): Scenario {
   const random = new Random(`verdicts ${seed}`);
@@ -79,7 +103,7 @@ export function drawDryRun(seed: number, sizes = [2, 3, 3, 3, 4, 4, 5, 6, 6, 7, 
   const rule = random.pick(RULES);
   // The OPRF makes large tables slow.
   const isLarge = random.chance(profile === 'private' ? 0.05 : 0.6);
-  return {
+  const scenario: Scenario = {
     seed,
     faults,
     profile,
@@ -91,6 +115,13 @@ export function drawDryRun(seed: number, sizes = [2, 3, 3, 3, 4, 4, 5, 6, 6, 7, 
     ...(random.chance(0.15) && { rateLimit: 1 + random.int(10) }),
     ...(random.chance(0.3) && { renamingBank: random.int(banks) }),
     ...(random.chance(0.3) && { carelessBank: random.int(banks) }),
+  };
+
+  const composing = new Random(`composed rows ${seed}`);
+  return {
+    ...scenario,
+    protocol: composing.chance(0.25) ? 12 : 13,
+    ...(banks > 2 && composing.chance(0.3) && { days: [{ faults: drawCurrencyFaults(composing, banks) }] }),
   };
 }
 
@@ -161,7 +192,7 @@ export function filesOf(scenario: Scenario, day: number): Files {
     ]);
   return new Map(
     faults.map((fault, bank) => {
-      const rows: Row[] = FAULTS[fault](
+      const rows: Row[] = ALL_FAULTS[fault](
         rowsFrom(10 - day, scenario.rows),
         new Random(`${scenario.seed} ${bank}`),
       );
