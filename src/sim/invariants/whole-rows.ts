@@ -12,7 +12,8 @@ type Values = readonly Value[];
 /**
  * Returns whether the honest inputs justify the decided values of a row together.
  *
- * - One honest input holds all voted and trusted values, or most honest voters hold each voted one.
+ * - One honest input holds all voted and trusted values. Or else most honest voters hold each voted one, and
+ *   for any two of these, an honest input holds the first and claims nothing else for the second.
  * - A median or mean lies between the numbers of honest inputs that agree with the voted and trusted values.
  *   In a row that most honest voters justify, it may instead be a number that most of them hold.
  *
@@ -68,7 +69,15 @@ export function belongTogether(
 
   const isHeldByOne = records.some((own) => rest.every((f) => holds(own, f)));
   if (isHeldByOne && numbers.every(isBetween)) return true;
-  return rest.every(isCertain) && numbers.every((f) => isBetween(f) || isHeldByMost(f));
+
+  const voted = [...rest, ...numbers.filter((f) => !isBetween(f))].filter(
+    (f) => !isTrusted(f) && !abstains(values, f),
+  );
+  const accepts = (own: Values, f: number): boolean =>
+    holds(own, f) || groupOf(fields, f).some((g) => abstains(own, g));
+  const isUncontradicted = (f: number): boolean =>
+    voted.every((g) => records.some((own) => holds(own, f) && accepts(own, g)));
+  return voted.every((f) => isHeldByMost(f) && isUncontradicted(f));
 }
 
 const isStatistic = ({ resolve }: Field): boolean => resolve === 'median' || resolve === 'trimmed-mean';

@@ -89,6 +89,12 @@ export const ROW_ATTACKS: Readonly<Record<string, RowAttack>> = {
     unguarded: '15000 USD',
     guarded: '? ?',
   },
+  'the only honest bank with an amount has another currency': {
+    fields: { amount: { ...INTEGER, ...ABSTAINS }, currency: TEXT },
+    held: '15000 JPY; _ USD; _ USD; 15000 USD',
+    unguarded: '15000 USD',
+    guarded: '? USD',
+  },
   'a rounding lies below all honest ones': {
     fields: { amount: { ...INTEGER, tolerance: '5' } },
     held: '100; 101; 102; 97',

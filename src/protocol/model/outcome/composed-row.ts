@@ -13,7 +13,7 @@ import {
   unresolved,
 } from '../../../data/resolve/field-claims.js';
 import { type Resolution, resolveField } from '../../../data/resolve/resolve.js';
-import { type Field, isAbstention } from '../../../data/schema/field.js';
+import { datedBy, type Field, isAbstention } from '../../../data/schema/field.js';
 import type { Value } from '../../../data/schema/value.js';
 import { settledBound } from '../conflict/key-class.js';
 import type { ReconcileRequest } from './request.js';
@@ -46,6 +46,13 @@ interface Vote {
   readonly voters: readonly Holder[];
 }
 
+/** A vote with its count. An estimate among its fields is not counted. */
+interface Tally extends Vote {
+  readonly backers: readonly Holder[];
+  /** The voters that are not backers. */
+  readonly dissenters: ReadonlySet<Holder>;
+}
+
 /** The start of the reason for every field that the guard leaves unresolved. */
 const WOULD_MIX = "the row would mix different banks' records";
 
@@ -54,11 +61,13 @@ const WOULD_MIX = "the row would mix different banks' records";
  *
  * A bank *backs* a value that it holds up to the field's tolerance. A value is *firm* if as many of its voters
  * back it as would settle a key, so that most of its honest voters do. An *estimate* is a median or mean that
- * is not firm. Authorities and the reconcile function are trusted.
+ * is not firm. A *loose date* is the date of a winner under `latest` that is not firm. Authorities and the
+ * reconcile function are trusted. All other values are *voted*.
  *
- * Afterwards, one honest bank backs all voted values, or most honest voters back each. An estimate lies
- * between the numbers of honest banks that agree with those values. One pass suffices, because leaving a value
- * unresolved changes no other value's votes, and loses no backer.
+ * Afterwards, one honest bank backs all voted values. Or else most honest voters back each, and for any two of
+ * them, an honest backer of the first does not dissent from the second. An estimate lies between the numbers
+ * of honest banks that agree with the voted values. One pass suffices, because leaving a value unresolved
+ * changes no other value's votes, and loses no backer.
  */
 export function guardComposedRow(request: ReconcileRequest, row: ComposedRow): readonly Resolution[] {
   const guard = new Guard(request, row);
@@ -66,18 +75,24 @@ export function guardComposedRow(request: ReconcileRequest, row: ComposedRow): r
   // Rule 1: a vote among roundings goes to the smallest, which Byzantine banks can choose.
   for (const [f] of row.groups) guard.centreRounding(f);
 
-  const weak = row.groups.flatMap((group) => guard.voteOn(group) ?? []).filter((vote) => !guard.isFirm(vote));
+  const votes = row.groups.flatMap((group) => guard.voteOn(group) ?? []);
+  const weak = votes.filter((vote) => !guard.isFirm(vote));
   const estimated = weak.filter(({ fields }) => guard.isStatistic(fields[0]));
+  const weakFields = weak.flatMap(({ fields }) => fields);
   const isEstimate = (f: number): boolean => estimated.some(({ fields }) => fields[0] === f);
-  const voted = row.groups.flat().filter((f) => !isEstimate(f) && !guard.isDerivedDate(f));
+  const isLooseDate = (f: number): boolean => weakFields.includes(f) && guard.isWinnersDate(f);
+  const voted = row.groups.flat().filter((f) => !isEstimate(f) && !isLooseDate(f));
 
-  // Rule 2: values that are not firm stay only in a row that an honest bank backs.
   if (guard.backersOf(voted).length <= request.faults) {
-    for (const vote of weak) guard.requireFirm(vote, isEstimate(vote.fields[0]));
+    // Rule 2: possibly no honest bank backs the row, so each value must be firm.
+    const tallies = votes.flatMap((vote) => guard.tally(vote, isEstimate(vote.fields[0])) ?? []);
+    const firm = tallies.filter(({ backers, voters }) => backers.length >= guard.firmBound(voters));
+    for (const tally of tallies) if (!firm.includes(tally)) guard.dropWeak(tally);
+    // Rule 3: if banks abstain, all honest backers of one firm value can have voted against another.
+    for (const tally of firm) guard.dropIfContradicted(tally, firm);
   }
 
-  // Rule 3: a number from a record with other values may be in another currency.
-  const weakFields = weak.flatMap(({ fields }) => fields);
+  // Rule 4: a number from a record with other values may be in another currency.
   const agreeing = row.holders.filter((holder) =>
     voted.every((f) => guard.backs(holder, f) || (guard.abstains(holder, f) && !weakFields.includes(f))),
   );
@@ -120,8 +135,13 @@ class Guard {
     return { fields: [first, ...others], voters: this.#claimants(leading) };
   }
 
+  /** Returns the number of backers that a firm value needs. Withheld versions are voters too. */
+  firmBound(voters: readonly Holder[]): number {
+    return settledBound(voters.length + this.row.withheld, this.request.faults);
+  }
+
   isFirm({ fields, voters }: Vote): boolean {
-    return this.backersOf(fields, voters).length >= this.#firmBound(voters);
+    return this.backersOf(fields, voters).length >= this.firmBound(voters);
   }
 
   /** Returns whether a field has a median or mean. The fields that are tied to it have won a vote. */
@@ -130,10 +150,12 @@ class Guard {
     return rule !== 'majority' && rule === this.#field(f).resolve;
   }
 
-  /** Returns whether a field has the date of another field's winner, which its backers need not share. */
-  isDerivedDate(f: number): boolean {
-    const resolution = this.#decided(f);
-    return resolution?.rule === 'latest' && resolution.instant === undefined;
+  /** Returns whether a field has the date of a value in the row, which that value's backers need not share. */
+  isWinnersDate(f: number): boolean {
+    if (!this.#isDerivedDate(f)) return false;
+    const { name } = this.#field(f);
+    const { fields } = this.request.schema;
+    return fields.some((other, g) => datedBy(other) === name && this.#decided(g)?.instant !== undefined);
   }
 
   /**
@@ -143,7 +165,7 @@ class Guard {
   centreRounding(f: number): void {
     const resolution = this.#decided(f);
     if (resolution?.rule !== 'majority' && resolution?.rule !== 'latest') return;
-    if (this.#field(f).tolerance === null || this.isDerivedDate(f)) return;
+    if (this.#field(f).tolerance === null || this.#isDerivedDate(f)) return;
 
     const numbers = this.#claimants(f).map(({ values }) => values[f]!);
     if (numbers.filter((own) => own === resolution.value).length > this.request.faults) return;
@@ -151,16 +173,38 @@ class Guard {
     this.resolutions[f] = { ...resolution, value: numbers[(numbers.length - 1) >> 1]! };
   }
 
-  /** Leaves the fields of a vote unresolved unless they are firm. An estimate itself need not be. */
-  requireFirm({ fields, voters }: Vote, hasEstimate: boolean): void {
+  /** Counts a vote. Returns null if it has no field apart from an estimate. */
+  tally({ fields, voters }: Vote, hasEstimate: boolean): Tally | null {
     const voted = hasEstimate ? fields.slice(1) : fields;
-    if (voted.length === 0) return;
+    if (voted.length === 0) return null;
+    const backers = this.backersOf(voted, voters);
+    return {
+      fields,
+      voters,
+      backers,
+      dissenters: new Set(voters.filter((voter) => !backers.includes(voter))),
+    };
+  }
 
-    const support = this.backersOf(voted, voters).length;
-    const bound = this.#firmBound(voters);
-    if (support >= bound) return;
-    const all = voters.length + this.row.withheld;
-    this.#leaveUnresolved(fields, `the best value then needs ${bound} of ${all} votes, but has ${support}`);
+  /** Leaves unresolved the fields of a vote that is not firm. */
+  dropWeak({ fields, voters, backers }: Tally): void {
+    const needed = `${this.firmBound(voters)} of ${voters.length + this.row.withheld} votes`;
+    this.#leaveUnresolved(fields, `the best value then needs ${needed}, but has ${backers.length}`);
+  }
+
+  /** Leaves a firm vote unresolved if all but f of its backers dissent in another firm one. */
+  dropIfContradicted({ fields, voters, backers }: Tally, firm: readonly Tally[]): void {
+    // Without abstentions, the backers outnumber the dissenters of any firm vote by more than f.
+    if (voters.length === this.row.holders.length) return;
+    const isContradicted = ({ dissenters }: Tally): boolean =>
+      backers.filter((backer) => !dissenters.has(backer)).length <= this.request.faults;
+    const other = firm.find(isContradicted);
+    if (!other) return;
+    const names = other.fields.map((f) => this.#field(f).name).join(', ');
+    this.#leaveUnresolved(
+      fields,
+      `too few of the banks with the best value agree with the majority on ${names}`,
+    );
   }
 
   /** Applies an estimate's rule again, and counts as withheld each claim of a holder that does not agree. */
@@ -203,13 +247,13 @@ class Guard {
     return resolution.state === 'decided' ? resolution : null;
   }
 
-  #claimants(f: number, holders = this.row.holders): Holder[] {
-    return holders.filter((holder) => !this.abstains(holder, f));
+  #isDerivedDate(f: number): boolean {
+    const resolution = this.#decided(f);
+    return resolution?.rule === 'latest' && resolution.instant === undefined;
   }
 
-  /** Returns the number of backers that a firm value needs. Withheld versions are voters too. */
-  #firmBound(voters: readonly Holder[]): number {
-    return settledBound(voters.length + this.row.withheld, this.request.faults);
+  #claimants(f: number, holders = this.row.holders): Holder[] {
+    return holders.filter((holder) => !this.abstains(holder, f));
   }
 
   /** Returns whether a field is decided, but neither on trust nor firmly by all opened versions. */
@@ -217,7 +261,7 @@ class Guard {
     const rule = this.#decided(f)?.rule;
     if (!rule || rule === 'abstain' || rule === 'function' || rule.startsWith('authority')) return false;
     const { holders } = this.row;
-    return this.backersOf([f]).length < Math.max(holders.length, this.#firmBound(holders));
+    return this.backersOf([f]).length < Math.max(holders.length, this.firmBound(holders));
   }
 
   #leaveUnresolved(fields: readonly number[], detail: string): void {

@@ -35,6 +35,13 @@ describe('a composed row', () => {
     expect(breaks[0]!.reason).toMatch(/^the row would mix .* the median .* has 2 of them, but needs 3$/);
   });
 
+  it('says why a value is unresolved if its backers are outvoted in another field', () => {
+    const schema = schemaOf({ amount: { ...INTEGER, ...ABSTAINS }, currency: TEXT });
+    const { values, breaks } = run(schema, [...times(2, 15000n, 'JPY'), ...times(4, null, 'USD')]);
+    expect(values).toEqual([undefined, 'USD']);
+    expect(breaks[0]!.reason).toMatch(/^the row would mix .* agree with the majority on currency$/);
+  });
+
   it('still repairs separate typing errors', () => {
     const held = ['Xbcd', 'aXcd', 'abXd', 'abcX'].map((own) => [...own]);
     const { values, composedKeys } = run(schemaOf({ w: TEXT, x: TEXT, y: TEXT, z: TEXT }), held);
@@ -76,6 +83,33 @@ describe('a composed row', () => {
     const amountIn = (currency: string) =>
       sortedRows(resolvedTo(run(MEDIAN_PAYMENT, held).request, { currency }))[0]!.values[1];
     expect(['USD', 'JPY'].map(amountIn)).toEqual([101n, undefined]);
+  });
+
+  it('takes an estimate only from the banks with its firm date, although the dated value is dropped', () => {
+    const schema = schemaOf({
+      state: { ...TEXT, resolve: { latest: 'day' } },
+      day: INTEGER,
+      rate: { ...INTEGER, resolve: 'trimmed-mean' },
+      owner: { ...TEXT, resolve: { authority: ['b0'] } },
+    });
+    const held = [
+      ['shut', 5n, 2n, 'Ada'],
+      ['shut', 5n, 9n, 'Eve'],
+      ['open', 9n, 2n, 'Ada'],
+      ['new', 5n, 5n, 'Ada'],
+    ];
+    expect(run(schema, held).values).toEqual([undefined, 5n, undefined, 'Ada']);
+  });
+
+  it('does not keep the date of a group that a reconcile function has overruled', () => {
+    const schema = schemaOf({
+      amount: { ...INTEGER, resolve: { latest: 'day' } },
+      currency: { ...TEXT, resolve: { with: 'amount' } },
+      day: INTEGER,
+    });
+    const { request } = run(schema, [...times(2, 100n, 'USD', 1n), ...times(2, 15000n, 'JPY', 5n)]);
+    const [row] = sortedRows(resolvedTo(request, { currency: 'USD' }));
+    expect(row!.values).toEqual([1n, undefined, 'USD', undefined]);
   });
 
   it('satisfies the invariants whatever f banks claim or withhold', () => {
