@@ -97,10 +97,10 @@ function guardRow(terms: Terms, held: readonly Cells[], row: DecidedCells): Deci
   };
   const isStatistic = (rule === 'median' || rule === 'trimmed-mean') && held.length > 2 * faults;
   const estimate = isStatistic && !isFirm('amount') ? 'amount' : null;
-  const derivedDate = rule === 'latest' && row.amount !== undefined ? 'day' : null;
+  const looseDate = rule === 'latest' && row.amount !== undefined && !isFirm('day') ? 'day' : null;
   const trusted = rule === 'authority' ? 'amount' : null;
 
-  const voted = decided.filter((field) => field !== estimate && field !== derivedDate);
+  const voted = decided.filter((field) => field !== estimate && field !== looseDate);
   const isBacked = backersOf(voted).length > faults;
   const stays = (field: Field) => isBacked || isFirm(field) || field === estimate || field === trusted;
   const [amount, currency, day] = FIELDS.map((field) => (stays(field) ? row[field] : undefined));
