@@ -1,5 +1,5 @@
 /**
- * Runs four nodes with an epoch every two seconds, a raised OPRF allowance and otherwise the defaults. It prints one
+ * Runs four nodes with an epoch every two seconds, a raised OPRF allowance and a limit on kept epochs. It prints one
  * line of JSON each minute with every node's memory, open files and disk use, and needs Linux.
  *
  * Usage: node tools/harness/long-run.mjs FOLDER [MINUTES]
@@ -92,6 +92,10 @@ writeExports(0);
 
 const init = (bank) => [COMMAND, 'node', 'init', 'consortium.json', '--bank', bank, '--data', `${bank}.csv`];
 await Promise.all(BANKS.map((bank) => promisify(execFile)(process.execPath, init(bank), options)));
+for (const bank of BANKS) {
+  const config = JSON.parse(readFileSync(join(folder, bank, 'node.json'), 'utf8'));
+  write(`${bank}/node.json`, JSON.stringify({ ...config, keepResults: 1000, keepEpochs: 1000 }));
+}
 
 const nodes = BANKS.map((bank) => {
   const log = openSync(join(folder, `${bank}.log`), 'a');
