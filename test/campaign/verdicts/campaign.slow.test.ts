@@ -131,6 +131,11 @@ it.each<[string, Partial<Scenario>, Day[]]>([
     [dayOf('none', 'wrong column'), dayOf('none', 'cut'), dayOf('none', 'cut'), dayOf('none', 'none')],
   ],
   [
+    'a bank refuses its file while that is empty or cut',
+    { faults: 1, rows: 5, guardedBank: 2 },
+    [FOUR, dayOf('none', 'none', 'empty', 'none'), dayOf('none', 'none', 'cut', 'none'), FOUR],
+  ],
+  [
     'the only holder of some keys is down',
     { absence: 'abstain' },
     [dayOf('none', 'cut', 'cut'), without(0, 'down', dayOf('none', 'cut', 'cut')), THREE],
