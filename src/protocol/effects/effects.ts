@@ -62,12 +62,7 @@ export type Input =
    * Nothing is deleted while this bank is fetching a base, nor, for up to 256 epochs, while it is serving
    * one.
    */
-  | {
-      readonly type: 'prune-bases';
-      readonly before: Uint8Array;
-      /** @internal The roots of further bases to keep. Fetched ones are not stored in the order of epochs. */
-      readonly kept?: readonly Uint8Array[];
-    }
+  | { readonly type: 'prune-bases'; readonly before: Uint8Array }
   /**
    * Withdraws the records of this run and of earlier ones, because they have grown too old. A view that has
    * used them goes on. In later views the bank takes no part in fresh drafts until a `start` names a later
@@ -134,7 +129,7 @@ export interface ResultRequest extends ResultRequestMessage {
 
 /** @internal A result that a host keeps: its encoded list, and the seal whose root that list gives. */
 export interface KeptResult {
-  readonly seal: Seal;
+  readonly seal: Pick<Seal, 'consortiumId' | 'base' | 'resolution'>;
   readonly list: Uint8Array;
 }
 

@@ -100,9 +100,9 @@ export class ResultSync {
    * Notes a seal, after it has been queued for writing.
    * @param hasBegun whether this session has begun the epoch
    */
-  onSealed({ epoch, seal, outcome }: SealedOutput, hasBegun: boolean): void {
+  onSealed({ epoch, seal, outcome, inputs }: SealedOutput, hasBegun: boolean): void {
     const { manifest, chain } = this.consortium;
-    const { results, isBatchRun } = this.dependencies;
+    const { results, config, isBatchRun } = this.dependencies;
     if (epoch < chain.epoch) return;
     // A seal renews the allowances of the peers that have stopped answering.
     this.#pauseByPeer.clear();
@@ -115,8 +115,10 @@ export class ResultSync {
       return;
     }
     this.#note(epoch, { seal, hasList: unwritten.list !== null });
-    // A nightly program returns only the epoch that it began, so the next changes must start from no other.
-    const mayHold = !outcome && !unwritten.list && (hasBegun || !isBatchRun);
+    // A nightly program is returned only an epoch with its own records, so the next night's changes must
+    // start from no other.
+    const isOwn = hasBegun && inputs.includes(manifest.indexOf(config.bank));
+    const mayHold = !outcome && !unwritten.list && (isOwn || !isBatchRun);
     if (mayHold) this.#deadlineByHeldEpoch.set(epoch, monotonicTime() + gracePeriodOf(manifest));
   }
 
