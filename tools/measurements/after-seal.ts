@@ -4,8 +4,10 @@
 
 import type { QuorumCertificate } from '../../src/consortium/consensus/certificate.js';
 import { fromHex } from '../../src/crypto/encoding/bytes.js';
+import { encode } from '../../src/crypto/encoding/encoding.js';
 import type { BaseSummary } from '../../src/data/base/base.js';
 import type { DecodedDraft } from '../../src/protocol/model/draft/decoded-draft.js';
+import { type ResultList, resultListCodec } from '../../src/protocol/model/outcome/result.js';
 import { STEP_HEIGHT, subtreeCount } from '../../src/protocol/wire/base-messages.js';
 import type { Message } from '../../src/protocol/wire/messages.js';
 import { byteSize } from '../../src/report/text/numbers.js';
@@ -37,6 +39,7 @@ interface Decision {
 interface Coalition {
   readonly members: Map<number, AttackContext>;
   decision?: Decision;
+  list?: ResultList;
 }
 
 /** Returns a strategy that acts as the given one, and shares what it sees with the coalition. */
@@ -47,6 +50,7 @@ const pooling = (strategy: Adversary, coalition: Coalition): Adversary => ({
     const certificate = receivedDecision(context);
     const decoded = certificate && draft && decodeDraft(context, draft);
     if (decoded) coalition.decision = { certificate, decoded };
+    if (context.input.type === 'reconciled') coalition.list = context.input.outcome.list;
     coalition.members.set(context.index, context);
     return strategy.attack?.(outgoing, context) ?? outgoing;
   },
@@ -91,16 +95,17 @@ async function measure(banks: number, strategy: string): Promise<{ during: numbe
   const coalition: Coalition = { members: new Map() };
   const adversaries = [pooling(resolveAdversary(strategy), coalition)];
   const plan = await planOnGeneratedData({ ...attack(strategy, 1), banks, adversaries });
+  const asNodes = { ...plan, fetchesResults: true };
   const measured = new MeasuredConsortium({
-    ...plan,
+    ...asNodes,
     keyCache,
     baseline: false,
     skipsRecomputation: true,
   });
   measured.startEpoch(plan.epochs[0]!)();
   const during = honestBytes(expectSound(measured.finish().report, strategy));
-  const { members, decision } = coalition;
-  if (!decision) throw new Error(`${strategy}: no attacker has seen the decision`);
+  const { members, decision, list } = coalition;
+  if (!decision || !list) throw new Error(`${strategy}: no attacker has seen the result`);
 
   const { world, nodes } = measured.consortium.virtualBanks;
   const start = world.now;
@@ -110,6 +115,11 @@ async function measure(banks: number, strategy: string): Promise<{ during: numbe
     world.schedule(maxTimeMs - world.now, () => {});
     world.run({ maxTimeMs, maxEvents: Infinity });
   };
+  const honest = [...nodes.keys()].filter((bank) => !members.has(bank));
+  const base = measured.consortium.chainOf(honest[0]!).base!;
+  const attacker = [...members.values()][0]!;
+  const { consortiumId, schema } = attacker.manifest;
+  const kept = { seal: { consortiumId, base }, list: encode(resultListCodec(schema), list) };
   // Requests bypass the network, and their answers are dropped once the bank has counted them, which saves most of the time.
   const askUntilRefused = (from: number, to: number, request: Uint8Array): void => {
     for (let repeats = 0; repeats < MAX_REPEATS; repeats++) {
@@ -118,8 +128,14 @@ async function measure(banks: number, strategy: string): Promise<{ during: numbe
       if (effects.send.length === 0) return;
     }
   };
-  const honest = [...nodes.keys()].filter((bank) => !members.has(bank));
-  const base = measured.consortium.chainOf(honest[0]!).base!;
+  const listRequest = attacker.encode({ type: 'result-request', epoch: 0, part: 1, isCertified: false });
+  const askForListUntilRefused = (from: number, { bank }: (typeof nodes)[number]): void => {
+    for (;;) {
+      const [asked] = bank.step({ type: 'message', from, bytes: listRequest }).output;
+      if (asked?.type !== 'result-request') return;
+      bank.step({ type: 'result-response', request: asked.request, kept });
+    }
+  };
   const requests = [...members].flatMap(([from, context]) =>
     requestsOf(context, decision, base).map((message) => ({ from, bytes: context.encode(message) })),
   );
@@ -131,6 +147,7 @@ async function measure(banks: number, strategy: string): Promise<{ during: numbe
   for (const time of TIMES) {
     runUntil(time);
     for (const { from, bytes } of requests) for (const to of honest) askUntilRefused(from, to, bytes);
+    for (const from of members.keys()) for (const to of honest) askForListUntilRefused(from, nodes[to]!);
   }
   runUntil(END);
   return { during, after: served() - servedBefore };

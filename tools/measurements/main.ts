@@ -51,7 +51,7 @@ const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
   'after-seal': {
     title: 'Requests after the seal',
     legend:
-      'The table of [bad days](#bad-days) stops counting at the seal. Here *f* banks run a strategy in a first epoch with 1,000 records, under the same settings. For 1,030Δ more, in which no epoch is due, they ask every honest bank for the draft, the slices, the records and the table whenever the rate limits allow it. Only the bytes of honest banks count, and after the seal only their answers to the attackers. This is a measurement and no upper bound: a longer wait, a larger table or another strategy may draw more.',
+      "The table of [bad days](#bad-days) stops counting at the seal. Here *f* banks run a strategy in a first epoch with 1,000 records, under the same settings. For 1,030Δ more, in which no epoch is due, they ask every honest bank for the draft, the slices, the records, the table and the result's list whenever the rate limits allow it. The banks release the epoch and serve its result as nodes do. Only the bytes of honest banks count, and after the seal only their answers to the attackers. This is a measurement and no upper bound: a longer wait, a larger table or another strategy may draw more.",
     program: 'tools/run.mjs tools/measurements/after-seal.ts 31 dispute-storm',
   },
   'hidden-decision': {
