@@ -65,6 +65,7 @@ export interface ScriptedCampaign {
     | 'dkg'
     | 'engines'
     | 'feeds'
+    | 'fetching'
     | 'inheritance'
     | 'log'
     | 'nodes'

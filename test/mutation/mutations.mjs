@@ -6,6 +6,7 @@ import { confidentiality } from './mutations/confidentiality.mjs';
 import { decisions } from './mutations/decisions.mjs';
 import { dkg } from './mutations/dkg.mjs';
 import { engines } from './mutations/engines.mjs';
+import { fetching } from './mutations/fetching.mjs';
 import { freshness } from './mutations/freshness.mjs';
 import { integrity } from './mutations/integrity.mjs';
 import { linearStart } from './mutations/linear-start.mjs';
@@ -27,6 +28,7 @@ export const MUTATIONS_BY_SUBJECT = {
   'Blind claims': blindClaims,
   'Inclusion in the linear start': linearStart,
   Freshness: freshness,
+  'Fetching results': fetching,
   'Recovery and reconfiguration': recovery,
   'The stop for a change of manifest': stop,
   'The checks of a recovery': recoveryChecks,

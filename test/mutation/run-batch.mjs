@@ -38,6 +38,7 @@ const NODE_ATTACKS = {
   'barrier-nodes': 'attacks/barrier-nodes.ts',
   'decision-host': '../node/replication/decision-attacks.ts',
   feeds: 'attacks/feeds.ts',
+  fetching: 'attacks/fetching.ts',
   nodes: '../campaign/nodes/regressions.ts',
   'recovery-checks': 'attacks/recovery-checks.ts',
   restart: '../node/restart-attacks.ts',

@@ -35,6 +35,8 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
     runAmongServices('job', ['none', 'missed', 'early', 'early']),
   'a program that starts before the services does not get the epoch that it has missed': () =>
     runAmongServices('program', ['none', 'missed', 'early']),
+  'under protocol 12, a program does not get the epoch that it has begun only for its rows': () =>
+    runAmongServices('program', ['none', 'missed', 'early'], undefined, 12),
   'a program refuses a table that has collapsed, and returns on the next night': () =>
     runAmongServices('program', ['none', 'failed-read', 'none'], 'collapsed'),
   'a job refuses the export of last night, and returns on the next night': () =>
@@ -68,10 +70,12 @@ async function runAmongServices(
   role: Role,
   nights: Exclude<Incident, { afterMs: number } | { from: string }>['type'][],
   flaw?: 'collapsed' | 'stale',
+  protocol?: number,
 ): Promise<void> {
   const service = { role: 'service', startMs: 0 } as const;
   const week = {
     seed: 1,
+    protocol,
     profile: 'shared',
     banks: { a: service, b: service, c: service, d: { role, startMs: -30_000 } },
     hasCommonSchedule: false,

@@ -6,6 +6,7 @@ import type { ManifestChange } from '../../../src/testing/types.js';
 import { Random } from '../../../src/virtual/random.js';
 import type { DeadEnd } from './dead-end.js';
 import type { Night } from './night.js';
+import { RESULT_ADVERSARIES, type ResultStrategy } from './result-attacks.js';
 import { smallerWeeks, type Week } from './week-scenario.js';
 
 export const DELTA = 200;
@@ -48,6 +49,8 @@ type FaultKind =
 export interface NodeScenario {
   readonly seed: number;
   readonly banks: readonly string[];
+  /** The protocol of all manifests. The default is the newest. */
+  readonly protocol?: number | undefined;
   /** The first manifest's profile. */
   readonly profile: Profile;
   /** The profile of all successors, if it is stronger. */
@@ -64,7 +67,10 @@ export interface NodeScenario {
   readonly slowLinks?: { readonly bytesPerSecond: number; readonly extraRows: number } | undefined;
   /** The amount by which each bank's wall clock is ahead. */
   readonly skewsMs: readonly number[];
-  readonly byzantine: { readonly bank: string; readonly strategy: BuiltInName | 'forge-stop' } | null;
+  readonly byzantine: {
+    readonly bank: string;
+    readonly strategy: BuiltInName | ResultStrategy | 'forge-stop';
+  } | null;
   /** The honest bank that has a wrong value in epoch 1, if any. */
   readonly mistaken: string | null;
   /** A reconcile function that takes `afterMs`, and has a fault at some banks. */
@@ -218,6 +224,26 @@ export function withTornAppend(scenario: NodeScenario): NodeScenario {
   return { ...scenario, faults: [...faults, fault] };
 }
 
+/**
+ * Gives one scenario in five protocol 12. In the others, half of the Byzantine banks attack the fetching of results, and
+ * an honest bank is then down for long enough to need it.
+ */
+export function withProtocol(scenario: NodeScenario): NodeScenario {
+  const { seed, banks, byzantine, faults, healMs } = scenario;
+  const random = new Random(seed).fork('protocol');
+  if (random.chance(0.2)) return { ...scenario, protocol: 12 };
+  if (!byzantine || !random.chance(0.5)) return scenario;
+  const strategy = random.pick(Object.keys(RESULT_ADVERSARIES) as ResultStrategy[]);
+  const victim = random.pick(banks.filter((bank) => bank !== byzantine.bank));
+  const absence: Fault = {
+    type: 'shutdown',
+    bank: victim,
+    atMs: random.int(PERIOD_MS),
+    forMs: healMs - PERIOD_MS,
+  };
+  return { ...scenario, byzantine: { ...byzantine, strategy }, faults: [...faults, absence] };
+}
+
 /** Gives every third seed links on which a broadcast of a draft with disputes takes longer than Δ. */
 export function withSlowLinks(scenario: NodeScenario): NodeScenario {
   if (scenario.seed % 3 !== 0) return scenario;
@@ -266,6 +292,7 @@ export function* smallerNodeScenarios(scenario: NodeScenario): Iterable<NodeScen
   if (skewsMs.length > 0) yield { ...scenario, skewsMs: [] };
   const plain = {
     profile: 'shared',
+    protocol: undefined,
     nextProfile: undefined,
     hasStatistics: false,
     replicates: false,

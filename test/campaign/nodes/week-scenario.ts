@@ -32,6 +32,8 @@ export type Incident =
 
 export interface Week {
   readonly seed: number;
+  /** The protocol. The default is the newest. */
+  readonly protocol?: number | undefined;
   readonly profile: Profile;
   /** The banks by name. `startMs` is the usual start after the scheduled time. A service starts only if it is down. */
   readonly banks: Readonly<Record<string, { readonly role: Role; readonly startMs: number }>>;
@@ -48,8 +50,8 @@ export interface Week {
  * first two both count against f.
  */
 export function withWeek(scenario: NodeScenario): NodeScenario {
-  const { seed, profile } = scenario;
-  return seed % 4 === 1 ? { ...scenario, week: drawWeek(seed, profile) } : scenario;
+  const { seed, protocol, profile } = scenario;
+  return seed % 4 === 1 ? { ...scenario, week: { ...drawWeek(seed, profile), protocol } } : scenario;
 }
 
 export function drawWeek(seed: number, profile: Profile): Week {

@@ -16,9 +16,11 @@ import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/
 import { rmSync } from '../../../src/system/files.js';
 import { Cluster, type SimulatedNode } from '../../../src/testing/cluster.js';
 import type { DiskDirectory } from '../../../src/testing/disk.js';
+import { createConsortium } from '../../../src/virtual/consortium.js';
 import { Random } from '../../../src/virtual/random.js';
 import { type Verdict, violationOf } from '../campaign.js';
 import type { Cryptography } from './cryptography.js';
+import { differenceInTables } from './every-table.js';
 import { contributedDay, DAY_KEY } from './night.js';
 import { DELTA } from './scenario.js';
 import { csvOf, SCHEMA } from './tables.js';
@@ -124,6 +126,7 @@ class WeekSimulation {
       banks: Object.keys(banks),
       random: new Random(seed).fork('week'),
       startTime: Date.UTC(2030, 0, 1, 12),
+      deal: (options) => createConsortium({ ...options, protocol: week.protocol }),
       terms: {
         schema: SCHEMA,
         profile,
@@ -178,6 +181,16 @@ class WeekSimulation {
       this.#backup ??= this.#node(this.week.victim).backUp();
       this.#night++;
     }
+    if (this.week.protocol !== 12) await this.#judgeTables();
+  }
+
+  /** Checks that all honest banks hold every table from before the last night, if they have all met in that one. */
+  async #judgeTables(): Promise<void> {
+    const { nights, falseEpoch } = this.week;
+    if (nights.at(-1)!.type !== 'none') return;
+    const honest = [...this.cluster.nodes.values()].filter(({ name }) => name !== falseEpoch?.bank);
+    const difference = await differenceInTables(honest, [...Array(this.#sealedBeforeTonight + 1).keys()]);
+    if (difference) this.violations.push(`every table: ${difference}`);
   }
 
   get #table() {

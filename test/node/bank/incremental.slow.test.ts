@@ -171,10 +171,9 @@ describe('an epoch after the first', () => {
     table.set(1, 'new');
     await restartOthers(1);
     await world.seal(1, 'abc');
-    // A bank that is only one epoch behind would first wait for that epoch's rows.
     await world.seal(2, 'abc');
     await restartOthers(120_000);
-    expect(await rejoin(3)).toEqual([0, 2]);
+    expect(await rejoin(3)).toEqual([2, 1]);
 
     await world.bank('d').close({ force: true });
     for (const name of readdirSync(world.at('d/state/from-0')).filter((each) => each.startsWith('bases')))

@@ -19,7 +19,8 @@ export function tcpNetwork(create: CreateTcp): TestNetwork {
   };
 }
 
-async function openRelay(): Promise<Relay> {
+/** Opens a relay on a free port of 127.0.0.1. */
+export async function openRelay(): Promise<Relay> {
   const server = createServer({ noDelay: true }, (socket) => relay.accept(socket));
   const relay = new StreamRelay(
     (address) => connect({ ...parseAddress(address, 'listening'), noDelay: true }),

@@ -1,0 +1,52 @@
+/** Checks what honest banks disclose when they serve results. It sees only the messages on the wire. */
+
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { decode } from '../../../src/crypto/encoding/encoding.js';
+import type { Value } from '../../../src/data/schema/value.js';
+import { resultListCodec } from '../../../src/protocol/model/outcome/result.js';
+import type { Message } from '../../../src/protocol/wire/messages.js';
+
+/** Returns whether a listed row shows something that only too few banks hold. */
+export type IsSecret = (values: readonly (Value | undefined)[]) => boolean;
+
+/**
+ * Requires three things of every honest answer to a `result-request`:
+ * - The manifest has protocol 13 or a later one.
+ * - The epoch was decided under the manifest of that link. This excludes undecided epochs, and those from before the
+ *   receiver joined. An honest bank's vote for a result shows such a decision.
+ * - No row has a secret.
+ */
+export class ResultPrivacyChecker {
+  /** The number of lists that were sent in one part, and so were read. */
+  lists = 0;
+  readonly #decided = new Set<string>();
+
+  constructor(
+    private readonly isSecret: IsSecret,
+    private readonly violate: (violation: string) => void,
+  ) {}
+
+  /** Takes a message that an honest bank sends. */
+  onMessage(manifest: Manifest, from: number, to: number, message: Message): void {
+    if (message.type !== 'result' && message.type !== 'result-part') return;
+    const { epoch } = message;
+    const id = `${toHex(manifest.consortiumId)}/${epoch}`;
+    if (message.type === 'result') {
+      this.#decided.add(id);
+      return;
+    }
+
+    const { length, bytes } = message;
+    const sends = `privacy: ${manifest.banks[from]!.id} sends ${manifest.banks[to]!.id}`;
+    if (manifest.protocol < 13) this.violate(`${sends} a result under protocol ${manifest.protocol}`);
+    if (length === 0) return;
+    if (!this.#decided.has(id)) this.violate(`${sends} epoch ${epoch}, which their manifest has not decided`);
+    if (bytes.length < length) return;
+
+    this.lists++;
+    for (const { values } of decode(resultListCodec(manifest.schema), bytes).rows) {
+      if (this.isSecret(values)) this.violate(`${sends} the secret row ${values} of epoch ${epoch}`);
+    }
+  }
+}

@@ -1,0 +1,386 @@
+import { describe, expect, it } from 'vitest';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
+import { decodeFrame, encodeFrame } from '../../../src/host/transport/channels.js';
+import type { CompleteEpoch, EpochResult } from '../../../src/node/bank/types.js';
+import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/bank/barrier/status.js';
+import { lingerMs } from '../../../src/protocol/bank/sync/epoch-sync.js';
+import { PART_BYTES, STEP_HEIGHT } from '../../../src/protocol/wire/base-messages.js';
+import type { Message } from '../../../src/protocol/wire/messages.js';
+import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
+import {
+  count,
+  receivedDecision,
+  signMessage,
+  toOthers,
+} from '../../../src/sim/adversaries/toolkit/attack-steps.js';
+import { rmSync } from '../../../src/system/files.js';
+import { DISPUTED_KEY, resolvedValueOf, tableOf } from '../../campaign/nodes/tables.js';
+import { DELTA, FetchingWorld } from './world.js';
+
+const { run } = FetchingWorld;
+
+/** Keeps a copy of the table as the embedding tutorial does. */
+class Mirror {
+  readonly table = new Map<number, number>();
+  readonly doubtful = new Set<number>();
+  #lastSeen: number | undefined;
+
+  async apply(result: EpochResult | Error | undefined): Promise<void> {
+    if (!result || result instanceof Error || result.state !== 'complete') return;
+    if (result.changesSince !== this.#lastSeen) {
+      for (const key of this.table.keys()) this.doubtful.add(key);
+      for await (const { k, v } of result.rows) {
+        this.table.set(Number(k), Number(v));
+        this.doubtful.delete(Number(k));
+      }
+    }
+    this.#lastSeen = result.epoch;
+    for await (const { type, before, after } of result.changes) {
+      const key = Number((after ?? before).k);
+      this.doubtful.delete(key);
+      if (type === 'complete') this.table.set(key, Number(after.v));
+      else if (type === 'removed') this.table.delete(key);
+      else this.doubtful.add(key);
+    }
+  }
+
+  /** Checks the copy against the banks' own records of a day. */
+  expectDay(day: number): void {
+    const rows = [...tableOf(day, 40), { k: DISPUTED_KEY, v: resolvedValueOf(day) }];
+    expect([this.table, this.doubtful]).toEqual([new Map(rows.map(({ k, v }) => [k, v])), new Set()]);
+  }
+}
+
+/** Returns what `results()` yields for the epochs so far. */
+async function streamOf(world: FetchingWorld, bank: string): Promise<EpochResult[]> {
+  const results = [];
+  for await (const result of world.node(bank).handle!.results()) {
+    if (results.push(result) === world.day) break;
+  }
+  return results;
+}
+
+/** Records how long each bank stays after its seal, in Δ. */
+function watchStays(world: FetchingWorld): Map<string, number> {
+  const sealedAt = new Map<string, number>();
+  const stayByBank = new Map<string, number>();
+  world.onLog = (bank, event) => {
+    if (event === 'epoch sealed') sealedAt.set(bank, world.now);
+    if (event === 'stopped') stayByBank.set(bank, (world.now - sealedAt.get(bank)!) / DELTA);
+  };
+  return stayByBank;
+}
+
+const requestsIn = ({ sent }: FetchingWorld) =>
+  sent.filter(({ message }) => message.type === 'result-request');
+
+describe('nightly programs', () => {
+  it.each(['shared', 'guarded', 'private'] as const)(
+    'give the table to a bank whose source fails, and leave within 10Δ (%s)',
+    (profile) =>
+      run({ profile }, async (world) => {
+        const mirror = new Mirror();
+        await mirror.apply((await world.night()).d);
+        const stays = watchStays(world);
+        world.failing = 'd';
+        expect((await world.night()).d).toMatchObject({ code: 'RECORDS_FAILED' });
+        expect(await world.difference()).toBeNull();
+        expect(await world.result('d', 1)).toMatchObject({ isFetched: true, isClean: false, breaks: [] });
+        expect(stays.size).toBe(4);
+        expect(Math.max(...stays.values())).toBeLessThanOrEqual(10);
+        expect(world.privacy.lists).toBe(1);
+
+        world.failing = '';
+        await mirror.apply((await world.night()).d);
+        mirror.expectDay(2);
+      }),
+  );
+
+  it('give a returning bank the nights that it has missed, and include it at once', () =>
+    run({}, async (world) => {
+      const mirror = new Mirror();
+      await mirror.apply((await world.night()).d);
+      await world.night('abc');
+      await world.night('abc');
+      const { d } = await world.night();
+      expect(d).toMatchObject({ epoch: 3, changesSince: 0, notCompared: [], isFetched: false });
+      expect(await world.difference()).toBeNull();
+      await mirror.apply(d);
+      mirror.expectDay(3);
+    }));
+
+  it('give the certified output to a bank that was cut off, and leave its folder as it was', () =>
+    run({}, async (world) => {
+      world.onLog = (bank, event) => bank === 'd' && event === 'reconcile function called' && world.cut('d');
+      await world.night();
+      const firstSeal = world.node('d').read('results/000000/seal.json')!;
+      expect(JSON.parse(firstSeal).resolution.isCertified).toBe(false);
+
+      world.onLog = () => {};
+      world.cluster.network.heal();
+      await world.night();
+      expect(await world.difference()).toBeNull();
+      expect(world.node('d').read('results/000000/seal.json')).toBe(firstSeal);
+      const receipt = await world.node('d').handle!.receipt({ epoch: 0, key: { k: DISPUTED_KEY } });
+      expect(receipt.claim.state).toBe('present');
+    }));
+
+  it('ask each peer only once for a certificate that never existed', () =>
+    run({}, async (world) => {
+      world.resolve = () => {
+        throw new Error('the function fails');
+      };
+      await world.night('abc');
+      world.resolve = (_, epoch) => resolvedValueOf(epoch);
+      await world.night();
+      expect(await world.difference()).toBeNull();
+      expect((await world.result('d', 0)).seal.resolution).toMatchObject({ isCertified: false });
+
+      await world.night();
+      world.sent.length = 0;
+      await world.night();
+      expect(requestsIn(world)).toEqual([]);
+    }));
+
+  it('stay no longer than before for a bank that only says that it fetches', () =>
+    run({}, async (world) => {
+      world.node('d').wrapLinks = (links) => {
+        const send = links.send.bind(links);
+        links.send = (to, frame) => {
+          const { channel, message } = decodeFrame(frame);
+          if (channel !== 'start-barrier') return send(to, frame);
+          const status = decodeBarrierStatus(message)!;
+          return send(
+            to,
+            encodeFrame(channel, encodeBarrierStatus({ ...status, isFetching: true }, status.sentAt)),
+          );
+        };
+        return links;
+      };
+      await world.start('d');
+      const stays = watchStays(world);
+      await world.night('abc');
+      const limit = lingerMs(world.cluster.generations[0]!.manifest) / DELTA;
+      expect(stays.get('a')).toBeGreaterThan(limit - 2);
+      expect(stays.get('a')).toBeLessThan(limit + 2);
+    }));
+});
+
+describe('a service', () => {
+  it('yields the tables of a failed read and of an outage in order, with their changes', () =>
+    run({}, async (world) => {
+      await world.start();
+      await world.seal(1);
+      world.failing = 'd';
+      await world.seal(1);
+      world.failing = '';
+      world.crash('d');
+      await world.seal(2, 'abc');
+      await world.start('d');
+      await world.wait(10);
+      await world.seal(1);
+
+      const results = (await streamOf(world, 'd')) as CompleteEpoch[];
+      expect(results.map(({ isFetched }) => isFetched)).toEqual([false, true, true, true, false]);
+      expect(results.map(({ changesSince }) => changesSince)).toEqual([null, 0, 1, 2, 3]);
+      const mirror = new Mirror();
+      for (const result of results) await mirror.apply(result);
+      mirror.expectDay(4);
+    }));
+
+  it('never changes what it has yielded, although a result comes late', () =>
+    run({}, async (world) => {
+      await world.start();
+      await world.seal(1);
+      world.crash('d');
+      await world.seal(2, 'abc');
+      world.onLog = (bank, event) => bank === 'd' && event === 'epoch sealed' && world.cut('d');
+      await world.start('d');
+      await world.until('d writes no folder', () => world.hasFile('d', 2));
+      const yielded = JSON.stringify(await streamOf(world, 'd'));
+      expect(await world.result('d', 1)).toMatchObject({ state: 'seal-only' });
+
+      world.onLog = () => {};
+      world.cluster.network.heal();
+      await world.wait(20);
+      expect(await world.difference()).toBeNull();
+      expect(JSON.stringify(await streamOf(world, 'd'))).toBe(yielded);
+      await world.seal(1);
+      const mirror = new Mirror();
+      for (const result of await streamOf(world, 'd')) await mirror.apply(result);
+      mirror.expectDay(3);
+    }));
+
+  it.each(['its whole disk', 'its state folder'])('gets every table back after losing %s', (lost) =>
+    run({}, async (world) => {
+      await world.start();
+      await world.seal(3);
+      const d = world.node('d');
+      d.replaceDisk(lost === 'its whole disk' ? undefined : d.backUp());
+      d.computer.operate(() => rmSync(d.path('state'), { recursive: true, force: true }));
+      await world.start('d');
+      await world.wait(30);
+      expect(await world.difference()).toBeNull();
+    }),
+  );
+
+  it('prunes no base of a kept result, although it has fetched the oldest one last', () =>
+    run({ config: { keepResults: 4 } }, async (world) => {
+      await world.start();
+      await world.seal(2);
+      world.crash('d');
+      await world.seal(3, 'abc');
+      await world.start('d');
+      await world.wait(20);
+      for (let last = 5; last < 9; last++) {
+        await world.seal(1);
+        await world.wait(4);
+        expect(await world.difference('ad', [last - 3, last - 2, last - 1, last])).toBeNull();
+      }
+    }));
+
+  it('gets the last table of a manifest before the banks change it', () =>
+    run({}, async (world) => {
+      await world.start();
+      await world.seal(1);
+      const next = world.cluster.prepareSuccessor({ rotate: ['a'] });
+      world.failing = 'd';
+      world.onLog = (bank, event) => event === 'epoch begun' && world.node(bank).consentTo(next);
+      await world.seal(1);
+      await world.until('the manifest stays', () => world.node('d').reconfigurations.length > 0);
+      expect(await world.difference()).toBeNull();
+    }));
+
+  it('fetches a list of several parts', () => {
+    const fields = {
+      k: { type: 'integer' },
+      note: { type: 'string', maxLength: 4000 },
+      v: { type: 'integer' },
+    };
+    const schema = parseSchema({ name: 'notes', version: 1, key: ['k'], absence: 'vote', fields });
+    const rowsOf = (bank: string) =>
+      Array.from({ length: 300 }, (_, k) => ({ k, note: `${k}`.padEnd(4000, 'x'), v: bank.charCodeAt(0) }));
+    return run({ schema, rowsOf, profile: 'shared' }, async (world) => {
+      world.failing = 'd';
+      await world.start();
+      await world.seal(1);
+      expect(await world.difference()).toBeNull();
+      const parts = world.sent.flatMap(({ message }) =>
+        message.type === 'result-part' ? message.bytes.length : [],
+      );
+      expect(parts).toContain(PART_BYTES);
+    });
+  });
+
+  it('gets the table among 17 banks, which then return to the linear start', () =>
+    run({ banks: 'abcdefghijklmnopq' }, async (world) => {
+      await world.start();
+      world.failing = 'pq';
+      await world.seal(1);
+      expect(await world.difference()).toBeNull();
+
+      world.failing = '';
+      await world.seal(1);
+      const { network } = world.cluster;
+      let signedStatuses = 0;
+      network.onSend = ({ bytes }) => {
+        const { channel, message } = decodeFrame(bytes);
+        if (channel === 'start-barrier' && decodeBarrierStatus(message)!.signature) signedStatuses++;
+      };
+      await world.seal(1);
+      expect(signedStatuses).toBeGreaterThanOrEqual(32);
+    }));
+});
+
+it.each(['service', 'program'])(
+  'a %s gets every table although it loses power at each write of a fetch',
+  (role) =>
+    run({ profile: 'shared' }, async (world) => {
+      const { computer } = world.node('d');
+      await world.start();
+      await world.seal(1);
+      world.crash('d');
+      await world.seal(2, 'abc');
+
+      // Each start gets a little further than the last. A new epoch renews the allowances of the peers.
+      let crashes = 0;
+      for (let hasCrashed = true; hasCrashed; ) {
+        let changesLeft = Number.POSITIVE_INFINITY;
+        hasCrashed = false;
+        world.onLog = (bank, event) => {
+          if (bank === 'd' && event === 'in service') changesLeft = crashes;
+        };
+        computer.onDiskChange = () => {
+          if (changesLeft-- > 0) return;
+          hasCrashed = true;
+          computer.crash('power');
+        };
+        await world
+          .node('d')
+          .start({ once: role === 'program' })
+          .catch(() => {});
+        await world.wait(12);
+        crashes += Number(hasCrashed);
+      }
+      computer.onDiskChange = () => {};
+      expect(crashes).toBeGreaterThan(5);
+      await world.start('d');
+      await world.seal(1);
+      await world.wait(20);
+      expect(await world.difference()).toBeNull();
+    }),
+);
+
+describe('under protocol 12', () => {
+  it('a bank neither asks for a result nor gets one', () =>
+    run({ protocol: 12 }, async (world) => {
+      world.failing = 'd';
+      await world.night();
+      expect(await world.result('d', 0)).toMatchObject({ state: 'seal-only' });
+      expect(requestsIn(world)).toEqual([]);
+    }));
+
+  /** The times after the decision, in Δ, at which the rate limits allow further answers. */
+  const REFILLS = [2, 8, 16, 32, 64, 128, 256];
+  /** Asks for everything that a bank serves of a sealed epoch, until each allowance is used up. */
+  const insatiable = defineAdversary({
+    name: 'insatiable',
+    attack(outgoing, context) {
+      const { memory, bank, manifest } = context;
+      const certificate =
+        receivedDecision(context) ?? (memory.get('decision') as ReturnType<typeof receivedDecision>);
+      memory.set('decision', certificate);
+      const { base } = bank.next;
+      if (!certificate || !base || count(context, 'asked') > 0) return outgoing;
+      const { epoch, value } = certificate;
+      const requests: Message[] = [
+        signMessage({ type: 'want', epoch, value }, context),
+        { type: 'release-request', certificate, dealers: [...manifest.banks.keys()] },
+        { type: 'base-request', root: base.root, height: STEP_HEIGHT, subtrees: [0] },
+        { type: 'result-request', epoch, part: 1, isCertified: false },
+      ];
+      const times = REFILLS.flatMap((deltas) =>
+        Array.from({ length: 20 }, (_, i) => deltas * DELTA + 20 * i),
+      );
+      const sends = requests.flatMap((request) => toOthers(request, context));
+      return [...outgoing, ...times.flatMap((after) => sends.map((send) => ({ ...send, after })))];
+    },
+  });
+
+  it('a Byzantine bank draws more after a seal than under protocol 13', async () => {
+    const rowsOf = (bank: string) =>
+      Array.from({ length: 300 }, (_, k) => ({ k, v: k < 100 ? bank.charCodeAt(0) : 0 }));
+    const drawnUnder = (protocol: number) =>
+      run({ protocol, rowsOf, profile: 'shared' }, async (world) => {
+        world.node('d').adversary = insatiable;
+        await world.start();
+        await world.seal(1);
+        world.sent.length = 0;
+        await world.wait(300);
+        const answers = world.sent.filter(({ to }) => to === 'd');
+        expect(answers.some(({ message }) => message.type === 'result-part')).toBe(protocol === 13);
+        return answers.reduce((sum, { bytes }) => sum + bytes, 0);
+      });
+    expect(await drawnUnder(13)).toBeLessThan(await drawnUnder(12));
+  });
+});
