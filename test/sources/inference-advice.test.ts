@@ -82,9 +82,6 @@ describe('the dialect that a question spells out', () => {
     ['date', ['2030-03-04', '2030-03-05'], ['2030-03-04T00:00:00+09:00', '2030-03-06T00:00:00+09:00']],
     ['date', ['2030-03-04', '2030-03-05'], ['2030-03-04 10:00:00', '2030-03-06 10:00:00']],
     ['date', ['2030-03-04 00:00', '2030-03-05 00:00'], ['04.03.2030 00:00:00', '06.03.2030 00:00:00']],
-    ['decimal', ['1250.5', '-7'], ['$1,250.50', '$7.00']],
-    ['decimal', ['-1250.5', '7'], ['-1.250,50 EUR', '7,01 EUR']],
-    ['integer', ['-5', '6'], ['-US$5', '7']],
   ])('makes a %s of %j and %j at once', async (type, a, b) => {
     const files = new Exports([table(...a), table(...b)]);
     expect((await files.infer()).type).toBe('string');
@@ -92,6 +89,22 @@ describe('the dialect that a question spells out', () => {
     const answered = await files.followAdvice();
     expect(answered).toMatchObject({ type, keys: ['K1'] });
     expect(answered.asked).not.toMatch(/save|does not read|no one type/);
+  });
+
+  it.each([
+    ['decimal', ['1250.5', '-7'], ['$1,250.50', '$7.00']],
+    ['decimal', ['-1250.5', '7'], ['-1.250,50 EUR', '7,01 EUR']],
+    ['integer', ['-5', '6'], ['-US$5', '7']],
+  ])('is not needed to make a %s of %j and %j, but the currency is a question', async (type, a, b) => {
+    const proposed = await new Exports([table(...a), table(...b)]).infer();
+    expect(proposed).toMatchObject({ type, keys: ['K1'] });
+    expect(proposed.asked).toContain('Are those of all files in that currency');
+  });
+
+  it('also removes the currency of amounts whose separator is in doubt', async () => {
+    const files = new Exports([table('1250', '7'), table('$1,250', '$8')]);
+    expect((await files.infer()).asked).toMatch(/save .*"replace":"\$".*"thousands":","/);
+    expect((await files.followAdvice()).type).toMatch(/integer|decimal/);
   });
 
   it.each([3, 6])('is right for each of %i files', async (banks) => {
@@ -102,7 +115,7 @@ describe('the dialect that a question spells out', () => {
 
   it('has the settings of all columns, and keeps those that were declared', async () => {
     const plain = 'id;Net Amount;day;time\nK;1250.5;2030-03-25;2030-03-04T01:00:00.123Z\n';
-    const local = 'id;Net Amount;day;time\nK;*1.250,50 €;25.03.2030 00:00;2030-03-04 10:00:00.123456\n';
+    const local = 'id;Net Amount;day;time\nK;*1250.50;25.03.2030 00:00;2030-03-04 10:00:00.123456\n';
     const declared = { zone: 'Asia/Tokyo', normalise: { net_amount: [{ dropPrefix: '*' }] } };
     const { fields, keys } = await new Exports([plain, local], [null, declared]).followAdvice();
     expect(Object.values(fields).map(({ type }) => type)).toEqual(['string', 'decimal', 'date', 'timestamp']);

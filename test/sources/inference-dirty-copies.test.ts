@@ -36,7 +36,7 @@ describe('the inferred key', () => {
   ])('is that of most copies beside %s, whose fault is named', async (dirty, fault) => {
     const { key, fields, asked } = await infer([dirty, CLEAN, CLEAN]);
     expect(key).toEqual(['id']);
-    expect(fields.id).toEqual({ type: 'integer', columns: ['id'] });
+    expect(fields.id).toEqual({ type: 'integer', leadingZeros: 'refuse', columns: ['id'] });
     expect(asked).toContain(fault);
   });
 

@@ -87,7 +87,7 @@ describe('a text export', () => {
   ])('is read exactly with the settings that its refusal names: %s', (name) => {
     let hint = '';
     try {
-      read(readFileSync(written(`${name}.csv`)));
+      read(readFileSync(written(`${name}.csv`)), { zone });
     } catch (error) {
       hint = (error as Error).message;
     }
@@ -122,7 +122,10 @@ describe('escapes', () => {
     ['a\\\\\\\\b', { escape: '\\', quote: null }, false],
   ])('in %s under %j have a notice that they were not read: %s', (cell, dialect, isDue) => {
     const text = `reference,booked,amount,name\nA,2024-12-30,1,${cell}\n`;
-    const { notices } = read(Buffer.from(text.replaceAll(',', defineDialect(dialect).delimiter)), dialect);
+    const { notices } = read(
+      Buffer.from(text.replaceAll(',', defineDialect(dialect).delimiter ?? ',')),
+      dialect,
+    );
     expect(/look like escapes.*line 2/.test(notices.join())).toBe(isDue);
   });
 

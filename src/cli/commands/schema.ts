@@ -2,7 +2,7 @@ import { Argument, type Command } from 'commander';
 import { counted } from '../../report/text/numbers.js';
 import { bankNames } from '../../sources/bank-tables.js';
 import { inferSchema } from '../../sources/inference/infer.js';
-import { readSample, type TableSample } from '../../sources/inference/read-sample.js';
+import { readSamples } from '../../sources/inference/read-sample.js';
 import {
   BANK_STATEMENT_SCHEMAS,
   bankStatementSchema,
@@ -53,10 +53,7 @@ interface InferFlags extends SchemaFlags, EncodingFlag {
 
 async function infer(files: readonly string[], flags: InferFlags): Promise<void> {
   if (flags.out !== undefined) expectNew(flags.out);
-  const samples: TableSample[] = [];
-  for (const [i, bank] of bankNames(files).entries()) {
-    samples.push(await readSample(bank, files[i]!, flags.rows, samples, flags.encoding));
-  }
+  const samples = await readSamples(bankNames(files), files, flags.rows, flags);
   const proposed = inferSchema(flags.name, samples, flags.key);
   output(proposed, flags, [
     ...proposed.questions.map(

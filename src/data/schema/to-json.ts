@@ -1,6 +1,6 @@
 /** Writes a schema in the form of `schema.json`. This is the inverse of `../definition/schema-json.ts`. */
 
-import { type Field, scaleOf } from './field.js';
+import { type Field, refusesLeadingZeros, scaleOf, writtenSteps } from './field.js';
 import type { SchemaBody } from './schema-types.js';
 import { formatDecimal } from './value.js';
 
@@ -29,7 +29,8 @@ function fieldToJson(field: Field): object {
   return {
     type,
     ...settings,
-    normalise: field.normalise.map((step) =>
+    ...(refusesLeadingZeros(field) && { leadingZeros: 'refuse' }),
+    normalise: writtenSteps(field).map((step) =>
       typeof step === 'object' && 'map' in step ? { map: Object.fromEntries(step.map) } : step,
     ),
     tolerance: format(field.tolerance),

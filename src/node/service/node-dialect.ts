@@ -16,7 +16,7 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { unlessRefused } from '../../errors/error.js';
 import { dialectFileOf, parseDialect } from '../../sources/bank-tables.js';
-import type { Dialect } from '../../sources/dialects/dialect.js';
+import { type Dialect, withFixedLayout } from '../../sources/dialects/dialect.js';
 import { stemOf } from '../../sources/locate.js';
 import type { SchemaFile } from '../../sources/schema-file.js';
 import { throwInputError, throwUsageError } from '../../system/errors.js';
@@ -159,7 +159,8 @@ export function dialectInForce(data: DataSettings, schema: Schema, epoch: number
   }
   const dialect = parseDialect(schema, file ?? source, setting ? 'data.dialect: ' : '', json);
   for (const other of files) {
-    if (!isDeepStrictEqual(parseDialect(schema, other, '', readJson(other)), dialect)) {
+    const beside = parseDialect(schema, other, '', readJson(other));
+    if (!isDeepStrictEqual(withFixedLayout(beside), withFixedLayout(dialect))) {
       throwInputError(
         other,
         `it differs from the dialect in ${file}. Write the right one into node.json as "data.dialect", remove this file, and restart the node`,

@@ -20,7 +20,7 @@ export interface RespeltFields {
 function readingsOf(cell: unknown): unknown[] {
   if (typeof cell !== 'string' || cell.length > MAX_LENGTH) return [];
   const text = splitCurrency(cell).rest;
-  if (!/^-?\d/.test(text)) return [];
+  if (!/\d/.test(text)) return [];
   const numbers = NOTATIONS.numbers
     .map(({ read }) => read(text))
     .map((plain) => plain && withoutScale(plain));

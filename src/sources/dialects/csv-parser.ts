@@ -42,6 +42,8 @@ export interface CsvSyntax {
   readonly delimiter: string;
   readonly quote: string | null;
   readonly escape?: string | null;
+  /** Whether one space after a delimiter is passed over. */
+  readonly isSpaced?: boolean;
   /** Whether rows say which of their cells were in quotes. */
   readonly listsQuoted?: boolean;
   /** Whether rows say that they seem to have escapes which were not read. */
@@ -52,6 +54,7 @@ const RFC_4180: CsvSyntax = { delimiter: ',', quote: '"' };
 
 const LF = 0x0a;
 const CR = 0x0d;
+const SPACE = 0x20;
 
 /** The letters with which PostgreSQL and ClickHouse escape control characters. */
 const ESCAPED_CONTROLS: Readonly<Record<string, string>> = {
@@ -99,6 +102,7 @@ export function* parseCsv(
   const quote = syntax.quote === null ? Number.NaN : syntax.quote.charCodeAt(0);
   const escapes = syntax.escape ? syntax.escape.charCodeAt(0) : Number.NaN;
   const isEscaped = isEscapedText(syntax);
+  const isSpaced = syntax.isSpaced === true;
   let firstLineEnd: string | undefined;
   let text = firstChunk;
   let at = 0;
@@ -242,6 +246,7 @@ export function* parseCsv(
       }
       if (text.charCodeAt(at) !== delimiter) break;
       at++;
+      if (isSpaced && text.charCodeAt(at) === SPACE) at++;
     }
     if (line > row.line) row.spansLines = true;
     if (at < text.length) endLine();

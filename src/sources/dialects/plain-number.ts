@@ -9,6 +9,9 @@ const GROUPED = /^(?:[0-9]{1,3}(?:,[0-9]{3})+|[0-9]{1,2}(?:,[0-9]{2})+,[0-9]{3})
 /** A number such as 0,125, whose mark is a decimal one whatever the dialect declares. */
 const THOUSANDTHS = /^0[.,][0-9]{3}$/;
 
+/** The notations of a minus that mean nothing else, and so apply unless a dialect declares its own. */
+const CERTAIN_SIGNS: Dialect['negative'] = ['parentheses', 'trailing'];
+
 const DIRECTION_SUFFIX = /(?<![a-z])(CR|DR)\.?$/i;
 
 /** Returns the `CR` or `DR` that follows an amount, in any case and perhaps with a point, or null. */
@@ -25,13 +28,15 @@ export function directionSuffix(text: string): 'CR' | 'DR' | null {
 export function plainNumber(dialect: Dialect, text: string): string | null {
   let digits = text;
   let sign = '';
-  const enclosed = dialect.negative.includes('parentheses') ? /^\((.*)\)$/s.exec(digits) : null;
-  const suffix =
-    dialect.negative.includes('DR') || dialect.negative.includes('CR') ? directionSuffix(text) : null;
-  const hasTrailingSign = dialect.negative.includes('trailing') && /[^+-][+-]$/.test(text);
+  const negative = dialect.negative.length > 0 ? dialect.negative : CERTAIN_SIGNS;
+  const enclosed = negative.includes('parentheses') ? /^\((.*)\)$/s.exec(digits) : null;
+  const suffix = negative.includes('DR') || negative.includes('CR') ? directionSuffix(text) : null;
+  // Unless it is declared to be a sign, the plus of 50+ may mean "or more".
+  const trailing = dialect.negative.length > 0 ? /[^+-][+-]$/ : /[^+-]-$/;
+  const hasTrailingSign = negative.includes('trailing') && trailing.test(text);
   if (suffix !== null) {
     digits = digits.replace(DIRECTION_SUFFIX, '').trimEnd();
-    sign = dialect.negative.includes(suffix) ? '-' : '';
+    sign = negative.includes(suffix) ? '-' : '';
   } else if (enclosed) {
     digits = enclosed[1]!.trim();
     sign = '-';
@@ -46,6 +51,7 @@ export function plainNumber(dialect: Dialect, text: string): string | null {
   }
   const mark = dialect.thousands;
   if (mark === ' ') digits = digits.replace(SPACES, ' ');
+  if (mark === "'") digits = digits.replaceAll('’', mark);
   const point = digits.indexOf(dialect.decimal);
   const whole = point < 0 ? digits : digits.slice(0, point);
   const fraction = point < 0 ? null : digits.slice(point + 1);
@@ -58,6 +64,24 @@ export function plainNumber(dialect: Dialect, text: string): string | null {
   if (!/^[0-9]*$/.test(plain) || (plain === '' && fraction === null)) return null;
   return `${sign}${plain}${fraction === null ? '' : `.${fraction}`}`;
 }
+
+/**
+ * Like {@link plainNumber}, but also reads thousands separators that the dialect does not declare, if they
+ * cannot be decimal ones: those of `1'250`, `1,250.00` and `1,250,000`, but not that of `1,250`.
+ */
+export function certainNumber(dialect: Dialect, text: string): string | null {
+  const declared = plainNumber(dialect, text);
+  if (declared !== null || dialect.thousands !== null) return declared;
+  const mark = /\d([.,'’\s])\d{2}/.exec(text)?.[1];
+  if (mark === undefined || mark === dialect.decimal) return null;
+  if (mark === '.' || mark === ',') {
+    return /[.,]\d+[.,]/.test(text) ? plainNumber({ ...dialect, thousands: mark }, text) : null;
+  }
+  return plainNumber({ ...dialect, thousands: /\s/.test(mark) ? ' ' : "'" }, text);
+}
+
+/** A leading zero, also as in 0 800 123, or the plus of a telephone number. A number would lose either. */
+export const PADDED = /^(\+\d{7}|\D?0(\d|([\s']|[.,]\d+[.,])\d))/;
 
 /**
  * Writes out a number with an exponent of up to two digits, such as `1.50E-2`. Returns null for any other

@@ -1,11 +1,10 @@
 /**
- * Finds the settings that a file's dialect lacks to read a column of times, or of amounts with a currency.
- * They state or drop something that no cell can confirm, so inference never proposes them: the column stays
- * text, and a question recommends them.
+ * Finds the settings that a file's dialect lacks to read a column of times. They state or drop something that
+ * no cell can confirm, so inference never proposes them: the column stays text, and a question recommends
+ * them.
  */
 
 import type { Column, ColumnGuess } from './column.js';
-import type { DialectJson } from './notation.js';
 import { commonTimeType, isReadableAs } from './times.js';
 
 const MIDNIGHTS = 'All times are midnights. Is the field a timestamp, as proposed, or a "date"?';
@@ -17,12 +16,11 @@ const CAUTIONS: Readonly<Record<string, string>> = {
   zone: 'If the times are not in UTC, replace "Z" with their zone, such as "Europe/Berlin".',
   dateFromTime: '"dateFromTime" drops the time of day, which another file lacks.',
   dropMicroseconds: '"dropMicroseconds" drops what is finer than a millisecond.',
-  normalise: '"normalise" removes the currency, which is then not compared.',
 };
 
 /** Returns the columns of one field, each with its final type or with the settings that it lacks. */
-export function withLackingSettings(field: string, columns: readonly Column[]): Column[] {
-  const guesses = withOneCurrency(field, withOneTimeType(columns.map(({ guess }) => guess)));
+export function withLackingSettings(columns: readonly Column[]): Column[] {
+  const guesses = withOneCurrency(withOneTimeType(columns.map(({ guess }) => guess)));
   return columns.map((column, i) => ({ ...column, guess: guesses[i]! }));
 }
 
@@ -47,29 +45,13 @@ function withOneTimeType(guesses: readonly ColumnGuess[]): ColumnGuess[] {
   });
 }
 
-function withOneCurrency(field: string, guesses: readonly ColumnGuess[]): ColumnGuess[] {
+/** Makes texts of amounts in several currencies, because $5 and €5 would agree without them. */
+function withOneCurrency(guesses: readonly ColumnGuess[]): readonly ColumnGuess[] {
   const currencies = new Set(guesses.flatMap(({ currency }) => currency ?? []));
-  return guesses.map((guess) => {
-    if (guess.currency === undefined) return guess;
-    // Without their currencies, $5 and €5 would agree.
-    if (currencies.size > 1) return { type: 'string', questions: [SEVERAL_CURRENCIES] };
-    const lacks = { normalise: { [field]: [{ replace: guess.currency, with: '' }] } };
-    return { ...guess, type: 'string', lacks, questions: [] };
-  });
-}
-
-type StepsByField = Readonly<Record<string, readonly unknown[]>>;
-
-/**
- * Returns a dialect with the settings that a column lacks. New steps of `normalise` follow the declared ones.
- */
-export function withSettings(dialect: DialectJson, lacks: DialectJson): DialectJson {
-  if (!lacks.normalise) return { ...dialect, ...lacks };
-  const normalise = new Map(Object.entries((dialect.normalise ?? {}) as StepsByField));
-  for (const [field, steps] of Object.entries(lacks.normalise as StepsByField)) {
-    normalise.set(field, [...(normalise.get(field) ?? []), ...steps]);
-  }
-  return { ...dialect, ...lacks, normalise: Object.fromEntries(normalise) };
+  if (currencies.size <= 1) return guesses;
+  return guesses.map((guess) =>
+    guess.currency ? { type: 'string', questions: [SEVERAL_CURRENCIES] } : guess,
+  );
 }
 
 /** Returns the sentences that explain the settings which these columns lack. */

@@ -45,7 +45,7 @@ export function fixedWidthSource(file: SourceBytes, dialect: Dialect, layout: La
   const footer: SourceRow[] = [];
   function* rows(): Generator<SourceRow> {
     const last: FixedRecord[] = [];
-    const records = recordsOf(file, layout, dialect.skipLines);
+    const records = recordsOf(file, layout, dialect.skipLines ?? 0);
     for (const record of withoutFooter(records, dialect.footerRows, last)) {
       const row = reader.read(record);
       if (row) yield row;

@@ -1,6 +1,6 @@
 import { dayNumber } from '../../data/schema/date.js';
 import type { Field } from '../../data/schema/field.js';
-import { scaleOf } from '../../data/schema/field.js';
+import { refusesLeadingZeros, scaleOf, writtenSteps } from '../../data/schema/field.js';
 import { writeSafeInteger } from '../../data/schema/integer.js';
 import { composed, normaliseText } from '../../data/schema/normalise.js';
 import { isNullWord, plainDay, plainTime, plainUnits } from '../../data/schema/plain-forms.js';
@@ -77,7 +77,8 @@ export class PlainRowEncoder {
 
 function cellWriter(field: Field): CellWriter {
   const write = kindWriter(field);
-  const { normalise, optional } = field;
+  const { optional } = field;
+  const normalise = writtenSteps(field);
   if (normalise.length === 0 && !optional) return write;
   const isText = field.type === 'string' || field.type === 'enum';
   return (cell, bytes, at) => {
@@ -96,7 +97,9 @@ function kindWriter(field: Field): CellWriter {
       // Converting a bound to a number rounds it only far beyond the 15 digits that are handled here.
       const min = Number(field.min ?? -Infinity);
       const max = Number(field.max ?? Infinity);
+      const isStrict = refusesLeadingZeros(field);
       return (text, bytes, at) => {
+        if (isStrict && text.length > 1 && text[text[0] === '-' ? 1 : 0] === '0') return -1;
         const units = plainUnits(text, scale);
         return units === null || units < min || units > max ? -1 : writeSafeInteger(units, bytes, at);
       };

@@ -109,7 +109,7 @@ it('a day that two formats read differently is refused with both, and read once 
 
 it('a row that cannot be read is not taken for one that does not exist', async () => {
   const cwd = enter('skip-bad-rows-under-vote');
-  expect(refusal(await reconcile(cwd), 2)).toMatch(/^bank-c\.csv:3:day: "02-Sept-2024" is not a date/);
+  expect(refusal(await reconcile(cwd), 2)).toMatch(/^bank-c\.csv:3:day: "02-set-2024" is not a date/);
   expect(refusal(await reconcile(cwd, 4, '--skip-bad-rows'), 2)).toContain(
     '--skip-bad-rows is refused under "absence": "vote", where a row left out says that its key does not exist',
   );

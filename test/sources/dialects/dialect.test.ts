@@ -67,8 +67,7 @@ describe('numbers', () => {
     [german, '1..234,00'],
     [german, '1,2,3'],
     [german, '1 234'],
-    [german, '(12)'],
-    [german, '12-'],
+    [german, '12+'],
     [german, '1,505'],
     [german, '12,'],
     [french, '1  234'],
@@ -329,23 +328,6 @@ describe('a table in a dialect', () => {
     ]);
     expect(rows('id,amount,name\n1,7.00,"A\n', { quote: null })).toEqual([[1n, 700n, '"A']]);
   });
-
-  it.each<[string, RegExp]>([
-    ['id;amount;name\n1;2;A\n', /line 1 looks like the header: declare "delimiter": ";" in a dialect/],
-    ['id\tamount\tname\n1\t2\tA\n', /declare "delimiter": "\\t" in a dialect/],
-    ['id|amount|name\n', /declare "delimiter": "\|" in a dialect/],
-    [
-      'Report\n\nid,amount,name\n1,2,A\n',
-      /line 3 looks like the header: declare "skipLines": 2 in a dialect; the lines above it are then not compared/,
-    ],
-    [
-      'Report\nid;amount\n',
-      /line 2 looks like the header: declare "delimiter": ";" and "skipLines": 1 in a dialect/,
-    ],
-    ['sep=;\nid;amount\n', /line 2 looks like the header: declare "delimiter": ";" and "skipLines": 1/],
-  ])('that was not declared is refused with the settings to declare: %j', (text, hint) =>
-    expect(() => read(text)).toThrow(hint),
-  );
 
   it('has no hint where nothing looks like the header', () =>
     expect(() => read('a,b\n1,2\n')).toThrow(/^b\.csv:1: no column for "id" \(looked for "id"\)$/));

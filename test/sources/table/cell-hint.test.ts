@@ -42,8 +42,7 @@ describe('a refused cell', () => {
     ['decimal', '1.234,50', '"decimal": "," with "thousands": "." makes it 1234.50'],
     ['decimal', '1234,5', '"decimal": "," makes it 1234.50'],
     ['decimal', '1,500', '"thousands": "," makes it 1500.00, "decimal": "," makes it 1.50'],
-    ['decimal', "1'234", `"thousands": "'" makes it 1234.00`],
-    ['decimal', '(7)', '"negative": ["parentheses"] makes it -7.00'],
+    ['decimal', '(1’234,50)', `"decimal": "," with "thousands": "'" makes it -1234.50`],
     ['integer', '1.000', '"decimal": "," with "thousands": "." makes it 1000'],
     ['decimal', '€ 5.00', 'a "replace" under "normalise" can remove "€", which is then not compared'],
     [
@@ -58,8 +57,8 @@ describe('a refused cell', () => {
       '45657',
       '"serialDates": true makes it 2024-12-31, as spreadsheets count days; if it counts from 1970, as Debezium does, it is 2095-01-02 and must be exported as a date',
     ],
-    ['date', '31DEC2024', '"dateFormats": ["dMMMyyyy"] makes it 2024-12-31'],
-    ['date', '2-Sept-2024', 'a "replace" under "normalise" can make its month one of Jan to Dec'],
+    ['date', '31DEC24', '"dateFormats": ["dMMMyy"] makes it 2024-12-31'],
+    ['date', '2-Okt-2024', 'a "replace" under "normalise" can make its month one of Jan to Dec'],
     [
       'timestamp',
       '2024-12-31 08:30',

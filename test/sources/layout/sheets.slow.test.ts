@@ -1,0 +1,38 @@
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { build } from '../../cli/built.js';
+import { Folder } from '../../cli/folder.js';
+import { cellOf, sheetOf, writeWorkbook } from '../forms.js';
+import { byInference, byKey, bySchema } from './ways.js';
+
+const folder = new Folder();
+beforeAll(() => build());
+afterAll(() => folder.remove());
+
+const fields = { id: { type: 'string' }, owner: { type: 'string' }, units: { type: 'integer' } };
+const schema = { name: 'x', version: 1, absence: 'vote', key: ['id'], fields };
+const TABLE = [
+  ['id', 'owner', 'units'],
+  ['A', 'Ada', '5'],
+  ['B', 'Bob', '7'],
+];
+
+const workbookOf = (rows: (string | null)[][]): string =>
+  writeWorkbook(
+    folder.at('book.xlsx'),
+    sheetOf(rows.map((row) => row.map((text) => cellOf('integer', text)))),
+  );
+
+it('every way of reading finds a table that begins in B4, below titles', async () => {
+  const files = [workbookOf([['Holdings'], ['Account', '4711'], [], ...TABLE.map((row) => [null, ...row])])];
+  const expected = [TABLE.slice(1).map(([id, owner, units]) => ({ id, owner, units }))];
+  expect(await bySchema(files, schema)).toEqual(expected);
+  expect(await byKey(files, 'id')).toEqual(expected);
+  expect(await byInference(files)).toEqual(expected);
+});
+
+it('a record above the header is refused', async () => {
+  const files = [workbookOf([['C', 'Cy', '9'], ...TABLE])];
+  await expect(bySchema(files, schema)).rejects.toThrow(
+    /line 1 has as many cells as a record.*"skipLines": 1/,
+  );
+});
