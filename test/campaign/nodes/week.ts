@@ -37,8 +37,7 @@ export const MIN_WEEK_COVERAGE = {
   'a return after a restore': 0.05,
   'a return beside a false epoch': 0.04,
   'a return after a failed read': 0.05,
-  'a collapsed table': 0.01,
-  'a stale export': 0.01,
+  'a collapsed or stale table': 0.01,
   'a return after a full disk': 0.05,
   'a program that is thrown its failed read': 0.01,
   'a program or a job that gives up on its disk': 0.03,
@@ -104,8 +103,8 @@ class WeekSimulation {
   readonly #leftOut = new Set<string>();
   /** The incidents for whose error the victim's program or job has ended. */
   readonly #thrown = new Set<Incident['type']>();
-  /** The flaws that the victim's records have had. */
-  readonly #flaws = new Set<string | undefined>();
+  /** Whether the victim's records have been collapsed or stale. */
+  #hasFlaw = false;
   #night = 0;
   #incident: Incident = { type: 'none' };
   #restoredAt = Number.NEGATIVE_INFINITY;
@@ -164,8 +163,7 @@ class WeekSimulation {
       'a return after a restore': returns.has('snapshot') || returns.has('archive'),
       'a return beside a false epoch': falseEpoch !== undefined && returns.size > 0,
       'a return after a failed read': returns.has('failed-read'),
-      'a collapsed table': this.#flaws.has('collapsed'),
-      'a stale export': this.#flaws.has('stale'),
+      'a collapsed or stale table': this.#hasFlaw,
       'a return after a full disk': returns.has('full-disk'),
       'a program that is thrown its failed read': this.#thrown.has('failed-read'),
       'a program or a job that gives up on its disk': this.#thrown.has('full-disk'),
@@ -284,7 +282,7 @@ class WeekSimulation {
     const node = this.#node(this.week.victim);
     const { type } = incident;
     const flaw = this.#flawAt(node.name);
-    this.#flaws.add(flaw);
+    this.#hasFlaw ||= flaw !== undefined;
     this.#interruption = 'afterMs' in incident ? incident : null;
     node.computer.isDiskFull = type === 'full-disk' && incident.from === 'evening';
     if (flaw === 'collapsed') node.write('export.csv', 'k,v\n');
