@@ -64,9 +64,10 @@ describe('a payment that one of five banks would compose', () => {
   const fields = { amount: { type: 'integer' }, currency: { type: 'string' } };
   const rows = ['15000,JPY', '15000,JPY', '100,USD', '100,USD', '15000,USD'];
 
-  it('stays unresolved, and the files and the page say why', async () => {
-    const { code } = await reconcile(fields, 'amount,currency', rows, '--fail-on', 'unresolved');
+  it('stays unresolved, and the summary, the files and the page say why', async () => {
+    const { code, stdout } = await reconcile(fields, 'amount,currency', rows, '--fail-on', 'unresolved');
     expect(code).toBe(1);
+    expect(stdout.replaceAll(/\s+/g, ' ')).toContain('In 1 row, the best values would mix');
     expect(read('reconciled.csv')).toContain('L1,,,amount;currency');
     for (const file of ['breaks.csv', 'report.html'])
       expect(read(file)).toContain('the row would mix different');

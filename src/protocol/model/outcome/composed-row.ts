@@ -5,13 +5,7 @@
  * directions. If two banks hold 15000 JPY and two hold 100 USD, a fifth that claims 15000 USD wins both votes.
  */
 
-import {
-  agree,
-  canonicalClaims,
-  compareValues,
-  decided,
-  unresolved,
-} from '../../../data/resolve/field-claims.js';
+import { agree, canonicalClaims, compareValues, decided } from '../../../data/resolve/field-claims.js';
 import { type Resolution, resolveField } from '../../../data/resolve/resolve.js';
 import { datedBy, type Field, isAbstention } from '../../../data/schema/field.js';
 import type { Value } from '../../../data/schema/value.js';
@@ -265,6 +259,7 @@ class Guard {
   }
 
   #leaveUnresolved(fields: readonly number[], detail: string): void {
-    for (const f of fields) this.resolutions[f] = unresolved(`${WOULD_MIX}; ${detail}`);
+    const reason = `${WOULD_MIX}; ${detail}`;
+    for (const f of fields) this.resolutions[f] = { state: 'unresolved', reason, wouldMix: true };
   }
 }

@@ -53,6 +53,8 @@ export interface KeyDecision {
     readonly reason: string;
     /** @internal Set if the reconcile function left the field unresolved, so that `reason` has its words. */
     readonly isLeftByFunction?: true;
+    /** @internal Set if the guard for composed rows left the field unresolved. */
+    readonly wouldMix?: true;
   }[];
 }
 
@@ -118,6 +120,7 @@ export function decideFields(
         field: field.name,
         reason: resolution.reason + suffix,
         ...(isLeftByFunction && { isLeftByFunction }),
+        ...(resolution.wouldMix && { wouldMix: resolution.wouldMix }),
       });
     }
   });
