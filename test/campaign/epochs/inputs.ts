@@ -73,6 +73,7 @@ export function datasetsOf(scenario: Scenario, epoch: number): GeneratedDatasets
   let generated: GeneratedDatasets;
   if (history) generated = applyHistory(history, untilNow(history.changed), seed);
   else generated = oprf ? untilNow(0.3)[epoch]! : generate(options);
+  if (scenario.mixed) generated = mixCurrencies(generated, scenario, random.fork('mixed'));
   if (scenario.scattered) generated = scatter(generated, scenario.scattered, random.fork('scattered'));
   if (scenario.falseAuthority) generated = falsifyAuthorities(generated, scenario);
   if (scenario.outlier === undefined) return generated;
@@ -81,6 +82,29 @@ export function datasetsOf(scenario: Scenario, epoch: number): GeneratedDatasets
     records: truth.entries.map(({ values }) => values),
   });
   return { ...generated, datasets: generated.datasets.with(scenario.outlier, own) };
+}
+
+/**
+ * Converts some payments into another currency at every second honest bank. The Byzantine banks take the amount from one
+ * side and the currency from the other.
+ */
+function mixCurrencies(generated: GeneratedDatasets, scenario: Scenario, random: Random): GeneratedDatasets {
+  const { schema, truth } = generated;
+  const amount = schema.fields.findIndex(({ name }) => name === 'amount');
+  const currency = schema.fields.findIndex(({ name }) => name === 'currency');
+  const honest = honestOf(scenario.banks, scenario.byzantine);
+  const chosen = truth.entries.filter(() => random.chance(scenario.mixed!));
+  const datasets = generated.datasets.map((dataset, bank) => {
+    const records = chosen.flatMap(({ keyDigest, values }) => {
+      if (!dataset.get(keyDigest)) return [];
+      const relabelled = values.with(currency, values[currency] === 'JPY' ? 'SEK' : 'JPY');
+      if (!honest.includes(bank)) return [relabelled];
+      const converted = relabelled.with(amount, 150n * (values[amount] as bigint));
+      return [honest.indexOf(bank) % 2 === 0 ? converted : values];
+    });
+    return dataset.update({ records });
+  });
+  return { ...generated, datasets };
 }
 
 /** Gives each Byzantine authority a false beneficiary, which is the field that it decides, in every fourth record. */

@@ -34,6 +34,8 @@ export interface Scenario {
   readonly byzantineErrors?: boolean;
   /** The share of keys that are kept by only some banks, from one to all, drawn anew in each epoch; 0 when left out. */
   readonly scattered?: number;
+  /** The share of keys on which honest banks differ in amount and currency, while Byzantine banks mix the two; 0 when left out. */
+  readonly mixed?: number;
   /** The disclosure rate limit, or null for the manifest's default. */
   readonly rateLimit: number | null;
   readonly statistics: StatisticsMode;

@@ -49,6 +49,7 @@ export function drawResolutionScenario(seed: number): Scenario {
     ...drawn,
     records: Math.min(24, Math.max(8, drawn.records)),
     disputed: drawn.disputed || random.pick([0, 0.2, 0.5, 0.5]),
+    ...(new Random(seed).fork('mixed').chance(0.3) && { mixed: 0.3 }),
     byzantine,
     crashes: [...drawn.crashes, ...lateCrashes],
     healsAtMs: drawn.healsAtMs + (lateCrashes.length > 0 ? timeLimitMs : 0),
