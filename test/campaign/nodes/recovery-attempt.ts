@@ -3,7 +3,6 @@
 import { basename } from 'node:path';
 import * as v from 'valibot';
 import { Manifest, manifestDigest } from '../../../src/consortium/manifest/manifest.js';
-import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import { sideJobs } from '../../../src/node/jobs/registry.js';
 import { readShare } from '../../../src/node/oprf/share-file.js';
@@ -42,19 +41,18 @@ export function createRecoverable(options: ConsortiumOptions): Consortium {
 
 /** Returns a simulated bank as `concordat node join` would describe it. Its keys have the bank's name. */
 export function newcomerOf(
-  cluster: Cluster,
+  { cluster, ids }: RecoveryAttempt,
   bank: string,
   node: Pick<RecoveringNode, 'exchange' | 'onStatus' | 'progress'>,
 ): Newcomer {
   const { suite, machine } = cluster.options;
-  const idOf = (index: number) => toHex(cluster.generations.at(index)!.manifest.consortiumId);
   return {
     ...node,
     bank,
     suite,
     secrets: cluster.keysOf(bank).secrets,
     machine: machine && 'machine.mjs',
-    expected: { consortiumId: idOf(-1), genesisId: idOf(0) },
+    expected: ids,
     settingsShape: v.strictObject({}),
     onTerms() {},
     allowanceFor: async () =>
@@ -89,6 +87,8 @@ export class RecoveryAttempt {
   readonly powerCuts = new Map<string, number>();
   /** The number of power cuts that have struck. */
   interruptions = 0;
+  /** The ids that a member's command has last printed for a newcomer, which refuses every invitation until then. */
+  readonly ids = { consortiumId: '', genesisId: '' };
 
   constructor(
     readonly cluster: Cluster,
@@ -134,7 +134,7 @@ export class RecoveryAttempt {
     cluster.nodes.set(bank, own);
     const folder = { path: own.path(''), options: { bank } };
     await this.run(bank, (node) =>
-      acceptInvitation({ ...folder, dialect: null }, newcomerOf(cluster, bank, node)),
+      acceptInvitation({ ...folder, dialect: null }, newcomerOf(this, bank, node)),
     );
   }
 
@@ -199,7 +199,11 @@ export class RecoveryAttempt {
         },
       },
       exchange: node.path(this.folder),
-      onStatus(line) {
+      onStatus: (line) => {
+        Object.assign(
+          this.ids,
+          /--consortium-id (?<consortiumId>\w+) --genesis-id (?<genesisId>\w+)/.exec(line)?.groups,
+        );
         awaited = /waiting .*/.exec(line)?.[0] ?? awaited;
       },
       progress: { show() {}, clear() {} },
