@@ -13,8 +13,6 @@ import { pathsIn, readInput } from '../../system/input.js';
 import { jsonText, withChecksum } from '../../system/json-file.js';
 import { removeLeftovers, temporaryOfProcess, tryToRemove } from '../../system/leftovers.js';
 import { expectNew, type FileContent, replaceDirectory, syncDirectory } from '../../system/output.js';
-import type { NodeConfig } from '../service/config.js';
-import { reconfigurationEpochs, reconfigurationFile } from '../service/reconfiguration.js';
 import { epochFolder, folderWithSeal, sealedEpochs } from '../storage/result-folders.js';
 import { type Ledger, MISSED_IDS_FILE } from './ledger.js';
 import { LineHistory } from './line-history.js';
@@ -28,19 +26,23 @@ import {
   readObservations,
 } from './observations.js';
 
-type ManifestPaths = Pick<NodeConfig, 'manifest' | 'successors'>;
+/** The paths of a consortium's first manifest, and of the reconfigurations that lead to its successors. */
+interface ManifestPaths {
+  readonly manifest: string;
+  readonly reconfigurations: readonly string[];
+}
 
 /**
  * Copies a ledger as far as it has been read, so the node may keep running. The folder appears whole or not at
  * all. It must be new, because an existing one may have files that the auditor must not get.
  * @throws `OUTPUT_FAILED`, `INPUT_UNREADABLE`
  */
-export function writeAuditFolder(path: string, ledger: Ledger, config: ManifestPaths): void {
+export function writeAuditFolder(path: string, ledger: Ledger, paths: ManifestPaths): void {
   expectNew(path);
   removeLeftovers(path);
   const temporary = temporaryOfProcess(path);
   try {
-    replaceDirectory(temporary, signedFilesOf(ledger, config));
+    replaceDirectory(temporary, signedFilesOf(ledger, paths));
     copyEpochs(ledger, join(temporary, 'results'));
     asOutput(path, () => {
       renameSync(temporary, path);
@@ -52,7 +54,10 @@ export function writeAuditFolder(path: string, ledger: Ledger, config: ManifestP
 }
 
 /** Returns the manifests and the journal, with the two files that let a command read them. */
-function signedFilesOf(ledger: Ledger, { manifest, successors }: ManifestPaths): Map<string, FileContent> {
+function signedFilesOf(
+  ledger: Ledger,
+  { manifest, reconfigurations }: ManifestPaths,
+): Map<string, FileContent> {
   const { bank, masterTable, ledger: folder } = ledger.options;
   // Every configuration names a keystore. Only `breaks policy` would open it.
   const config = { bank, keys: { keystore: 'not-included' }, masterTable };
@@ -61,10 +66,7 @@ function signedFilesOf(ledger: Ledger, { manifest, successors }: ManifestPaths):
     ['manifest.json', [readInput(manifest)]],
     [`ledger/${MISSED_IDS_FILE}`, withChecksum(jsonText({ version: 1, ids: ledger.missedEntryIds() }))],
   ]);
-  for (const epoch of reconfigurationEpochs(successors)) {
-    const file = reconfigurationFile(successors, epoch);
-    files.set(`successors/${basename(file)}`, [readInput(file)]);
-  }
+  for (const file of reconfigurations) files.set(`successors/${basename(file)}`, [readInput(file)]);
   for (const file of pathsIn(join(folder, 'journal'), /\.json$/).slice(0, ledger.journal.length)) {
     files.set(`ledger/journal/${basename(file)}`, [readInput(file)]);
   }
