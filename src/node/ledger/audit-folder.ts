@@ -33,8 +33,8 @@ interface ManifestPaths {
 }
 
 /**
- * Copies a ledger as far as it has been read, so the node may keep running. The folder appears whole or not at
- * all. It must be new, because an existing one may have files that the auditor must not get.
+ * Copies a ledger as far as it has been read, so the node may keep running. The folder appears whole or not
+ * at all. It must be new, because an existing one may have files that the auditor must not get.
  * @throws `OUTPUT_FAILED`, `INPUT_UNREADABLE`
  */
 export function writeAuditFolder(path: string, ledger: Ledger, paths: ManifestPaths): void {
@@ -78,7 +78,9 @@ function copyEpochs(ledger: Ledger, target: string): void {
   const { results } = ledger.options;
   const history = new LineHistory(observationsFolder(results));
   const copiedHistory = new LineHistory(observationsFolder(target));
-  /** The last version of the observations that was copied: its number in the bank's history and in the copy's. */
+  /**
+   * The last version of the observations that was copied: its number in the bank's history and in the copy's.
+   */
   let last: { readonly original: number | null; readonly changedIn: number } | undefined;
 
   /** Returns the number of an epoch's observations in the copy's history, or null if the bank has none. */

@@ -1,6 +1,7 @@
 /**
  * Recognises a proposal that another release has made from the same settings, with its own defaults. Banks
- * send only the digest of their proposal, so this file tries each value of the terms whose default has changed.
+ * send only the digest of their proposal, so this file tries each value of the terms whose default has
+ * changed.
  */
 
 import { STATISTICS_MODES } from '../../consortium/manifest/parameters.js';

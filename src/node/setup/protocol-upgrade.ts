@@ -29,7 +29,8 @@ export interface ProtocolUpgrade {
 }
 
 /**
- * Returns the change that moves a node's consortium to the newest protocol, or null if it would repair nothing.
+ * Returns the change that moves a node's consortium to the newest protocol, or null if it would repair
+ * nothing.
  * @param file the path of the node's `node.json`
  */
 export function protocolUpgradeOf(
