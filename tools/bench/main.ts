@@ -10,12 +10,14 @@
 // `npm run bench -- truth` prints the figures of docs/explanation/compared-with.md.
 // `npm run bench -- sweep [COMMIT]` compares the processor time of a sweep with that of separate simulations.
 // `npm run bench -- sweep-estimate` compares the processor time that a sweep estimates with the time that it takes.
+// `npm run bench -- protocols` compares the rounds, bytes and processor time of protocols 13 and 12.
 // `npm run bench -- camt [COMMIT]` compares the processor time of reading a camt.053 file with that of an earlier build.
 const hasOptions = process.argv.slice(2).some((word) => word.startsWith('-'));
 if (process.argv[2] === 'operations') await import('./operations/main.js');
 else if (process.argv[2] === 'truth') await import('./truth/main.js');
 else if (process.argv[2] === 'sweep') await import('./sweep/main.js');
 else if (process.argv[2] === 'sweep-estimate') await import('./sweep/estimate.js');
+else if (process.argv[2] === 'protocols') await import('./protocols/main.js');
 else if (process.argv[2] === 'camt') await import('./camt/main.js');
 else if (process.argv[2] === 'kept-epochs') await import('./kept-epochs/main.js');
 else if (process.argv[2] === 'nodes') await import('./nodes/main.js');

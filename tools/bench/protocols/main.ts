@@ -1,0 +1,67 @@
+// Compares honest epochs under protocols 13 and 12, which take turns on the same records.
+//
+//   npm run bench -- protocols
+//
+// Each protocol has other sketch keys, so chance decides whether a leader asks for more symbols. Rounds and messages are therefore
+// the fewest of several seeds, and the ratios are those of the medians. The command exits with 1 if protocol 13 takes more rounds
+// or messages, over 1.03 times the bytes, or over 1.05 times the processor time.
+import { loadSuite } from '../../../src/consortium/manifest/load-suite.js';
+import { describeHost } from '../machine.js';
+import { datasetsOf, type EpochCost, runEpoch, type Workload } from './run.js';
+
+const MAX_BYTES = 1.03;
+const MAX_TIME = 1.05;
+
+const WORKLOADS: readonly (Workload & { readonly seeds: number })[] = [
+  { banks: 4, records: 1000, seeds: 41 },
+  { banks: 4, records: 1000, disputed: 0.05, seeds: 41 },
+  { banks: 7, records: 1000, seeds: 21 },
+  { banks: 7, records: 1000, disputed: 0.05, seeds: 21 },
+  { banks: 31, records: 1000, disputed: 0.01, seeds: 7 },
+  { banks: 4, records: 50_000, isLastEmpty: true, seeds: 5 },
+];
+
+type Measured = EpochCost & { readonly seconds: number };
+
+const suite = await loadSuite();
+const median = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[values.length >> 1]!;
+
+function measure(workload: Workload, protocol: number, seed: number): Measured {
+  // A dataset keeps what an epoch has computed from it, so each run gets its own.
+  const datasets = datasetsOf(workload);
+  const before = process.cpuUsage();
+  const cost = runEpoch(suite, datasets, protocol, seed);
+  const { user, system } = process.cpuUsage(before);
+  return { ...cost, seconds: (user + system) / 1e6 };
+}
+
+/** Prints one line, and returns whether protocol 13 is within its limits. */
+function compare({ seeds, ...workload }: (typeof WORKLOADS)[number]): boolean {
+  const runs = new Map<number, Measured[]>([
+    [12, []],
+    [13, []],
+  ]);
+  measure(workload, 13, 0);
+  for (let seed = 1; seed <= seeds; seed++) {
+    for (const protocol of seed % 2 === 0 ? [12, 13] : [13, 12]) {
+      runs.get(protocol)!.push(measure(workload, protocol, seed));
+    }
+  }
+
+  const all = (protocol: number, figure: keyof Measured) => runs.get(protocol)!.map((run) => run[figure]);
+  const least = (protocol: number, figure: keyof Measured) => Math.min(...all(protocol, figure));
+  const ratio = (figure: keyof Measured) => median(all(13, figure)) / median(all(12, figure));
+  const figures = [
+    `rounds ${least(13, 'rounds')}/${least(12, 'rounds')}`,
+    `messages ${least(13, 'messages')}/${least(12, 'messages')}`,
+    `bytes ${ratio('bytes').toFixed(3)}`,
+    `processor time ${ratio('seconds').toFixed(3)}`,
+  ];
+  console.log(`${JSON.stringify(workload)}: ${figures.join(', ')}`);
+  const isEqual =
+    least(13, 'rounds') <= least(12, 'rounds') && least(13, 'messages') <= least(12, 'messages');
+  return isEqual && ratio('bytes') <= MAX_BYTES && ratio('seconds') <= MAX_TIME;
+}
+
+console.log(describeHost());
+process.exitCode = WORKLOADS.map(compare).every(Boolean) ? 0 : 1;
