@@ -52,8 +52,13 @@ function* chunksOf(path: string, descriptor: number, size: number): Generator<Ui
  * a rename, or appends to it, so an open descriptor yields a state that a crash could have left too.
  */
 export class FileCollector {
-  /** The path of each file that has been collected, by its name in the archive. */
+  /**
+   * The path of each file that has been collected, by its name in the archive. A seal stands for the other files
+   * of its epoch, because a node may have very many epochs.
+   */
   readonly sources = new Map<string, string>();
+  /** The number of files that have been collected. */
+  count = 0;
   readonly #excluded: ReadonlySet<string>;
 
   /**
@@ -105,21 +110,30 @@ export class FileCollector {
         if (descriptor === null) return;
         opened.push({ ...file, descriptor });
       }
+      const seal = opened.find(({ name }) => /(^|\/)\d+\/seal\.json$/.test(name));
+      const isNewEpoch = seal && this.#record(seal);
       for (const { path, name, descriptor } of opened) {
-        const other = this.sources.get(name);
-        if (other === path) continue;
-        if (other) {
-          throwUsageError(
-            `${other} and ${path} would both be restored as ${name}. Rename one, also in node.json`,
-          );
-        }
-        this.sources.set(name, path);
+        const isNew = isNewEpoch ?? this.#record({ path, name });
+        if (!isNew) continue;
         const { size } = fstatSync(descriptor);
+        this.count++;
         yield { name, size, chunks: chunksOf(path, descriptor, size) };
       }
     } finally {
       for (const { descriptor } of opened) closeSync(descriptor);
     }
+  }
+
+  /** Records a file, and returns whether it had not been collected before. */
+  #record({ path, name }: { path: string; name: string }): boolean {
+    const other = this.sources.get(name);
+    if (other && other !== path) {
+      throwUsageError(
+        `${other} and ${path} would both be restored as ${name}. Rename one, also in node.json`,
+      );
+    }
+    this.sources.set(name, path);
+    return !other;
   }
 
   /** Returns null for a path that is missing or excluded, and for a special file such as a socket. */

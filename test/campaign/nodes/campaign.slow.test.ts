@@ -93,6 +93,7 @@ it('the campaign notices a program that gets a result although its read has fail
   const { violations } = await runProgramsWith({ type: 'failed-read' });
   expect(violations).toEqual([
     'cause: on night 1, the program of d cannot read its records, and gets no error',
+    'freshness: on night 1, the program of d succeeds after epoch 1',
   ]);
 });
 
