@@ -13,6 +13,8 @@ import { Random } from '../../../src/virtual/random.js';
 export interface Workload {
   readonly banks: number;
   readonly records: number;
+  /** The share of the records that have an error. The default is 1%. */
+  readonly divergence?: number;
   /** The share of the keys that are disputed. */
   readonly disputed?: number;
   /** Whether the last bank has no records, so that all keys are new and it lacks them. */
@@ -28,30 +30,32 @@ export interface EpochCost {
 
 const keyCache = new Map<string, BankKeys>();
 
-/** Returns the banks' records, of which 1% have an error. */
-export function datasetsOf({ banks, records, disputed = 0, isLastEmpty }: Workload): readonly Dataset[] {
+/** Returns the banks' records. */
+export function datasetsOf({
+  banks,
+  records,
+  divergence = 0.01,
+  disputed = 0,
+  isLastEmpty,
+}: Workload): readonly Dataset[] {
   const honest = [...Array(banks).keys()];
   const { datasets } = generate({
     banks,
     honest,
     records,
-    divergence: 0.01,
+    divergence,
     disputed,
     random: new Random(1),
   });
   return isLastEmpty ? datasets.with(-1, datasets.at(-1)!.subset(new Uint32Array(0))) : datasets;
 }
 
-/**
- * Runs an epoch under `guarded`, in which the first bank leads.
- * @param initialSymbols the length of each bank's first sketch. By default, chance decides whether the leader needs more.
- */
+/** Runs an epoch under `guarded`, in which the first bank leads. */
 export function runEpoch(
   suite: Suite,
   datasets: readonly Dataset[],
   protocol: number,
   seed: number,
-  initialSymbols?: number,
 ): EpochCost {
   const banks = datasets.length;
   const simulation = new SimulatedConsortium({
@@ -63,7 +67,6 @@ export function runEpoch(
     adversaries: new Map(),
     firstLeaders: [0],
     network: { ...networkPreset('synchronous', { banks }), latencyMs: { min: 20, max: 20 }, jitterMs: 0 },
-    initialSymbols,
     skipsRecomputation: true,
     suite,
     keyCache,
