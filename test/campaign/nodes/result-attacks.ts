@@ -20,7 +20,7 @@ import {
 } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 
 /** The value that the liars put into listed rows. */
-export const FORGED_VALUE = 666n;
+const FORGED_VALUE = 666n;
 
 type Part = MessageOf<'result-part'>;
 
@@ -106,7 +106,7 @@ const endlessList = defineAdversary({
 });
 
 /** The number of requests that `list-beggar` sends to each bank in an epoch. */
-export const BEGGED_LISTS = 300;
+const BEGGED_LISTS = 1000;
 
 /**
  * Requests lists from every bank again and again, and claims a certificate each time. It asks for all epochs up to the
@@ -117,23 +117,24 @@ const listBeggar = defineAdversary({
   attack(outgoing, context) {
     const { bank, received, incoming, manifest } = context;
     const { epoch } = bank.next;
-    const requestsTo = (to: number, after: number) => {
+    const requestsTo = (to: number, after: number, epochs: number) => {
       const sent = count(context, `begged lists/${epoch}/${to}`);
       const request = {
         type: 'result-request',
-        epoch: sent % (epoch + 1),
+        epoch: sent % epochs,
         part: 1,
         isCertified: true,
       } as const;
       return sent < BEGGED_LISTS ? [{ to, bytes: context.encode(request), after }] : [];
     };
-    if (received?.type === 'result-part') return [...outgoing, ...requestsTo(incoming!.from, 0)];
+    if (received?.type === 'result-part')
+      return [...outgoing, ...requestsTo(incoming!.from, 0, Math.max(1, epoch))];
     if (count(context, `began to beg/${epoch}`) > 0) return outgoing;
-    // An unanswered request would end a chain of requests, so several chains begin in each epoch.
+    // Each answer is followed by the next request. Only the first of such a chain may be for the unsealed epoch.
     const starts = Array.from({ length: 20 }, (_, i) => Math.floor((i * manifest.delta) / 2));
     return [
       ...outgoing,
-      ...starts.flatMap((after) => otherBanks(context).flatMap((to) => requestsTo(to, after))),
+      ...starts.flatMap((after) => otherBanks(context).flatMap((to) => requestsTo(to, after, epoch + 1))),
     ];
   },
 });

@@ -97,7 +97,7 @@ describe('a day on which no node ran is listed at a bank that', () => {
     expect(await keysOf(cluster, 'd')).toContain('day 2030-01-02');
   });
 
-  it('has only the seal of the next epoch', async () => {
+  it('has only fetched the next epoch', async () => {
     const cluster = await withoutD();
     // The other banks drop the data of old epochs.
     for (const day of [4, 5, 6]) {
@@ -106,7 +106,7 @@ describe('a day on which no node ran is listed at a bank that', () => {
     }
     await cluster.start('d');
     await cluster.until('d', (bank) => cluster.about(bank, 1));
-    expect(cluster.about('d', 1).state).not.toBe('complete');
+    expect(cluster.about('d', 1).isFetched).toBe(true);
     expect(await keysOf(cluster, 'd')).toContain('day 2030-01-02');
   });
 });
