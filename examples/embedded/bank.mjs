@@ -11,7 +11,7 @@ const bank = await openBank({ config: process.argv[2], records: () => accounts, 
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => bank.close());
 
 for await (const { epoch, manifest, changes, breaks } of bank.results()) {
-  if (changes === null) continue; // This bank missed the epoch, and has only its seal.
+  if (changes === null) continue; // This bank missed the epoch, and no peer had supplied the rows yet.
   const changed = [];
   for await (const { after } of changes) changed.push(after);
   const receipt = await bank.receipt({ epoch, key: { id: 1 } });

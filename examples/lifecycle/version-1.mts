@@ -25,7 +25,7 @@ export async function start(node: { config: string; password: string }, database
 async function mirror(bank: BankHandle<typeof first>, database: Database<Account>): Promise<void> {
   const { agreed } = database;
   for await (const result of bank.results({ after: database.lastEpoch ?? undefined })) {
-    // The bank has only the seal of an epoch that it missed.
+    // The bank missed the epoch, and no peer had supplied the rows yet.
     if (result.state !== 'complete') continue;
 
     if (result.changesSince === database.lastEpoch) {
