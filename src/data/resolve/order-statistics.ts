@@ -7,6 +7,7 @@ import { majority } from './majority.js';
  * If `majority` decides for null, that is the result. Otherwise nulls are ignored. Null is therefore decided
  * only if an honest bank claims it, and a number is picked only from at least 2f + 1. Byzantine banks
  * that claim null may leave the field unresolved, but 2f + 1 honest numbers always decide it.
+ * The guard for composed rows may apply the rule again, to the banks that agree with the rest of the row.
  *
  * A withheld version contributes no number, and counts against null as in `majority`. The opened numbers are
  * still at least 2f + 1 with at most f Byzantine ones, which is all that the argument at {@link median}

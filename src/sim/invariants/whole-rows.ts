@@ -52,10 +52,13 @@ export function belongTogether(
     const together = group.filter(
       (g) => g === f || (rest.includes(g) && !isTrusted(g) && !abstains(values, g)),
     );
-    return group.some((g) => {
+    const winsAmongClaimantsOf = (g: number, held: readonly number[]): boolean => {
       const voters = records.filter((own) => !abstains(own, g));
-      return 2 * voters.filter((own) => together.every((each) => holds(own, each))).length > voters.length;
-    });
+      return 2 * voters.filter((own) => held.every((each) => holds(own, each))).length > voters.length;
+    };
+    // Without a value in the field with the rule, every bank that claims this field is one of its voters.
+    if (abstains(values, group[0]) && !winsAmongClaimantsOf(f, [f])) return false;
+    return group.some((g) => winsAmongClaimantsOf(g, together));
   };
   const isCertain = (f: number): boolean => isTrusted(f) || abstains(values, f) || isHeldByMost(f);
 

@@ -63,6 +63,11 @@ export const ROW_WORLDS: Readonly<Record<string, RowWorld>> = {
     domains: [[1n, null], TWO_OR_EMPTY, [1n, null]],
     mostBanks: 5,
   },
+  'a group without its first field': {
+    fields: { a: ABSTAINS, b: { ...ABSTAINS, ...TIED }, c: { ...VOTE, ...TIED }, d: ABSTAINS },
+    domains: [[null], [1n, null], TWO, [1n, null]],
+    mostBanks: 7,
+  },
   "a median's group and a vote": {
     fields: { a: MEDIAN, b: { ...ABSTAINS, ...TIED }, c: VOTE },
     domains: [THREE, [1n, null], TWO],

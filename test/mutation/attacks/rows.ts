@@ -95,6 +95,17 @@ export const ROW_ATTACKS: Readonly<Record<string, RowAttack>> = {
     unguarded: '15000 USD',
     guarded: '? USD',
   },
+  'all banks abstain on the first field of a group': {
+    fields: {
+      fee: { ...INTEGER, ...ABSTAINS },
+      reference: { ...TEXT, ...ABSTAINS, resolve: { with: 'fee' } },
+      currency: { ...TEXT, resolve: { with: 'fee' } },
+      amount: { ...INTEGER, ...ABSTAINS },
+    },
+    held: '_ r JPY _; _ _ JPY _; _ _ USD 100; _ _ USD 100; _ r JPY _',
+    unguarded: '_ r JPY 100',
+    guarded: '_ ? ? 100',
+  },
   'a rounding lies below all honest ones': {
     fields: { amount: { ...INTEGER, tolerance: '5' } },
     held: '100; 101; 102; 97',

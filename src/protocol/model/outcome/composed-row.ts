@@ -124,9 +124,11 @@ class Guard {
   voteOn(group: Group): Vote | null {
     const [first, ...others] = group.filter((f) => this.#isContested(f));
     if (first === undefined) return null;
-    // If all banks abstain on the field with the rule, the tied ones were decided alone.
-    const leading = this.#decided(group[0])?.rule === 'abstain' ? first : group[0];
-    return { fields: [first, ...others], voters: this.#claimants(leading) };
+    const fields: Group = [first, ...others];
+    // If all banks abstain on the field with the rule, each tied one was decided alone, by its own claimants.
+    const claimed = this.#decided(group[0])?.rule === 'abstain' ? fields : [group[0]];
+    const voters = this.row.holders.filter((holder) => claimed.some((f) => !this.abstains(holder, f)));
+    return { fields, voters };
   }
 
   /** Returns the number of backers that a firm value needs. Withheld versions are voters too. */
