@@ -9,7 +9,12 @@ import { byInference, inferred } from '../layout/ways.js';
 const folder = new Folder();
 afterAll(() => folder.remove());
 
-const fields = { day: { type: 'date' }, sum: { type: 'decimal', scale: 3 }, time: { type: 'timestamp' } };
+const fields = {
+  day: { type: 'date' },
+  sum: { type: 'decimal', scale: 3 },
+  time: { type: 'timestamp' },
+  count: { type: 'integer' },
+};
 const schema = parseSchema({ name: 'x', version: 1, absence: 'vote', key: ['day'], fields });
 
 function read(name: keyof typeof fields, text: string, dialect?: object): string {
@@ -77,6 +82,11 @@ describe('an amount', () => {
     expect(() => read('sum', '(7)', { negative: ['DR'] })).toThrow('is not a number');
     expect(() => read('sum', '1,250.00', { thousands: "'" })).toThrow('is not a number');
   });
+});
+
+it('an integer is read from a whole float, unless its zeros may be thousands', () => {
+  expect(['12.0', '-12.00'].map((text) => read('count', text))).toEqual(['12', '-12']);
+  for (const text of ['12.000', '12.5']) expect(() => read('count', text)).toThrow('is not an integer');
 });
 
 describe('inference', () => {
