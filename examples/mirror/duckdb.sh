@@ -3,6 +3,7 @@
 #   sh load.sh FILE EPOCH SINCE PARTITION
 #
 # SINCE is the epoch from which a file of changes continues, or null for a whole table.
+umask 027 # Other users of the machine must not read the rows in DuckDB's log and temporary files.
 columns=$(head -n 1 "$1" | sed 's/[^,]*/"&"/g')
 duckdb -bail results.duckdb <<SQL
 BEGIN;
