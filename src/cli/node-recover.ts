@@ -31,9 +31,8 @@ import {
   NEXT_DIALECT_HELP,
   printConsortium,
   terminalReporter,
-  typedDigest,
 } from './node-setup.js';
-import { wholeNumber } from './options.js';
+import { typedDigest, wholeNumber } from './options.js';
 import { printFacts, printPage } from './output.js';
 import { keystoreTerminal, NODE_PASSWORD_HELP } from './secret-input.js';
 import { SETTINGS } from './settings.js';
@@ -101,7 +100,7 @@ async function recover(flags: RecoverFlags): Promise<void> {
   deferSignals(interrupted);
   try {
     if (flags.confirm !== undefined) {
-      await confirm(node, typedDigest(flags.confirm, '--confirm', 'recover --from'), flags);
+      await confirm(node, typedDigest(flags.confirm, '--confirm', 'node recover --from'), flags);
     } else if (flags.from !== undefined) await prepare(node, flags.from, flags);
     else await printPosition(node, flags);
   } finally {

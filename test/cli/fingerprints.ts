@@ -1,6 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createKeys } from '../../src/node/lifecycle/lifecycle.js';
+import { readSetupFile } from '../../src/node/setup/bank-files.js';
+import { fingerprintOf } from '../../src/node/setup/membership.js';
 
 /**
  * Does what operators do before `node init`: makes each bank's keys, and lists their fingerprints in a consortium.json.
@@ -15,4 +17,12 @@ export async function addFingerprints(file: string, password: string, prefix = '
     fingerprints[bank] ??= await createKeys({ bank, folder, password, kdfCost: 10 });
   }
   writeFileSync(file, JSON.stringify({ ...terms, fingerprints }));
+}
+
+/** Returns the options with which `concordat reveal` accepts the keys of these public-key files in a folder. */
+export function fingerprintOptions(folder: string, files: readonly string[]): string[] {
+  return files.flatMap((file) => {
+    const { keys } = readSetupFile(join(folder, file), ['keys']);
+    return ['--fingerprint', fingerprintOf(keys.id, keys)];
+  });
 }

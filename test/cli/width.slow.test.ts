@@ -1,6 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { concordat, type Run } from './built.js';
+import { fingerprintOptions } from './fingerprints.js';
 import { Folder } from './folder.js';
 import { writeConsortium } from './small-consortium.js';
 
@@ -55,7 +56,8 @@ describe('every command', () => {
       const isColoured = !['keygen', 'sign'].includes(name);
       vi.stubEnv('FORCE_COLOR', isColoured ? '1' : '');
       vi.stubEnv('NO_COLOR', isColoured ? '' : '1');
-      const ran = await concordat(folder.path, ...args);
+      const known = name === 'reveal' ? fingerprintOptions(folder.path, each('pub')) : [];
+      const ran = await concordat(folder.path, ...args, ...known);
       expect([name, ran.code]).toEqual([name, 0]);
       // What is told on standard error is one line, for programs as much as for people.
       expect(width({ ...ran, stderr: '' }), `${name}:\n${ran.stdout}`).toBeLessThanOrEqual(80);

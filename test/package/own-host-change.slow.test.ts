@@ -9,6 +9,7 @@ import {
   loadSuite,
 } from '../../src/protocol/index.js';
 import { concordat } from '../cli/built.js';
+import { fingerprintOptions } from '../cli/fingerprints.js';
 import { Programs, SCHEMA } from '../node/lifecycle/programs.js';
 
 const BANKS = ['a', 'b'];
@@ -28,7 +29,8 @@ it('banks with their own hosts change to a manifest that the manual commands hav
   programs.write('schema.json', SCHEMA);
   for (const bank of BANKS) await run(`keygen ${keystore} --profile shared`, bank);
   await run(`manifest --schema schema.json --profile shared --delta 777 ${filesOf('pub')}`);
-  for (const bank of BANKS) await run(`reveal ${keystore} manifest.proposal.json`, bank);
+  const known = fingerprintOptions(programs.at('.'), filesOf('pub').split(' ')).join(' ');
+  for (const bank of BANKS) await run(`reveal ${keystore} ${known} manifest.proposal.json`, bank);
   for (const bank of BANKS) await run(`sign ${keystore} manifest.proposal.json ${filesOf('reveal')}`, bank);
   await run(`manifest manifest.proposal.json ${filesOf('reveal')} ${filesOf('signature')}`);
 

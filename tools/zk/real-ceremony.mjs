@@ -24,6 +24,8 @@ import {
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
+import { readSetupFile } from '../../dist/node/setup/bank-files.js';
+import { fingerprintOf } from '../../dist/node/setup/membership.js';
 
 const CLI = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
 const BANKS = ['bank-a', 'bank-b', 'bank-c', 'bank-d'];
@@ -115,7 +117,12 @@ async function createConsortium(folder, step) {
   const waits = ['--delta', '10000', '--proving-time', '600000'];
   await step('propose', 'manifest', ...terms, ...waits, ...filesOfAll('pub'));
   const proposal = 'manifest.proposal.json';
-  for (const id of BANKS) await step(`${id} reveals`, 'reveal', ...keystoreFile(id), proposal);
+  const fingerprints = filesOfAll('pub').flatMap((file) => {
+    const { keys } = readSetupFile(join(folder, file), ['keys']);
+    return ['--fingerprint', fingerprintOf(keys.id, keys)];
+  });
+  for (const id of BANKS)
+    await step(`${id} reveals`, 'reveal', ...keystoreFile(id), ...fingerprints, proposal);
   for (const id of BANKS)
     await step(`${id} signs`, 'sign', ...keystoreFile(id), ...ceremony, proposal, ...filesOfAll('reveal'));
   await step('manifest', 'manifest', proposal, ...filesOfAll('reveal'), ...filesOfAll('signature'));

@@ -11,6 +11,7 @@ import {
   buildManifestBody,
   proposeManifest,
   revealShare,
+  type SetupKeys,
   signManifest,
 } from '../../consortium/setup/setup.js';
 import { revealDocument, signatureDocument } from '../../consortium/setup/setup-documents.js';
@@ -26,6 +27,7 @@ import { sharesBeside } from '../oprf/share-file.js';
 import { bankFiles, expectWrittenBy, readSetupFile, writeOnce } from './bank-files.js';
 import { expectCeremony } from './ceremony-keys.js';
 import type { SetupReporter } from './exchange.js';
+import { fingerprintOf } from './membership.js';
 import { ShareFolder } from './share-folder.js';
 
 /**
@@ -41,12 +43,51 @@ const REVEALED_OTHER = [
   'move the bank’s old files away, and write a new public-key file with `concordat keygen --keystore`',
 ].join(' ');
 
+interface RevealOptions extends LockedKeystore {
+  /** The fingerprints of all other banks, in any order. This bank's own may be among them. */
+  readonly fingerprints: readonly string[];
+}
+
+/**
+ * Checks that a proposal has exactly the banks whose fingerprints are given. Whoever carries the files could
+ * otherwise replace a bank's keys, take its place, and receive its share of the OPRF key. A fingerprint
+ * covers the bank's name, and `revealShare` checks this bank's own keys.
+ */
+function expectFingerprints({ banks }: ManifestProposal, own: SetupKeys, given: readonly string[]): void {
+  const others = banks.filter(({ id }) => id !== own.id);
+  if (others.length > 0 && given.length === 0) {
+    throwUsageError(
+      [
+        'give one --fingerprint for each other bank, or whoever carries the files could take their places.',
+        'Each bank gets its fingerprint from `concordat keygen`, and tells it over a channel that authenticates it',
+      ].join(' '),
+    );
+  }
+
+  const unknown = others.filter((keys) => !given.includes(fingerprintOf(keys.id, keys)));
+  if (unknown.length > 0) {
+    throwUsageError(
+      [
+        `no --fingerprint is that of the keys that the proposal has for ${unknown.map(({ id }) => id).join(', ')}.`,
+        'Get each fingerprint from its bank. If it still differs, reject this proposal',
+      ].join(' '),
+    );
+  }
+
+  const known = [own, ...others].map((keys) => fingerprintOf(keys.id, keys));
+  const absent = given.find((fingerprint) => !known.includes(fingerprint));
+  if (absent) throwUsageError(`the proposal lacks the bank whose fingerprint is ${absent}`);
+}
+
 /**
  * Checks a proposal, and writes the bank's share of the genesis seed for it.
  * @throws `OUTPUT_FAILED` if the share was revealed for another proposal; `USAGE_INVALID`,
  * `INPUT_UNREADABLE`, or an error of the setup
  */
-export async function revealForProposal(proposalFile: string, { keystore, unlock }: LockedKeystore) {
+export async function revealForProposal(
+  proposalFile: string,
+  { keystore, unlock, fingerprints }: RevealOptions,
+) {
   const files = bankFiles(keystore);
   expectKeystore(files.keystore);
   expectWrittenBy(files.keys, 'keygen');
@@ -60,6 +101,8 @@ export async function revealForProposal(proposalFile: string, { keystore, unlock
   ) {
     throwOutputError(files.reveal, REVEALED_OTHER);
   }
+  expectFingerprints(proposal, keys, fingerprints);
+
   const secrets = await unlock(bls);
   const open = (contribution?: DkgContribution) => revealShare(proposal, keys, bls, secrets, contribution);
   const dkg = dkgOf(proposal);

@@ -15,6 +15,7 @@ import {
   banks,
   concordat,
   expectRefusal,
+  fingerprints,
   folder,
   proposes,
   schema,
@@ -130,7 +131,9 @@ describe('four banks with the built command line', () => {
     expect(stage(joined)).toMatchObject({ stage: 'manifest', name: 'Four', banks });
     expect(folder.text('new.json')).toBe(folder.text('manifest.json'));
     const keystore = ['--keystore', folder.at('bank-a.keystore.json'), '--json'];
-    expect(stage(await concordat('reveal', ...keystore, folder.at('manifest.proposal.json')))).toMatchObject({
+    expect(
+      stage(await concordat('reveal', ...keystore, ...fingerprints(), folder.at('manifest.proposal.json'))),
+    ).toMatchObject({
       id: 'bank-a',
       proposal,
     });

@@ -10,6 +10,7 @@ import { alterShare, signDealing } from '../../formats/forgeries.js';
 import { textOf } from '../../package/documents.js';
 import { expectMode, LACKS_MODES } from '../../platform.js';
 import { concordat, refusal } from '../built.js';
+import { fingerprintOptions } from '../fingerprints.js';
 import { Folder } from '../folder.js';
 import { banks, password, schema } from './setup-fixture.js';
 
@@ -42,6 +43,7 @@ function run(line: string | undefined, bank = 'bank-a') {
     .replaceAll('$BANK', bank)
     .replace('keygen --id', 'keygen --kdf-cost 10 --id')
     .split(' ');
+  if (words[0] === 'reveal') words.push(...fingerprintOptions(folder.path, named('.pub.json')));
   return concordat(folder.path, ...words.flatMap((word) => (word[0] === '*' ? named(word.slice(1)) : word)));
 }
 

@@ -12,18 +12,49 @@ import {
   complete,
   concordat,
   expectRefusal,
+  fingerprints,
   folder,
   password,
   proposes,
   withConsortium,
 } from './setup-fixture.js';
 
-const reveals = (bank: string, proposal = 'manifest.proposal.json') =>
-  concordat('reveal', '--keystore', folder.at(`${bank}.keystore.json`), folder.at(proposal));
+const reveals = (bank: string, proposal = 'manifest.proposal.json', known = fingerprints()) =>
+  concordat('reveal', '--keystore', folder.at(`${bank}.keystore.json`), ...known, folder.at(proposal));
 const signs = (bank: string, from: readonly string[] = all('reveal'), proposal = 'manifest.proposal.json') =>
   concordat('sign', '--keystore', folder.at(`${bank}.keystore.json`), folder.at(proposal), ...at(from));
 
 withConsortium();
+
+describe('a share is opened only to the banks whose fingerprints are given', () => {
+  const others = () => fingerprints(banks.slice(1));
+  const isRevealed = () => existsSync(folder.at('bank-a.reveal.json'));
+  beforeEach(() => rmSync(folder.at('bank-a.reveal.json')));
+
+  it('so each other bank needs one, but this bank does not', async () => {
+    expectRefusal(await reveals('bank-a', undefined, []), 2, /give one --fingerprint for each other bank/);
+    expectRefusal(await reveals('bank-a', undefined, fingerprints(banks.slice(0, 3))), 2, /has for bank-d\./);
+    expectRefusal(await reveals('bank-a', undefined, ['--fingerprint', 'x']), 2, /`concordat keygen` prints/);
+    expect(isRevealed()).toBe(false);
+    expect((await reveals('bank-a', undefined, others())).code).toBe(0);
+    expect(isRevealed()).toBe(true);
+  });
+
+  it('so the carrier of the files cannot take the place of a bank', async () => {
+    const carrier = ['--id', 'bank-b', '--out', 'carrier.keystore.json', '--kdf-cost', '10'];
+    expect((await concordat('keygen', ...carrier, '--profile', 'shared')).code).toBe(0);
+    expect((await proposes(...at(all('pub', ['bank-a', 'carrier', 'bank-c', 'bank-d'])))).code).toBe(0);
+    expectRefusal(await reveals('bank-a', 'new.proposal.json', others()), 2, /has for bank-b\./);
+    expect(isRevealed()).toBe(false);
+  });
+
+  it('so the carrier cannot leave a bank out', async () => {
+    expect((await proposes('--faults', '0', ...at(all('pub', banks.slice(0, 3))))).code).toBe(0);
+    const lacking = new RegExp(`lacks the bank whose fingerprint is ${fingerprints(['bank-d'])[1]}`);
+    expectRefusal(await reveals('bank-a', 'new.proposal.json', others()), 2, lacking);
+    expect(isRevealed()).toBe(false);
+  });
+});
 
 describe('a share is not opened', () => {
   it('for a proposal that was altered', async () => {

@@ -17,6 +17,10 @@ export const all = (kind: string, of: readonly string[] = banks): string[] =>
 
 /** The consortium's shared folder after a successful setup. Tests alter copies of it. */
 export let complete: Folder;
+/** The options that give `concordat reveal` the fingerprint that `concordat keygen` has printed, by bank. */
+const printed = new Map<string, string[]>();
+export const fingerprints = (of: readonly string[] = banks): string[] =>
+  of.flatMap((bank) => printed.get(bank)!);
 const SHARED = ['--profile', 'shared'];
 
 export let folder: Folder;
@@ -58,13 +62,15 @@ export function withConsortium(): void {
     const keystore = (bank: string): string[] => ['--keystore', `${bank}.keystore.json`];
     const [a] = banks as [string];
     const [proposal, out] = ['manifest.proposal.json', ['--out', 'manifest.json']] as const;
-    for (const bank of banks)
-      await must(bank, 'keygen', ...SHARED, '--id', bank, '--kdf-cost', '10', '--json');
+    for (const bank of banks) {
+      const { stdout } = await must(bank, 'keygen', ...SHARED, '--id', bank, '--kdf-cost', '10', '--json');
+      printed.set(bank, ['--fingerprint', JSON.parse(stdout).fingerprint]);
+    }
     const named = ['--schema', 'schema.json', '--name', 'Four', ...SHARED];
     const proposed = await must(a, 'manifest', ...named, ...out, ...all('pub'));
     expect(proposed.stdout).toContain('each must now run `concordat reveal`');
     expect(existsSync(complete.at('manifest.json'))).toBe(false);
-    for (const bank of banks) await must(bank, 'reveal', ...keystore(bank), proposal);
+    for (const bank of banks) await must(bank, 'reveal', ...keystore(bank), ...fingerprints(), proposal);
     for (const bank of banks) await must(bank, 'sign', ...keystore(bank), proposal, ...all('reveal'));
     await must(a, 'manifest', ...out, proposal, ...all('reveal'), ...all('signature'));
   });

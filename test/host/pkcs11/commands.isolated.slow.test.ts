@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { build, concordat, refusal } from '../../cli/built.js';
-import { addFingerprints } from '../../cli/fingerprints.js';
+import { addFingerprints, fingerprintOptions } from '../../cli/fingerprints.js';
 import { freeAddresses, PASSWORD, World } from '../../node/service/world.js';
 import { blocksOf, textOf } from '../../package/documents.js';
 import { expectMode } from '../../platform.js';
@@ -127,7 +127,8 @@ it.skipIf(!hasSoftHsm)('the steps of a setup take a token keystore', async () =>
   await step('keygen --profile shared --id b --kdf-cost 10');
   await step('manifest --profile shared --schema ../schema.json a.pub.json b.pub.json');
   const reveals = 'manifest.proposal.json a.reveal.json b.reveal.json';
-  for (const bank of 'ab') await step(`reveal ${unlock} manifest.proposal.json`, bank);
+  const known = fingerprintOptions(world.at('steps'), ['a.pub.json', 'b.pub.json']).join(' ');
+  for (const bank of 'ab') await step(`reveal ${unlock} ${known} manifest.proposal.json`, bank);
   for (const bank of 'ab') await step(`sign ${unlock} ${reveals}`, bank);
   await step(`manifest ${reveals} a.signature.json b.signature.json`);
   expect(world.json('steps/manifest.json').banks).toHaveLength(2);
