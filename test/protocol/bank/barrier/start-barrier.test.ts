@@ -18,6 +18,21 @@ describe('the start barrier and the reconfiguration handshake', () => {
     ]);
   });
 
+  it('keeps that bank from reading and beginning if banks fetch results', () => {
+    const past = statusOf({ epoch: EPOCH + 1, served: NOON });
+    const bank = new Driver({ fetchesResults: true }).hear([past, past, null]);
+    expect([bank.emitted('read'), bank.emitted('begin')]).toEqual([[], []]);
+  });
+
+  it.each([
+    [true, 0],
+    [false, 1],
+  ])('if fetchesResults is %s, refuses a status with isFetching %i times', (fetchesResults, refusals) => {
+    const bytes = encodeBarrierStatus(statusOf({ isFetching: true }), NOON);
+    const bank = new Driver({ fetchesResults }).step({ type: 'message', from: 1, bytes });
+    expect(bank.emitted('refused')).toHaveLength(refusals);
+  });
+
   it('asks for no later run once the epoch is agreed, unless another bank does', () => {
     const go = statusOf({ run: NOON, stage: 'go' });
     const bank = new Driver().at(NOON).hear([go, go, go]).step({ type: 'agreed', epoch: EPOCH });
