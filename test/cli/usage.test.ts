@@ -34,7 +34,7 @@ describe('an option that is given twice', () => {
   });
 
   const SAMPLES =
-    'a=1 b=1 1 10 24 64 2026-01-01 2026-01-01T00:00:00Z none shared empty wan naive approve raft new open';
+    'a=1 b=1 1 10 24 64 2026-01-01 2026-01-01T00:00:00Z none shared empty wan naive approve raft new open utf-8';
 
   /** Returns the samples that an option's parser accepts. */
   const valuesFor = (option: Option): string[] =>

@@ -62,6 +62,11 @@ describe('the text of a file without a declared encoding', () => {
     );
   });
 
+  it('is refused as joined if a part in UTF-16 follows', () => {
+    const bytes = concatBytes(utf8('id\n1\n'), utf16('\ufeffid\n2\n', true));
+    expect(() => text(bytes)).toThrow(/^b\.csv:3: .*files seem to be joined/);
+  });
+
   it('is UTF-16 only with a mark', () => {
     for (const isLittle of [true, false]) {
       expect(text(utf16('\ufeffid,é', isLittle))).toBe('id,é');
