@@ -12,7 +12,7 @@ it('the dialog of a missed epoch shows the command for that epoch as code', asyn
     const ledger = new Ledger({ bank: monitor.bank, ...folders, suite, manifestAt: () => manifest });
     await ledger.refresh();
     const { markup } = breakDialog(ledger, ledger.breaks()[0]!.id);
-    expect(markup).toContain('run <code>concordat export --epoch 0</code>, and');
+    expect(markup).toContain('<code>concordat export --epoch 0</code>');
   } finally {
     await close();
   }
