@@ -25,6 +25,8 @@ export type SourceError = {
   readonly reason: string;
   /** @internal Set if the source changed while it was read, so that another read may succeed. */
   readonly hasChanged?: true;
+  /** @internal PostgreSQL's code for its error. Unlike the server's message, it never quotes a cell. */
+  readonly sqlState?: string;
 };
 
 /** Throws a typed `SourceError`. */
@@ -43,11 +45,14 @@ export function throwSourceChanged(source: string): never {
  * Rethrows an error from a package or the operating system as `SOURCE_UNREADABLE`. Errors of this library
  * pass unchanged.
  * @param remedy the advice that follows the error's message
+ * @param sqlState the code of the error, if a database server has sent it
  */
-export function throwSourceFailed(source: string, error: unknown, remedy?: string): never {
+export function throwSourceFailed(source: string, error: unknown, remedy?: string, sqlState?: string): never {
   if (isConcordatError(error)) throw error;
   const message = errorMessage(error).split('\n', 1)[0]!.slice(0, 300);
-  return throwSourceError('SOURCE_UNREADABLE', source, remedy ? `${message}; ${remedy}` : message);
+  const reason = remedy ? `${message}; ${remedy}` : message;
+  const detail = { code: 'SOURCE_UNREADABLE', source, reason, ...(sqlState && { sqlState }) } as const;
+  throw new ConcordatError<SourceError>(detail, `${source}: ${reason}`);
 }
 
 /** Throws `SOURCE_COLUMN_TYPE`. */
