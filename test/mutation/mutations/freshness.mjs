@@ -132,8 +132,16 @@ export const freshness = [
     file: 'node/reconciliation/session.ts',
     find: '!begun || (begun.wasLate && this.#reads.stored !== undefined)',
     replace: '!begun',
+    // The age of the run rules out that epoch too.
+    furtherEdits: [
+      {
+        file: 'node/reconciliation/session.ts',
+        find: 'this.#isEarlierNight({ epoch, run }, isInput)',
+        replace: 'false',
+      },
+    ],
     campaign: 'nodes',
-    attack: 'a program that starts before the services',
+    attack: 'under protocol 12, a program does not get the epoch',
     alarm: /^freshness: on night 2, the program of d gets epoch 1, which was sealed/,
   },
 ];
