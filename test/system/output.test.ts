@@ -18,6 +18,7 @@ import { temporaryOfProcess } from '../../src/system/leftovers.js';
 import {
   expectDirectory,
   expectFile,
+  expectNew,
   expectNoInput,
   makeDirectory,
   replaceFile,
@@ -221,6 +222,10 @@ describe('an output file', () => {
     execFileSync('mkfifo', [join(root, 'out/a.csv')]);
     expect(() => writeDirectory(join(root, 'out'), new Map([['a.csv', 'x']]))).toThrow('not a regular file');
     expect(readdirSync(join(root, 'out'))).toEqual(['a.csv']);
+  });
+
+  it('that must be new is refused as existing, even if a directory has its name', () => {
+    expect(() => expectNew(root)).toThrow('it exists already');
   });
 
   it('is refused if its path is a directory, or if its directory does not exist', () => {
