@@ -53,8 +53,8 @@ function* chunksOf(path: string, descriptor: number, size: number): Generator<Ui
  */
 export class FileCollector {
   /**
-   * The path of each file that has been collected, by its name in the archive. A seal stands for the other files
-   * of its epoch, because a node may have very many epochs.
+   * The path of each file that has been collected, by its name in the archive. A seal stands for the other
+   * files of its epoch, because a node may have very many epochs.
    */
   readonly sources = new Map<string, string>();
   /** The number of files that have been collected. */
@@ -89,7 +89,9 @@ export class FileCollector {
     yield* this.#collectTogether([{ path: copy, name }]);
   }
 
-  /** Yields all files of an epoch's folder, with those of a late result, or none if the node prunes it first. */
+  /**
+   * Yields all files of an epoch's folder, with those of a late result, or none if the node prunes it first.
+   */
   *#collectEpoch(folder: string, name: string): Generator<ArchiveEntry> {
     yield* this.#collectTogether(this.#filesBelow(folder, name));
   }

@@ -10,7 +10,8 @@ import type { KeyCounts } from '../../report/model/report.js';
  */
 export interface TableSummary {
   /**
-   * Whether the table has no break, everything was compared, and this bank has computed the result of every partition.
+   * Whether the table has no break, everything was compared, and this bank has computed the result of every
+   * partition.
    */
   readonly isClean: boolean;
   /** The number of keys in each class, as the seals state them. */

@@ -81,7 +81,8 @@ export class OfferedRecords {
     const { stored } = node.machine.state;
     const begunRuns = begun ? this.runs.runsOf(epoch).filter((run) => run <= begun.run) : [];
     const offers = begunRuns.map((run): Offer => {
-      // Only the last run has the time of its read stored. An earlier run was read after the time that it names.
+      // Only the last run has the time of its read stored. An earlier run was read after the time that it
+      // names.
       const readAt = run === begun?.run ? begun.readAt : run;
       const load = () => (stored?.run === run ? stored.claims : this.runs.load({ epoch, run }, node.bases));
       return { readAt, matches: (present) => isSame(load(), present) };
@@ -100,7 +101,9 @@ export class OfferedRecords {
     return [...offers, { readAt, matches }];
   }
 
-  /** Reads the records again, and returns whether they are those of each offer. A failure counts as a change. */
+  /**
+   * Reads the records again, and returns whether they are those of each offer. A failure counts as a change.
+   */
   async #compare(epoch: number, offers: readonly Offer[]): Promise<boolean> {
     const timeout = new AbortController();
     const signal = AbortSignal.any([timeout.signal, this.#closing.signal]);

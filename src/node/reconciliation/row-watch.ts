@@ -129,7 +129,9 @@ export class RowWatch {
     );
   }
 
-  /** The last accepted export. It is found on first use, or a node without records would search all results. */
+  /**
+   * The last accepted export. It is found on first use, or a node without records would search all results.
+   */
   get #last(): LastExport {
     this.#loaded ??= lastExport(this.state, this.results);
     return this.#loaded;

@@ -313,7 +313,8 @@ export class StartBarrier {
   #advanceGate(tick: BarrierTick, due: number, now: Instant): void {
     const { gate } = this;
     const isEarly = now.wall <= this.options.schedule.closedUntil;
-    // Rule 1 of "Fetching results" in protocol.md: a bank does not begin an epoch that an honest one has left.
+    // Rule 1 of "Fetching results" in protocol.md: a bank does not begin an epoch that an honest one has
+    // left.
     const isTooLate = this.fetchesResults && this.board.epoch > gate.epoch && !gate.begun;
     const isBehind = isTooLate || this.isCatchingUp;
     const mayEnter =

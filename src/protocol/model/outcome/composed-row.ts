@@ -2,7 +2,8 @@
  * The guard for composed rows, as "Composed rows" in `docs/reference/protocol.md` specifies it.
  *
  * Each rule keeps f banks from inventing one value, but they could still tip two fields in different
- * directions. If two banks hold 15000 JPY and two hold 100 USD, a fifth that claims 15000 USD wins both votes.
+ * directions. If two banks hold 15000 JPY and two hold 100 USD, a fifth that claims 15000 USD wins both
+ * votes.
  */
 
 import { agree, canonicalClaims, compareValues, decided } from '../../../data/resolve/field-claims.js';
@@ -53,15 +54,15 @@ const WOULD_MIX = "the row would mix different banks' records";
 /**
  * Returns the resolutions of a composed row, without those that f banks may have put together.
  *
- * A bank *backs* a value that it holds up to the field's tolerance. A value is *firm* if as many of its voters
- * back it as would settle a key, so that most of its honest voters do. An *estimate* is a median or mean that
- * is not firm. A *loose date* is the date of a winner under `latest` that is not firm. Authorities and the
- * reconcile function are trusted. All other values are *voted*.
+ * A bank *backs* a value that it holds up to the field's tolerance. A value is *firm* if as many of its
+ * voters back it as would settle a key, so that most of its honest voters do. An *estimate* is a median or
+ * mean that is not firm. A *loose date* is the date of a winner under `latest` that is not firm. Authorities
+ * and the reconcile function are trusted. All other values are *voted*.
  *
- * Afterwards, one honest bank backs all voted values. Or else most honest voters back each, and for any two of
- * them, an honest backer of the first does not dissent from the second. An estimate lies between the numbers
- * of honest banks that agree with the voted values. One pass suffices, because leaving a value unresolved
- * changes no other value's votes, and loses no backer.
+ * Afterwards, one honest bank backs all voted values. Or else most honest voters back each, and for any two
+ * of them, an honest backer of the first does not dissent from the second. An estimate lies between the
+ * numbers of honest banks that agree with the voted values. One pass suffices, because leaving a value
+ * unresolved changes no other value's votes, and loses no backer.
  */
 export function guardComposedRow(request: ReconcileRequest, row: ComposedRow): readonly Resolution[] {
   const guard = new Guard(request, row);
@@ -106,7 +107,9 @@ class Guard {
     this.resolutions = [...row.resolutions];
   }
 
-  /** Returns whether a holder has a field's value up to its tolerance. Everybody backs an unresolved field. */
+  /**
+   * Returns whether a holder has a field's value up to its tolerance. Everybody backs an unresolved field.
+   */
   backs({ values }: Holder, f: number): boolean {
     const resolution = this.#decided(f);
     return !resolution || agree(values[f]!, resolution.value, this.#field(f).tolerance);
@@ -146,7 +149,9 @@ class Guard {
     return rule !== 'majority' && rule === this.#field(f).resolve;
   }
 
-  /** Returns whether a field has the date of a value in the row, which that value's backers need not share. */
+  /**
+   * Returns whether a field has the date of a value in the row, which that value's backers need not share.
+   */
   isWinnersDate(f: number): boolean {
     if (!this.#isDerivedDate(f)) return false;
     const { name } = this.#field(f);
@@ -155,8 +160,8 @@ class Guard {
   }
 
   /**
-   * Replaces an elected number that at most f banks hold exactly by the lower median. Such a number is elected
-   * only if all are within tolerance of each other, so its supporters stay the same.
+   * Replaces an elected number that at most f banks hold exactly by the lower median. Such a number is
+   * elected only if all are within tolerance of each other, so its supporters stay the same.
    */
   centreRounding(f: number): void {
     const resolution = this.#decided(f);
