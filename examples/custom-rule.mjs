@@ -16,9 +16,9 @@ const schema = defineSchema({
 });
 
 /**
- * Picks the lowest price after discarding the f lowest, in a currency that more than 2f desks have. Some honest
- * price in that currency is at or below it, and some is at or above it, so f Byzantine desks cannot move it out
- * of the honest range. The schema's rules decide the issuer.
+ * Picks the lowest price after discarding the f lowest, in the majority's currency, if more than 2f desks have
+ * it. Some honest price in that currency is at or below it, and some is at or above it, so f Byzantine desks
+ * cannot move it out of the honest range. The schema's rules decide the issuer.
  */
 const prudent = {
   name: 'prudent',
@@ -28,7 +28,8 @@ const prudent = {
     records.sort((a, b) => sorted.price.indexOf(a.price) - sorted.price.indexOf(b.price));
     for (const currency of new Set(sorted.currency)) {
       const alike = records.filter((record) => record.currency === currency);
-      if (alike.length > 2 * faults) return { price: alike[faults].price, currency };
+      const isMajority = 2 * alike.length > records.length;
+      if (isMajority && alike.length > 2 * faults) return { price: alike[faults].price, currency };
     }
   }),
 };

@@ -6,14 +6,16 @@ import { perKey } from 'concordat';
 export default {
   name: 'prudent-amount',
   version: 1,
-  // Takes the lowest amount after discarding the f lowest, in a currency that more than 2f banks have. That
-  // amount lies within the range of the honest banks with this currency, whatever f Byzantine banks claim.
+  // Takes the lowest amount after discarding the f lowest, in the majority's currency, if more than 2f banks
+  // have it. That amount lies within the range of the honest banks with this currency, whatever f Byzantine
+  // banks claim.
   run: perKey(({ versions, sorted }, { faults }) => {
     const records = versions.flatMap(({ row, banks }) => banks.map(() => row));
     records.sort((a, b) => sorted.amount.indexOf(a.amount) - sorted.amount.indexOf(b.amount));
     for (const currency of new Set(sorted.currency)) {
       const alike = records.filter((record) => record.currency === currency);
-      if (alike.length > 2 * faults) return { amount: alike[faults].amount, currency };
+      const isMajority = 2 * alike.length > records.length;
+      if (isMajority && alike.length > 2 * faults) return { amount: alike[faults].amount, currency };
     }
   }),
 };

@@ -85,8 +85,9 @@ async function decide(
   { schema, reconcileFunction }: Example,
   tables: readonly Table[],
   late: readonly number[],
+  faults = 1,
 ) {
-  const plain = requestOf(schema, 1, tables, {
+  const plain = requestOf(schema, faults, tables, {
     opened: ({ column }, version) => column.some((own, bank) => own === version && !late.includes(bank)),
   });
   const request = { ...plain, hasFunction: true };
@@ -134,14 +135,18 @@ function expectHonest(
   return decided.length;
 }
 
+/** Returns the indexes of an example's currency and amount. */
+const moneyFieldsOf = ({ schema: { fields } }: Example) => ({
+  currency: fields.findIndex(({ name }) => name === 'currency'),
+  amount: fields.findIndex(({ name }) => name === 'amount' || name === 'price'),
+});
+
 /**
  * Rejects if one of four banks can give a row an amount outside the range of the honest banks with its currency. The other
  * three hold any of a few amounts in two currencies.
  */
 async function attackAcrossCurrencies(example: Example): Promise<void> {
-  const { fields } = example.schema;
-  const currency = fields.findIndex(({ name }) => name === 'currency');
-  const amount = fields.findIndex(({ name }) => name === 'amount' || name === 'price');
+  const { currency, amount } = moneyFieldsOf(example);
   const [first] = concordat.Dataset.fromObjects(example.schema, Object.values(example.datasets)[0]!).entries;
   const records = ['JPY', 'USD'].flatMap((unit) =>
     [100n, 15000n, 15001n].map((number) => first!.values.with(amount, number).with(currency, unit)),
@@ -168,12 +173,23 @@ it.each(found)('the function of $place withstands a Byzantine bank', async ({ co
   await attack(await exampleOf(code));
 });
 
-it.each(found.filter(({ code }) => /\bprice\b|prudent-amount/.test(code)))(
-  'the function of $place takes no amount across currencies',
-  async ({ code }) => {
-    await attackAcrossCurrencies(await exampleOf(code));
-  },
-);
+const priced = found.filter(({ code }) => /\bprice\b|prudent-amount/.test(code));
+
+it.each(priced)('the function of $place takes no amount across currencies', async ({ code }) => {
+  await attackAcrossCurrencies(await exampleOf(code));
+});
+
+it.each(priced)('the function of $place takes no currency of a minority', async ({ code }) => {
+  const example = await exampleOf(code);
+  const { currency, amount } = moneyFieldsOf(example);
+  const [first] = concordat.Dataset.fromObjects(example.schema, Object.values(example.datasets)[0]!).entries;
+  const currenciesOf = async (held: readonly string[], faults: number) => {
+    const tables = held.map((unit, bank) => [first!.values.with(currency, unit).with(amount, BigInt(bank))]);
+    return (await decide(example, tables, [], faults)).map(({ values }) => values[currency]);
+  };
+  expect(await currenciesOf(['AUD', 'USD', 'USD'], 0)).toEqual(['USD']);
+  expect(await currenciesOf(['JPY', 'JPY', 'JPY', 'USD', 'USD', 'USD'], 1)).toEqual([undefined]);
+});
 
 it('catches a function that sorts amounts whatever their currency', async () => {
   const example = await exampleOf(textOf('examples/prudent-amount.mjs'));
