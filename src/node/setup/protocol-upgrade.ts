@@ -14,7 +14,7 @@ const REPAIRS: Readonly<Record<keyof ProtocolRules, string>> = {
   guardsComposedRows:
     'composed rows: one bank can have values sealed together that no honest bank holds together',
   closesBlindClaims:
-    'blind claims: among four to six banks, one can obtain records whose keys it does not know, even under guarded and private',
+    'blind claims: under guarded and private, one of four to six banks can obtain a record that two others hold, without knowing its key',
   fetchesResults:
     'missed results: a bank that was away gets the seals of those epochs, but does not fetch their tables',
 };
