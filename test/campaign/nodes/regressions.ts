@@ -29,8 +29,12 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
   'a stated loss reaches a replica that only opens under the next manifest': () => runSeed(710240),
   'a bank that repeats an epoch whose folder it has written keeps the base of that epoch': () =>
     runSeed(730091),
-  'a request passes over an epoch that a blackout interrupted last night': () => runNight('blackout'),
-  'a request passes over an epoch that a network cut interrupted last night': () => runNight('cut'),
+  'a request passes over an epoch that a blackout interrupted last night': () =>
+    runNight({ type: 'blackout', share: 0.6, hours: 24 }),
+  'a request passes over an epoch that a network cut interrupted last night': () =>
+    runNight({ type: 'cut', share: 0.8, hours: 24 }),
+  'a request passes over an epoch whose records have changed within the hour': () =>
+    runNight({ type: 'cut', share: 0.8, hours: 50 / 60 }),
   'a job that starts before the services returns after a missed night': () =>
     runAmongServices('job', ['none', 'missed', 'early', 'early']),
   'a program that starts before the services does not get the epoch that it has missed': () =>
@@ -50,8 +54,8 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
 const runSeed = (seed: number, timingSeed = seed): Promise<void> =>
   runScenario({ ...drawNodeScenario(seed), seed: timingSeed });
 
-/** Runs a night that comes so late in an epoch that its draft is still sealed in the morning. */
-const runNight = (type: Night['type']): Promise<void> =>
+/** Runs a night. It must come so late in an epoch that its draft is sealed in the morning, but before the seal. */
+const runNight = (night: Night): Promise<void> =>
   runScenario({
     ...drawNodeScenario(1),
     source: 'function',
@@ -62,7 +66,7 @@ const runNight = (type: Night['type']): Promise<void> =>
     mistaken: null,
     changes: [],
     faults: [],
-    night: { type, share: 0.8, hours: 24 },
+    night,
   });
 
 /** Runs some nights of a bank that starts before the schedule of three services. */
