@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import * as v from 'valibot';
 import { type ConcordatError, errorMessage, unlessRefused } from '../../errors/error.js';
 import { readJson } from '../../system/input.js';
-import { epochFolder } from '../storage/result-folders.js';
+import { epochFolder, lateFolder } from '../storage/result-folders.js';
 import { type BankError, bankError, type Halt } from './bank-error.js';
 import type { OwnResult } from './job.js';
 import { causeOfFailedRead, messageOrCode } from './read-failure.js';
@@ -22,6 +22,12 @@ export interface NightFailure {
 
 const completeShape = v.object({ state: v.literal('complete') });
 const certifiedShape = v.object({ resolution: v.object({ isCertified: v.literal(true) }) });
+
+const hasFile = (file: string, shape: v.GenericSchema): boolean =>
+  v.is(
+    shape,
+    unlessRefused(() => readJson(file)),
+  );
 
 const failure = (detail: BankError, reason: string, options?: ErrorOptions): NightFailure => ({
   error: bankError(detail, reason, options),
@@ -38,20 +44,29 @@ export function judgeSealedNight(own: OwnResult, results: string): NightFailure 
 
   // A result in the subfolder `late` does not count, because the next night's changes do not start from it.
   const folder = epochFolder(results, epoch);
-  const hasFile = (name: string, shape: v.GenericSchema): boolean =>
-    v.is(
-      shape,
-      unlessRefused(() => readJson(join(folder, name))),
-    );
-  if (!hasFile('epoch.json', completeShape)) {
-    const reason = [
-      `epoch ${epoch} has compared this bank’s records, but the bank lacks the sealed rows.`,
-      `Ask another bank to run \`concordat export --epoch ${epoch}\``,
+  const late = lateFolder(folder);
+  const command = `\`concordat export --epoch ${epoch}\``;
+  const cameLate = (what: string): string =>
+    [
+      `${what} came from other banks only after the folder of epoch ${epoch} was written, so its changes lack them.`,
+      `Do not run again: read the table with ${command}, or with \`openBank\` and \`result(${epoch})\``,
     ].join(' ');
+
+  if (!hasFile(join(folder, 'epoch.json'), completeShape)) {
+    const lack = [
+      `epoch ${epoch} has compared this bank’s records, but the bank lacks the sealed rows.`,
+      `From protocol 13, it fetches them when the banks next meet. To have them now, ask another bank to run ${command}`,
+    ].join(' ');
+    const reason = hasFile(join(late, 'epoch.json'), completeShape) ? cameLate('the sealed rows') : lack;
     return failure({ code: 'RESULT_UNAVAILABLE', epoch }, reason);
   }
   // The certificate may have been fetched before the folder was written.
-  return uncertified && !hasFile('seal.json', certifiedShape) ? unresolved(epoch, uncertified) : null;
+  if (!uncertified || hasFile(join(folder, 'seal.json'), certifiedShape)) return null;
+  if (!hasFile(join(late, 'seal.json'), certifiedShape)) return unresolved(epoch, uncertified);
+  return failure(
+    { code: 'RESOLUTION_UNCERTIFIED', epoch },
+    cameLate('the reconcile function’s certified rows'),
+  );
 }
 
 function leftOut(
