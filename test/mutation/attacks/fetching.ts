@@ -5,6 +5,7 @@ import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { rewriteMessages } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 import { RESULT_ADVERSARIES, type ResultStrategy } from '../../campaign/nodes/result-attacks.js';
 import { resolvedValueOf } from '../../campaign/nodes/tables.js';
+import { ScriptedSync } from '../../node/fetching/scripted-sync.js';
 import { FetchingWorld } from '../../node/fetching/world.js';
 import { attackTitled } from './attack.js';
 
@@ -85,6 +86,30 @@ const showCertificateToOne = (): Promise<void> =>
     await ensureEveryTable(world, 'abc');
   });
 
+/** Peer 1 answers, gets a certificate and announces it, while the Byzantine peer 3 keeps the round open. */
+async function holdRoundOpen(): Promise<void> {
+  const sync = new ScriptedSync(['certificate']);
+  const round = (await sync.nextRound())!;
+  sync.announce(1, 0);
+  await sync.nextRound();
+  sync.end(round);
+  const next = await sync.nextRound();
+  ensure(`${next?.peers}` === '1', 'every table: the holder of the certificate is not asked again');
+}
+
+/** The Byzantine peer 3 announces the certificates of the two newest epochs again and again, and has none. */
+async function announceWithoutEnd(): Promise<void> {
+  const sync = new ScriptedSync(['rows', 'certificate', 'certificate']);
+  const asked = new Set<number>();
+  for (let i = 0; i < 10; i++) {
+    const round = (await sync.nextRound())!;
+    asked.add(round.epoch);
+    for (const epoch of [1, 2]) sync.announce(3, epoch);
+    sync.end(round);
+  }
+  ensure(asked.has(0), 'every table: the oldest epoch is never asked for');
+}
+
 const begForLists = (): Promise<void> =>
   FetchingWorld.run({}, async (world) => {
     await world.start();
@@ -147,6 +172,8 @@ export const FETCHING_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
   'one of the peers withholds its list': () => failBeside('withheld-list'),
   'one of the peers offers an endless list': () => failBeside('endless-list'),
   'a bank shows its certificate to one bank only': showCertificateToOne,
+  'a bank keeps a round open while a certificate is announced': holdRoundOpen,
+  'a bank announces certificates without end': announceWithoutEnd,
   'a bank asks for lists without end': begForLists,
   'a new bank asks for earlier results': begAsNewcomer,
   'an outage votes out a tied key': loseTiedKey,

@@ -59,6 +59,10 @@ export class ResultSync {
   #round: RoundEnd | 'running' | null = null;
   /** The requests whose senders say that they have a certificate, until the next tick. */
   readonly #announcements: ResultRequest[] = [];
+  /** The epoch of the latest round, and the peers that have announced a certificate of it since it began. */
+  #asked: { readonly epoch: number; readonly announcers: Set<number> } | null = null;
+  /** The epoch below which the search for the next round goes on. */
+  #cursor = Number.POSITIVE_INFINITY;
   #linked: readonly number[] = [];
 
   constructor(
@@ -115,6 +119,7 @@ export class ResultSync {
       return;
     }
     this.#note(epoch, { seal, hasList: unwritten.list !== null });
+    if (!unwritten.list) this.#cursor = Number.POSITIVE_INFINITY;
     // A nightly program is returned only an epoch with its own records, so the next night's changes must
     // start from no other.
     const isOwn = hasBegun && inputs.includes(manifest.indexOf(config.bank));
@@ -202,6 +207,7 @@ export class ResultSync {
 
   /** Rule 6 of "Fetching results" in protocol.md: a peer that has got a certificate is asked once more. */
   #askAgain({ to, epoch }: ResultRequest, node: Node): void {
+    if (this.#asked?.epoch === epoch) this.#asked.announcers.add(to);
     this.#examine(epoch, node);
     const gap = this.#gaps.get(epoch);
     if (!gap?.answered.has(to) || gap.need === 'announcement') return;
@@ -229,14 +235,19 @@ export class ResultSync {
     }
   }
 
-  /** Asks about the oldest epoch whose folder waits, or else about the newest one with a gap. */
+  /**
+   * Asks about the oldest epoch whose folder waits, or else about the gaps in turn, from the newest down. If
+   * the newest always came first, a peer could keep it open, and older ones would never be fetched.
+   */
   #beginRound(node: Node): void {
     // A peer that is still in the epoch may yet get its result or a certificate.
     const readyPeers = (epoch: number): number[] =>
       this.#peersToAsk(epoch).filter((peer) => (this.board.statuses.get(peer)?.epoch ?? 0) > epoch);
     const due = this.#gaps.epochs.filter((each) => readyPeers(each).length > 0).sort((a, b) => a - b);
-    const epoch = due.find((each) => this.#deadlineByHeldEpoch.has(each)) ?? due.at(-1);
+    const held = due.find((each) => this.#deadlineByHeldEpoch.has(each));
+    const epoch = held ?? due.findLast((each) => each < this.#cursor) ?? due.at(-1);
     if (epoch === undefined) return;
+    if (epoch !== held) this.#cursor = epoch;
 
     const wanted = this.#examine(epoch, node);
     const peers = readyPeers(epoch);
@@ -245,6 +256,7 @@ export class ResultSync {
       return;
     }
     this.#round = 'running';
+    this.#asked = { epoch, announcers: new Set() };
     node.add({ type: 'fetch-result', wanted, peers });
   }
 
@@ -262,7 +274,10 @@ export class ResultSync {
       if (holders.length > faults) this.#gaps.delete(epoch);
       else this.#gaps.set(epoch, 'announcement', holders);
     } else {
-      const answered = [...gap.answered, ...answers.map(({ peer }) => peer)];
+      // Rule 6: a peer may have got a certificate after its answer, while the round waited for another one.
+      const isOutdated = (peer: number): boolean =>
+        gap.need !== 'announcement' && this.#asked!.announcers.has(peer);
+      const answered = [...gap.answered, ...answers.flatMap(({ peer }) => (isOutdated(peer) ? [] : peer))];
       const need = result ? this.#needOf({ seal: result.seal, hasList: true }, undefined) : gap.need;
       const isAnnounced = need === 'announcement' && answered.length === size - 1;
       if (need && !isAnnounced) this.#gaps.set(epoch, need, answered);
