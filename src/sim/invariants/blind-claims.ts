@@ -3,8 +3,12 @@
  * nothing. This file checks the converse: that nobody can use those rules to close the rows of honest banks.
  */
 
-import { toHex } from '../../crypto/encoding/bytes.js';
+import { equalBytes, joinBytes, toHex, uint64 } from '../../crypto/encoding/bytes.js';
+import { hash } from '../../crypto/hashes/hash.js';
+import type { Dataset, Entry } from '../../data/records/dataset.js';
 import type { ConflictRow } from '../../protocol/model/conflict/conflict.js';
+import { SketchKey } from '../../protocol/model/sketch/sketch-key.js';
+import type { InclusionRequestMessage } from '../../protocol/wire/messages.js';
 import { type Alarm, type CheckerFacts, stopsBlindTheft } from './facts.js';
 
 /** What a sealed draft says about its inputs. */
@@ -65,4 +69,21 @@ export function checkVouchers(
       alarm('inclusion', `row ${toHex(row.id)} of three honest banks stays closed for want of a voucher`);
     }
   }
+}
+
+/**
+ * Returns the receiver's records whose keys a late bank claims, if its tag shows that it knows them all. The
+ * tag is computed here from the specification, so that a fault in the banks' own formula proves nothing.
+ */
+export function provenByTag(
+  { rows, tag }: InclusionRequestMessage,
+  late: number,
+  sketchKey: Uint8Array,
+  receiver: Dataset,
+): Entry[] {
+  const key = new SketchKey(sketchKey);
+  const entryById = new Map(receiver.entries.map((entry) => [toHex(key.keyId(entry.keyDigest)), entry]));
+  const shared = rows.flatMap((item) => entryById.get(toHex(item.subarray(0, 8))) ?? []);
+  const tagged = joinBytes([Uint8Array.of(7), uint64(late), ...shared.map(({ keyDigest }) => keyDigest)]);
+  return tag && equalBytes(tag, hash('draft', sketchKey, tagged).subarray(0, 8)) ? shared : [];
 }
