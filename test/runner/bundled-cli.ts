@@ -25,7 +25,6 @@ const PROGRAMS = {
   command: 'cli/worker.js',
   oprf: 'node/oprf/worker.js',
   function: 'node/reconciliation/function-process.js',
-  snapshot: 'node/backup/snapshot-process.js',
   partition: 'node/temporal/job-process.js',
 };
 

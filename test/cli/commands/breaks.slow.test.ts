@@ -265,7 +265,7 @@ it('nodes seal a correction, and resolutions take two people', async () => {
   world.request('bc');
   await world.sealed('abcd', 5);
   expect(await said('a', 'list')).toContain(`${own} │ lapsed`);
-  expect(await said('a', 'list')).toMatch(/lapsed │ epoch 4 │ \(left out\).*concordat export --epoch 4/s);
+  expect(await said('a', 'list')).toMatch(/lapsed │ epoch 4 │ \(left out\).*concordat export --epoch N/s);
   expect(await said('a', 'verify')).toContain('This bank lacks the breaks of 1 epoch.');
   expect(await said('c', 'list')).toMatch(/ 0 listed.*\n\d lapsed/);
   expect(await excess('a', 9)).toContain('this bank lacks the breaks of epoch 4');

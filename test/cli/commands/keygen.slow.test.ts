@@ -199,7 +199,7 @@ describe('keygen', () => {
     expect(code).toBe(0);
     for (const step of ['keygen', 'manifest', 'reveal', 'sign'])
       expect(stdout).toContain(`concordat ${step} `);
-    expect(stdout).toContain('concordat node init');
+    expect(stdout).toContain('`concordat node keygen` and `node init`');
     expect(stdout).toContain('experimental');
   });
 });
