@@ -69,7 +69,10 @@ export function withPackages<T>(load: () => Promise<T>): Promise<T> {
   });
 }
 
-/** The signals that stop a worker. The SDK's own list also has SIGUSR2, which log rotation sends. */
+/**
+ * The signals that stop a worker. The SDK's own list also has SIGUSR2, which log rotation sends.
+ * @internal
+ */
 export const SHUTDOWN_SIGNALS: NodeJS.Signals[] = [...STOP_SIGNALS.map(([signal]) => signal), 'SIGQUIT'];
 
 /**
