@@ -17,6 +17,7 @@ interface Setting {
   readonly observer?: string;
   readonly gatherMs?: number;
   readonly delta?: number;
+  readonly protocol?: number;
   readonly allowances?: number[];
   readonly records?: ClusterOptions['records'];
   /** Causes faults once the banks have started. */
@@ -33,6 +34,7 @@ async function run(setting: Setting) {
     terms: {
       schema: SCHEMA,
       parameters: { delta: setting.delta ?? 2000, statistics: 'none' },
+      ...(setting.protocol && { protocol: setting.protocol }),
       ...(allowances && { oprf: { allowances } }),
     },
     random: new Random(1),
@@ -130,6 +132,8 @@ it('names a bank that the barrier does not wait for, and the leader does', async
 
 it('a bank that has fallen behind names its own obstacle, and not the banks that are ahead', async () => {
   const { warnings } = await run({
+    // From protocol 13 on, the bank fetches the rows at once, and so does not fall behind.
+    protocol: 12,
     gatherMs: 19_000,
     allowances: [100, 100, 100, 1],
     records: () => Array.from({ length: 5 }, (_, k) => ({ k, v: 1 })),
