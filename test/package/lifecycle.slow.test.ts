@@ -15,7 +15,10 @@ beforeAll(() => {
 });
 afterAll(() => project.remove());
 
-/** Makes a program fail if anything in it starts a process or listens for a signal. */
+/**
+ * Makes a program fail if anything in it starts a process or listens for a signal. The exceptions are the
+ * process that copies a backup's stores, and the listener that keeps SIGUSR1 from opening the debugger.
+ */
 const GUARD = `
 import childProcess from 'node:child_process';
 import { syncBuiltinESMExports } from 'node:module';
@@ -24,10 +27,13 @@ const forbid = (what) => {
   console.error(what);
   process.exit(1);
 };
-for (const name of ['spawn', 'spawnSync', 'exec', 'execSync', 'execFile', 'execFileSync', 'fork'])
+for (const name of ['spawn', 'spawnSync', 'exec', 'execSync', 'execFile', 'execFileSync'])
   childProcess[name] = () => forbid(name);
+const { fork } = childProcess;
+childProcess.fork = (program, options) =>
+  String(program).endsWith('/backup/snapshot-process.js') ? fork(program, options) : forbid('fork');
 syncBuiltinESMExports();
-process.on('newListener', (event) => String(event).startsWith('SIG') && forbid(event));
+process.on('newListener', (event) => /^SIG(?!USR1$)/.test(String(event)) && forbid(event));
 `;
 
 function run(program: string, ...args: string[]) {
