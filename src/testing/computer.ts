@@ -5,10 +5,10 @@
 
 import { nodeProcesses } from '../host/storage/processes.js';
 import { loadSqlite, sqliteLoader } from '../host/storage/sqlite.js';
+import { debugSignalGuard } from '../system/debug-signal.js';
 import { fileCalls } from '../system/files.js';
 import type { Facility } from '../system/platform.js';
 import { randomSource } from '../system/random.js';
-import { debugSignalGuard } from '../system/signals.js';
 import { timeSource } from '../system/time.js';
 import type { Random } from '../virtual/random.js';
 import { copyEntry, DiskDirectory, throwSystemError } from './disk.js';

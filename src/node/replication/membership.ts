@@ -9,7 +9,7 @@ import { throwOptionError } from '../../data/option-error.js';
 import { channelTransport, type SharedTransport, shareTransport } from '../../host/transport/channels.js';
 import type { Transport } from '../../host/transport/transport.js';
 import type { MessageTransportFactory, TransportFactory } from '../../host/transport/types.js';
-import { ignoreDebugSignal } from '../../system/signals.js';
+import { ignoreDebugSignal } from '../../system/debug-signal.js';
 import { ownIndex } from '../epochs/own-keys.js';
 
 /**
