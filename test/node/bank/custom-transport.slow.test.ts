@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { expect, it } from 'vitest';
 import { openBank } from '../../../src/node/bank/open-bank.js';
 import type { BankHandle } from '../../../src/node/bank/types.js';
+import { createKeys } from '../../../src/node/lifecycle/lifecycle.js';
 import { build } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
 import { memoryTransports } from '../../host/transport/memory-streams.js';
@@ -63,13 +64,19 @@ it('banks without addresses or data files create a consortium, and admit a fifth
   folder.write('consortium.json', terms);
   const refused = command('init consortium.json --bank a');
   expect([await refused.code, refused.stderr]).toEqual([2, expect.stringContaining('is "custom"')]);
-  folder.alter('consortium.json', { transport: 'custom' });
+  const fingerprints: Record<string, string> = {};
+  for (const bank of FOUNDERS)
+    fingerprints[bank] = await createKeys({ bank, folder: folder.at(bank), password: PASSWORD, kdfCost: 10 });
+  folder.alter('consortium.json', { transport: 'custom', fingerprints });
   await expectSuccess(FOUNDERS.map((bank) => command(`init consortium.json --bank ${bank} --kdf-cost 10`)));
   expect(Object.keys(folder.json('a/node.json'))).toEqual(['bank', 'keys', 'transport', 'epochs']);
   for (const bank of FOUNDERS) await open(bank);
   expect(await inputsOf(0)).toEqual(FOUNDERS);
 
-  const joining = command('join --bank e --kdf-cost 10');
+  const { consortiumId, genesisId } = banks[0]!.status();
+  const joining = command(
+    `join --bank e --kdf-cost 10 --consortium-id ${consortiumId} --genesis-id ${genesisId}`,
+  );
   const fingerprint = await until(() => /fingerprint of e: (\w{64})/.exec(joining.stderr)?.[1]);
   const add = (bank: string) => command(`add-bank e --config ${bank}/node.json --fingerprint ${fingerprint}`);
   await expectSuccess([...FOUNDERS.map(add), joining]);

@@ -53,7 +53,8 @@ it('one restore raises no alert, and only the answers to requests count as serve
   cluster.network.onSend = ({ from, to, bytes }) => {
     const { channel, message } = decodeFrame(bytes);
     const isAnswer =
-      channel === 'epochs' && ['base-part', 'history-response'].includes(messageTypeOf(message));
+      channel === 'epochs' &&
+      ['base-part', 'history-response', 'result-part'].includes(messageTypeOf(message));
     if (from === 0 && to === 3 && isAnswer) answers += message.length;
   };
   await cluster.seal(1);
