@@ -57,7 +57,7 @@ export class KeyOracle {
   ) {}
 
   /**
-   * Takes an epoch whose rows the bank has.
+   * Takes an epoch whose breaks the bank has.
    * @param cells the cell of each input
    * @param sealed the sealed value, {@link UNRESOLVED} or {@link MISSING}
    */
@@ -98,6 +98,11 @@ export class KeyOracle {
     );
     this.#mustBeOpen = (isKnown && differing.length > 0) || (this.#mustBeOpen && isAwaited);
     this.#lastDiffering = isAwaited ? this.#lastDiffering.filter((bank) => !cells.has(bank)) : differing;
+    this.#sealed = sealed;
+  }
+
+  /** Takes the sealed value of an epoch whose rows the bank has fetched. It lacks the breaks, and must list the epoch as missed. */
+  addFetched(sealed: string): void {
     this.#sealed = sealed;
   }
 

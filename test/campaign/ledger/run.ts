@@ -103,6 +103,10 @@ class Run {
         const sealed = new Map(result.partialRows.map(({ k }) => [Number(k), UNRESOLVED]));
         for await (const { k, v } of result.rows) sealed.set(Number(k), String(v));
         for (const [key, history] of keys.entries()) {
+          if (result.isFetched) {
+            reader.oracles[key]!.addFetched(sealed.get(key) ?? MISSING);
+            continue;
+          }
           const cells = new Map(inputs.map((bank) => [bank, this.#cell(history, epoch, bank)]));
           // An empty export votes against every row, or else says as little as an absent bank.
           for (const bank of empty)
