@@ -74,10 +74,15 @@ it('banks without addresses or data files create a consortium, and admit a fifth
   expect(await inputsOf(0)).toEqual(FOUNDERS);
 
   const { consortiumId, genesisId } = banks[0]!.status();
+  const fingerprint = await createKeys({
+    bank: 'e',
+    folder: folder.at('e'),
+    password: PASSWORD,
+    kdfCost: 10,
+  });
   const joining = command(
     `join --bank e --kdf-cost 10 --consortium-id ${consortiumId} --genesis-id ${genesisId}`,
   );
-  const fingerprint = await until(() => /fingerprint of e: (\w{64})/.exec(joining.stderr)?.[1]);
   const add = (bank: string) => command(`add-bank e --config ${bank}/node.json --fingerprint ${fingerprint}`);
   await expectSuccess([...FOUNDERS.map(add), joining]);
   await open('e');
