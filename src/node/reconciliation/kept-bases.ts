@@ -11,7 +11,7 @@ interface KeptBase {
   /** The first epoch of its table, which names its store. */
   readonly tableEpoch: number;
   readonly root: Uint8Array;
-  /** Its place in that store's order, or null while that is unknown. */
+  /** The position in that store's order, or null while that is unknown. */
   position: number | null;
 }
 

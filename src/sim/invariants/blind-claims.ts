@@ -11,7 +11,7 @@ import { SketchKey } from '../../protocol/model/sketch/sketch-key.js';
 import type { InclusionRequestMessage } from '../../protocol/wire/messages.js';
 import { type Alarm, type CheckerFacts, stopsBlindTheft } from './facts.js';
 
-/** What a sealed draft says about its inputs. */
+/** The inputs of a sealed draft, with their roles and vouchers. */
 export interface SealedDraft {
   /** The inputs, as indexes of banks. */
   readonly inputs: readonly number[];

@@ -18,7 +18,7 @@ export const SCANNED_ROWS = 100;
 /** The length above which a cell is taken for no name, and to which quoted titles are shortened. */
 const MAX_TEXT_LENGTH = 300;
 
-/** What is known about a table's header before the table is read. */
+/** The facts about a table's header that are known before the table is read. */
 export interface ExpectedHeader {
   /** For each expected column, the {@link columnKey} of each name that it may have. */
   readonly columns: readonly (readonly string[])[];
