@@ -419,6 +419,11 @@ describe('the tutorial with four nodes', () => {
     };
     remove('node.json', 'state', 'manifest.json');
     expect(await type(init!.slice(0, 1))).toEqual([0]);
+    const limits = blocks.find(({ language, title }) => language === 'json' && !title)!.code;
+    for (const file of start!.map((line) => line.split(' ').at(-1)!)) {
+      world.write(file, world.text(file).replace('\n', `\n${limits}`));
+      expect(JSON.parse(world.text(file))).toMatchObject({ keepResults: 1000, keepEpochs: 1000 });
+    }
     const others = process.listeners('SIGINT');
     const running = type(start!);
     expect(await world.sealed(['north', 'south', 'east', 'west'], 1)).toEqual(COMPLETE);
