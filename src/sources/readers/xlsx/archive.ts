@@ -2,6 +2,7 @@ import { SaxesParser } from 'saxes';
 import { expectAtMost } from '../../sandbox/decoder.js';
 import type { SourceBytes } from '../../source-file.js';
 import { listZip, type ZipMember } from '../zip.js';
+import { withFallbacks } from './alternate-content.js';
 
 const MAX_DEPTH = 64;
 const MAX_TEXT = 2 ** 18;
@@ -43,7 +44,7 @@ export class Archive {
   async *steps(part: string, visitor: Visitor): AsyncGenerator<void> {
     const entry = this.parts.get(part.toLowerCase());
     if (!entry) throw new Error(`it is not a workbook: it lacks ${part}`);
-    const parser = parserFor(part, visitor);
+    const parser = parserFor(part, withFallbacks(part, visitor));
     const decoder = new TextDecoder('utf-8', { fatal: true });
     for await (const bytes of entry.chunks()) {
       parser.write(decoder.decode(bytes, { stream: true }));
