@@ -4,7 +4,7 @@ import { crc32 } from 'node:zlib';
 import * as v from 'valibot';
 import { expectVersion } from '../crypto/encoding/versions.js';
 import { asInput, throwInputError } from './errors.js';
-import { readInput, readText } from './input.js';
+import { parseJson, readInput, readText } from './input.js';
 
 /**
  * The first member of the shape of a file that is written without a version. A later version will name
@@ -21,7 +21,11 @@ export function parseJsonAs<S extends v.GenericSchema>(
   text: string,
   source: string,
 ): v.InferOutput<S> {
-  const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), shape), text, { abortEarly: true });
+  return validate(v.pipe(v.string(), v.parseJson(), shape), text, source);
+}
+
+function validate<S extends v.GenericSchema>(shape: S, input: unknown, source: string): v.InferOutput<S> {
+  const parsed = v.safeParse(shape, input, { abortEarly: true });
   if (parsed.success) return parsed.output;
   const [issue] = parsed.issues;
   // Shapes begin with `version`, so another version is always the first issue.
@@ -42,9 +46,9 @@ function describeIssue(issue: v.BaseIssue<unknown>): string {
   return `${member} is not valid${issue.kind === 'schema' ? `: expected ${issue.expected}` : ''}`;
 }
 
-/** Like {@link parseJsonAs}, for a file. */
+/** Like {@link parseJsonAs}, for a file, which {@link parseJson} parses. */
 export const readJsonAs = <S extends v.GenericSchema>(shape: S, file: string): v.InferOutput<S> =>
-  parseJsonAs(shape, readText(file), file);
+  validate(shape, parseJson(file, readText(file)), file);
 
 /**
  * Gives the text of a JSON object, which must not be empty, a first member with the CRC-32 of all that

@@ -1,5 +1,5 @@
-// Finds lines and columns in JSON text, for error messages. Files are parsed by `JSON.parse`; jsonc-parser is
-// used only to find positions.
+// Finds errors and members in JSON text, with their lines and columns. Files are parsed by `JSON.parse`, which
+// gives no positions and drops a repeated member, so jsonc-parser does the search.
 import { createRequire } from 'node:module';
 import type { JSONPath, JSONVisitor } from 'jsonc-parser';
 import { formatJsonPath } from '../errors/error.js';
@@ -12,7 +12,7 @@ export interface TextPosition {
 
 const require = createRequire(import.meta.url);
 
-/** Loads jsonc-parser, which is needed only after an error. */
+/** Loads jsonc-parser, which a command that reads no settings never needs. */
 const loadParser = (): typeof import('jsonc-parser') => require('jsonc-parser');
 
 /**
@@ -28,22 +28,28 @@ const STOP = new Error('stop');
  * Visits `text` as strict JSON until it ends, nests deeper than {@link MAX_DEPTH}, or the visitor throws
  * {@link STOP}.
  */
-function visit(text: string, visitor: JSONVisitor, onValue?: JSONVisitor['onObjectBegin']): void {
+function visit(text: string, visitor: JSONVisitor): void {
   let depth = 0;
-  const enter: JSONVisitor['onObjectBegin'] = (...token) => {
-    if (++depth > MAX_DEPTH) throw STOP;
-    onValue?.(...token);
-  };
-  const leave = (): void => void depth--;
+  const enter =
+    (onBegin: JSONVisitor['onObjectBegin']): NonNullable<JSONVisitor['onObjectBegin']> =>
+    (...token) => {
+      if (++depth > MAX_DEPTH) throw STOP;
+      onBegin?.(...token);
+    };
+  const leave =
+    (onEnd: JSONVisitor['onObjectEnd']): NonNullable<JSONVisitor['onObjectEnd']> =>
+    (...token) => {
+      depth--;
+      onEnd?.(...token);
+    };
   const nesting: JSONVisitor = {
-    onObjectBegin: enter,
-    onArrayBegin: enter,
-    onObjectEnd: leave,
-    onArrayEnd: leave,
-    onLiteralValue: (_value, ...token) => void onValue?.(...token),
+    onObjectBegin: enter(visitor.onObjectBegin),
+    onArrayBegin: enter(visitor.onArrayBegin),
+    onObjectEnd: leave(visitor.onObjectEnd),
+    onArrayEnd: leave(visitor.onArrayEnd),
   };
   try {
-    loadParser().visit(text, { ...nesting, ...visitor }, { disallowComments: true });
+    loadParser().visit(text, { ...visitor, ...nesting }, { disallowComments: true });
   } catch (error) {
     if (error !== STOP) throw error;
   }
@@ -72,6 +78,37 @@ export function findSyntaxError(text: string): (TextPosition & { readonly reason
   return found;
 }
 
+/** A member whose name an earlier member of the same object has. */
+export interface RepeatedMember extends TextPosition {
+  readonly path: string;
+  /** The line of the earlier member. */
+  readonly firstLine: number;
+}
+
+/**
+ * Finds the first repeated member. Names are compared after their escapes are decoded.
+ * @param text valid JSON
+ * @returns null if there is none, or if the text nests too deeply before it
+ */
+export function findRepeatedMember(text: string): RepeatedMember | null {
+  let found: RepeatedMember | null = null;
+  const openObjects: Map<string, number>[] = [];
+  visit(text, {
+    onObjectBegin: () => void openObjects.push(new Map()),
+    onObjectEnd: () => void openObjects.pop(),
+    onObjectProperty(name, _offset, _length, line, column, keys) {
+      const lineByName = openObjects.at(-1)!;
+      const firstLine = lineByName.get(name);
+      if (firstLine !== undefined) {
+        found = { path: formatJsonPath([...keys(), name]), firstLine, line: line + 1, column: column + 1 };
+        throw STOP;
+      }
+      lineByName.set(name, line + 1);
+    },
+  });
+  return found;
+}
+
 /**
  * Finds the member with the given path, such as `fields.amount.columns[1]`. If it is missing, returns the
  * position of the innermost enclosing member that exists.
@@ -88,13 +125,14 @@ export function findMember(text: string, path: string): TextPosition {
     position = { line: line + 1, column: column + 1 };
     matchedLength = prefix.length;
   };
-  visit(
-    text,
-    {
-      onObjectProperty: (name, _offset, _length, line, column, keys) =>
-        consider([...keys(), name], line, column),
-    },
-    (_offset, _length, line, column, keys) => consider(keys(), line, column),
-  );
+  const onValue: JSONVisitor['onObjectBegin'] = (_offset, _length, line, column, keys) =>
+    consider(keys(), line, column);
+  visit(text, {
+    onObjectProperty: (name, _offset, _length, line, column, keys) =>
+      consider([...keys(), name], line, column),
+    onObjectBegin: onValue,
+    onArrayBegin: onValue,
+    onLiteralValue: (_value, ...token) => void onValue(...token),
+  });
   return position;
 }
