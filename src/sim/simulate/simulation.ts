@@ -1,9 +1,11 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { bankIndexOf, expectKnownOptions, integerOption, throwOptionError } from '../../data/option-error.js';
 import { Dataset } from '../../data/records/dataset.js';
+import type { ReconcileFunction } from '../../data/resolve/reconcile-function.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { ConcordatError } from '../../errors/error.js';
 import type { BankDataset } from '../../virtual/options.js';
+import type { SharedCall } from '../../virtual/shared-call.js';
 import type { Outage } from '../hosts/consortium-options.js';
 import type { DatasetsPlanOptions } from './datasets-plan.js';
 import type { FinishedSimulation, MeasuredConsortium, SimulationPlan } from './measured-consortium.js';
@@ -11,7 +13,7 @@ import { refuseInternalOptions, type SimulateDatasetsOptions } from './simulate.
 import type { SimulationResult } from './simulation-result.js';
 
 /**
- * The options of {@link Simulation.create}.
+ * The options of {@link Simulation.create}, apart from its `reconcileFunction`.
  * @category Simulating
  * @stable
  */
@@ -31,6 +33,7 @@ type ResultOf<S extends Schema> = (finished: FinishedSimulation) => SimulationRe
  * A simulated consortium that you run one epoch at a time, and whose datasets you change in between. Each
  * epoch is checked and measured as by `simulate`.
  *
+ * @typeParam Result what `runEpoch` returns: the result, or a promise of it if there is a reconcile function
  * @example
  * ```ts
  * import { generateDatasets, Simulation } from 'concordat/sim';
@@ -47,11 +50,13 @@ type ResultOf<S extends Schema> = (finished: FinishedSimulation) => SimulationRe
  * @category Simulating
  * @stable
  */
-export class Simulation<S extends Schema = Schema> {
+export class Simulation<S extends Schema = Schema, Result = SimulationResult<S>> {
   readonly #measured: MeasuredConsortium;
   readonly #resultOf: ResultOf<S>;
   readonly #schema: Schema;
   #banks: readonly BankDataset[];
+  /** Whether an epoch is waiting for the reconcile function. */
+  #isWaiting = false;
 
   private constructor(plan: SimulationPlan, measured: MeasuredConsortium, resultOf: ResultOf<S>) {
     // JavaScript has no private constructors.
@@ -68,11 +73,39 @@ export class Simulation<S extends Schema = Schema> {
    * Creates the keys and the manifest of the banks.
    * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`, `ADVERSARY_UNKNOWN`, `ADVERSARY_INVALID`, `NETWORK_INVALID`
    */
-  static async create<S extends Schema>(options: SimulationOptions<S>): Promise<Simulation<S>> {
+  static create<S extends Schema>(
+    options: SimulationOptions<S> & { readonly reconcileFunction?: undefined },
+  ): Promise<Simulation<S>>;
+  /**
+   * Creates a consortium whose disputed keys a reconcile function decides. The function is called once in each
+   * epoch that has such keys. It may be asynchronous, so `runEpoch` returns a promise.
+   *
+   * @example
+   * ```ts
+   * import { generateDatasets, Simulation } from 'concordat/sim';
+   *
+   * const { schema, datasets, truth } = generateDatasets({
+   *   banks: ['a', 'b', 'c', 'd'], records: 50, disputed: 0.1,
+   * });
+   * const simulation = await Simulation.create({
+   *   schema,
+   *   datasets,
+   *   reconcileFunction: {
+   *     name: 'refer',
+   *     version: 1,
+   *     run: ({ disputes }) => disputes.map(({ key }) => ({ key, unresolved: 'ask the back office' })),
+   *   },
+   * });
+   * const monday = await simulation.runEpoch();
+   * const tuesday = await simulation.runEpoch({ a: truth, b: truth, c: truth, d: truth });
+   * console.log(monday.report.keys.unresolved, tuesday.report.keys.unresolved); // 5 0
+   * ```
+   */
+  static create<S extends Schema>(
+    options: SimulationOptions<S> & { readonly reconcileFunction: ReconcileFunction<NoInfer<S>> },
+  ): Promise<Simulation<S, Promise<SimulationResult<S>>>>;
+  static async create<S extends Schema>(options: SimulationOptions<S>): Promise<Simulation<S, unknown>> {
     refuseInternalOptions(options);
-    if ('reconcileFunction' in options) {
-      throwOptionError('reconcileFunction', 'needs simulate, because runEpoch cannot wait for it');
-    }
     const { outages = [], ...rest } = options;
     // Loaded on demand, to keep the import of `concordat/sim` fast.
     const { planOnDatasets } = await import('./datasets-plan.js');
@@ -80,7 +113,7 @@ export class Simulation<S extends Schema = Schema> {
     const { simulationResult } = await import('./simulation-result.js');
     const plan = await planOnDatasets(rest as unknown as DatasetsPlanOptions);
     const measured = new MeasuredConsortium({ ...plan, outages: checkOutages(outages, plan) });
-    return new Simulation<S>(plan, measured, simulationResult);
+    return new Simulation<S, unknown>(plan, measured, simulationResult);
   }
 
   /** The simulated time since the start, in milliseconds. */
@@ -100,9 +133,28 @@ export class Simulation<S extends Schema = Schema> {
    * Runs the next epoch until all honest banks have sealed it, or until it is clear that they cannot.
    * @param datasets the new records of some banks, by name. The other banks keep theirs. The first epoch
    * takes none.
+   * @returns the result. With a reconcile function it is a promise, which you must await before the next epoch.
    * @throws `OPTION_INVALID`; `SIMULATION_STUCK` if the previous epoch did not end
    */
-  runEpoch(datasets: Readonly<Record<string, Dataset<S>>> = {}): SimulationResult<S> {
+  runEpoch(datasets: Readonly<Record<string, Dataset<S>>> = {}): Result {
+    const { call } = this.#measured;
+    return (call ? this.#runWithCall(datasets, call) : this.#startEpoch(datasets)()) as Result;
+  }
+
+  async #runWithCall(
+    datasets: Readonly<Record<string, Dataset<S>>>,
+    call: SharedCall,
+  ): Promise<SimulationResult<S>> {
+    if (this.#isWaiting) throwOptionError('runEpoch', 'was called during an epoch; await each call');
+    const runRest = this.#startEpoch(datasets);
+    this.#isWaiting = true;
+    await call.finish();
+    this.#isWaiting = false;
+    return runRest();
+  }
+
+  /** Runs the next epoch, up to any call of the reconcile function. Returns the function that runs the rest. */
+  #startEpoch(datasets: Readonly<Record<string, Dataset<S>>>): () => SimulationResult<S> {
     const { last } = this.#measured;
     if (last && !last.complete) {
       throw new ConcordatError(
@@ -122,8 +174,11 @@ export class Simulation<S extends Schema = Schema> {
       banks[index] = { id, dataset };
     }
     this.#banks = banks;
-    this.#measured.startEpoch(banks)();
-    return this.#resultOf(this.#measured.finish());
+    const runRest = this.#measured.startEpoch(banks);
+    return () => {
+      runRest();
+      return this.#resultOf(this.#measured.finish());
+    };
   }
 }
 

@@ -1,5 +1,7 @@
+import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
+import { Dataset } from '../../../src/data/records/dataset.js';
 import type { ReconcileFunction } from '../../../src/data/resolve/reconcile-function.js';
 import { perField } from '../../../src/reconcile.js';
 import { simulate } from '../../../src/sim/simulate/simulate.js';
@@ -85,10 +87,61 @@ describe('simulate with a reconcile function', () => {
     expect(epochs).toEqual([0, 1]);
     expect(report).toMatchObject({ agreement: true, violations: [], resolution: { isCertified: true } });
   });
+});
 
-  it('is refused by Simulation, whose epochs are synchronous', async () => {
-    await expect(Simulation.create(using(prudent))).rejects.toMatchObject({
-      detail: { code: 'OPTION_INVALID', option: 'reconcileFunction' },
-    });
+describe('Simulation with a reconcile function', () => {
+  const priced = (price: number) =>
+    Dataset.fromObjects(schema, [
+      { id: 1, price },
+      { id: 2, price: 5 },
+    ]);
+
+  it('calls it in each night that has a dispute, and recovers from a night on which it fails', async () => {
+    const called: number[] = [];
+    const simulation = await Simulation.create(
+      using(async (input) => {
+        called.push(input.epoch);
+        await setImmediate();
+        if (input.epoch === 1) throw new Error('the price service is down');
+        return prudent(input);
+      }),
+    );
+    const nights = [
+      await simulation.runEpoch(),
+      await simulation.runEpoch({ south: priced(150) }),
+      await simulation.runEpoch(),
+      await simulation.runEpoch({ north: priced(101), south: priced(101) }),
+    ];
+    expect(called).toEqual([0, 1, 2]);
+    expect(nights.map(({ rows }) => rows.find(({ id }) => id === 1n)?.price)).toEqual([
+      103n,
+      undefined,
+      150n,
+      101n,
+    ]);
+    expect(nights.map(({ report }) => report.resolution?.error ?? null)).toEqual([
+      null,
+      expect.stringContaining('the price service is down'),
+      null,
+      null,
+    ]);
+    expect(nights.at(-1)!.report).toMatchObject({ epochs: 4, agreement: true, violations: [] });
+  });
+
+  it('calls it for the other banks while one is down, and for all once that bank has caught up', async () => {
+    const outages = [{ bank: 'west', from: 1, until: 2 }];
+    const simulation = await Simulation.create({ ...using(prudent), outages });
+    const nights = [await simulation.runEpoch(), await simulation.runEpoch(), await simulation.runEpoch()];
+    for (const { report } of nights) {
+      expect(report).toMatchObject({ agreement: true, violations: [], resolution: { isCertified: true } });
+    }
+    expect(nights.map(({ rows }) => rows[0]!.price)).toEqual([103n, 101n, 103n]);
+  });
+
+  it('refuses to start an epoch during another, which then ends as it does in simulate', async () => {
+    const simulation = await Simulation.create(using(prudent));
+    const first = simulation.runEpoch();
+    await expect(simulation.runEpoch()).rejects.toThrow('await each call');
+    expect((await first).seal).toEqual((await simulate(using(prudent))).seal);
   });
 });
