@@ -11,14 +11,13 @@ export class ChangesCounter {
   #previous: readonly (Dataset | null)[] = [];
 
   /**
-   * Returns the bytes of the next epoch.
+   * Returns the bytes of the next epoch, or null for the first, which is a naive broadcast of whole datasets.
    * @param datasets the dataset of each bank, or null if the bank is silent
-   * @param naiveBytes the bytes of sending these datasets whole, as the first epoch must
    */
-  count(datasets: readonly (Dataset | null)[], naiveBytes: number): number {
+  count(datasets: readonly (Dataset | null)[]): number | null {
     const previous = this.#previous;
     this.#previous = datasets.map((dataset, bank) => dataset ?? previous[bank] ?? null);
-    if (previous.length === 0) return naiveBytes;
+    if (previous.length === 0) return null;
     const messages = datasets.flatMap((dataset, bank) =>
       dataset ? changeMessages(previous[bank] ?? null, dataset) : [],
     );

@@ -1,13 +1,9 @@
+import type { SimulationReport } from '../../report/model/report.js';
 import type { SweepPoint, SweepRow } from '../../report/model/sweep.js';
 import type { BankKeys } from '../../virtual/consortium.js';
-import { wasSilent } from '../../virtual/epoch-record.js';
-import { ChangesCounter } from '../baseline/changes-counter.js';
-import { runNaive } from '../baseline/naive.js';
-import { runCompressedNaive } from '../baseline/naive-compressed.js';
 import { TruthCache } from '../datasets/generate.js';
-import { lowerBounds, totalBound } from '../metrics/measure.js';
 import { planOnGeneratedData } from '../simulate/generated-plan.js';
-import { broadcastOf, MeasuredConsortium } from '../simulate/measured-consortium.js';
+import { MeasuredConsortium } from '../simulate/measured-consortium.js';
 import { estimatedSeconds, type Grid, type PointSettings } from './grid.js';
 
 /**
@@ -42,12 +38,13 @@ export class PointRunner {
     );
     const consortium = new MeasuredConsortium({
       ...plan,
-      baseline: false,
+      // A row does not state the accuracy of the result.
+      truths: [],
+      compress: true,
       keyCache: this.#keys,
       // Recomputing the result is expensive, so it is kept for runs under attack.
       skipsRecomputation: adversaries.length === 0,
     });
-    const changes = new ChangesCounter();
     const rows: SweepRow[] = [];
     let earlierViolations = 0;
     for (const banks of plan.epochs) {
@@ -55,14 +52,10 @@ export class PointRunner {
       const deliverRemainingMessages = consortium.startEpoch(banks);
       const simulatedMs = Math.round(consortium.consortium.now - requestedAtMs);
       const record = deliverRemainingMessages();
-      const { report } = consortium.finish();
-      const honest = [...banks.keys()].filter((bank) => !plan.adversaries.has(bank));
-      const lowerBoundBytes = totalBound(lowerBounds(record, honest));
-      const sent = record.datasets.map((dataset, bank) =>
-        wasSilent(record, bank) ? null : (dataset.oprf?.plain ?? dataset),
-      );
-      const naive = runNaive(broadcastOf(plan, record, seed));
-      const compressed = runCompressedNaive(broadcastOf(plan, record, seed));
+      const finished = consortium.finish();
+      // The baselines were measured, so only the figures that need brotli can be null.
+      const report = finished.report as SimulationReport;
+      const { naive } = report;
       rows.push({
         ...point,
         epoch: rows.length + 1,
@@ -73,16 +66,16 @@ export class PointRunner {
         rounds: report.rounds,
         simulatedMs,
         disclosedRecords: report.disclosed.rawRecords,
-        largestMessageBytes: consortium.largestBytes,
+        largestMessageBytes: report.largestMessage!.bytes,
         oprfBytes: report.bytes.byStep.oprf ?? 0,
         naiveBytes: naive.bytes,
         naiveMessages: naive.messages,
-        naiveRounds: naive.rounds,
-        naiveLargestMessageBytes: naive.largestBytes,
-        naiveCompressedBytes: compressed?.bytes ?? null,
-        naiveChangesBytes: changes.count(sent, naive.bytes),
-        hubBytes: compressed && compressed.uploadBytes + lowerBoundBytes,
-        lowerBoundBytes,
+        naiveRounds: finished.naiveRounds!,
+        naiveLargestMessageBytes: report.largestMessage!.naiveBytes,
+        naiveCompressedBytes: naive.compressedBytes,
+        naiveChangesBytes: naive.changesBytes,
+        hubBytes: naive.hubBytes,
+        lowerBoundBytes: report.lowerBoundBytes,
       });
       earlierViolations = report.violations.length;
       if (!record.complete || !report.agreement) break;

@@ -296,6 +296,8 @@ describe('naive broadcast', () => {
       messages: naive.messages.total,
       bytes: naive.bytes.total,
       compressedBytes: null,
+      changesBytes: naive.bytes.total,
+      hubBytes: null,
     });
     expect(beside.naive.messages).toBe(naive.messages.total);
   });

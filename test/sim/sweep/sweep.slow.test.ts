@@ -10,6 +10,7 @@ import {
   simulate,
   sweep,
 } from '../../../src/sim/index.js';
+import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 
 const EMPTY_LIST_BYTES = 10;
 /** The bytes of an empty list of changes and of the result's digest. */
@@ -55,6 +56,8 @@ describe('sweep', () => {
         oprfBytes: report.bytes.byStep.oprf ?? 0,
         naiveBytes: report.naive.bytes,
         naiveCompressedBytes: report.naive.compressedBytes,
+        naiveChangesBytes: report.naive.changesBytes,
+        hubBytes: report.naive.hubBytes,
         lowerBoundBytes: report.lowerBoundBytes,
       });
     }
@@ -114,13 +117,28 @@ describe('sweep', () => {
     expect(rows[1]!.naiveChangesBytes).toBe(churn === 1 ? rows[1]!.naiveBytes : 12 * UNCHANGED_BYTES);
   });
 
+  it.each(['concordat', 'naive'] as const)(
+    'has the changed rows in a simulation of %s too',
+    async (protocol) => {
+      const report = await simulationReport({
+        protocol,
+        banks: 4,
+        records: 20,
+        divergence: 0,
+        epochs: 2,
+        churn: 0,
+      });
+      expect(report.naive.changesBytes).toBe(12 * UNCHANGED_BYTES);
+    },
+  );
+
   it('counts removed keys, and the changes that a silent bank has missed', () => {
     const { truth } = generateDatasets({ banks: ['a', 'b'], records: 5 });
     const shorter = truth.subset(truth.rows.slice(1));
     const counter = new ChangesCounter();
-    counter.count([truth, truth], 0);
-    expect(counter.count([truth, null], 0)).toBe(UNCHANGED_BYTES);
-    expect(counter.count([null, shorter], 0)).toBe(UNCHANGED_BYTES + EMPTY_LIST_BYTES + 1 + 32);
+    counter.count([truth, truth]);
+    expect(counter.count([truth, null])).toBe(UNCHANGED_BYTES);
+    expect(counter.count([null, shorter])).toBe(UNCHANGED_BYTES + EMPTY_LIST_BYTES + 1 + 32);
   });
 
   it('counts one compressed upload for each bank and the corrections as the bytes of the hub', async () => {
