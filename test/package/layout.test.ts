@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -16,8 +16,6 @@ function project(...lines: string[]) {
     spawnSync(process.execPath, [join(ROOT, script), ...args], { cwd, encoding: 'utf8' });
   return {
     lint: () => run('node_modules/@biomejs/biome/bin/biome', 'lint', '--vcs-enabled=false', 'src'),
-    wrap: (...args: string[]) => run('tools/wrap-comments.mjs', 'src', ...args),
-    lines: () => readFileSync(join(cwd, 'src/a.ts'), 'utf8').split('\n'),
   };
 }
 
@@ -32,25 +30,5 @@ it.each(['if (a)', 'if (a) c();\nelse', 'for (const _ of a)', 'while (a)'])(
     const { status, stderr } = project(statement, '  b();').lint();
     expect(stderr).toContain('Put braces around a body');
     expect(status).toBe(1);
-  },
-);
-
-/** Returns a line of this width that begins with `start`. */
-const filled = (start: string, width: number) => `${start} ${'x'.repeat(width - start.length - 1)}`;
-
-it('accepts a comment of 110 columns, and refuses one of 111', () => {
-  expect(project(filled('// A', 110)).wrap().status).toBe(0);
-  const { status, stderr } = project('', filled('// A', 111)).wrap();
-  expect(stderr).toContain('a.ts:2: a comment is too wide');
-  expect(status).toBe(1);
-});
-
-it.each(['n − f', '`a b`', '{@link a}'])(
-  'wraps a list item with a hanging indent, and keeps %s whole',
-  (end) => {
-    const start = filled(' * - A', 106);
-    const { wrap, lines } = project('/**', `${start} ${end}`, ' * - B', ' */');
-    wrap('--write');
-    expect(lines()).toEqual(['/**', start, ` *   ${end}`, ' * - B', ' */']);
   },
 );

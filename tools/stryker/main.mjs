@@ -1,5 +1,6 @@
 // `node tools/stryker/main.mjs SUBJECT`: has Stryker put faults into one subject, and reports those that its unit tests miss.
 // Results are kept in out/stryker, so a later run repeats only what a change of the sources or the tests concerns.
+// Stryker 9 reports a mutant that makes a `beforeAll` throw as a survivor, so check such survivors by hand.
 // Run `node tools/ci-packages/install.mjs` first.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { Stryker } from '@stryker-mutator/core';

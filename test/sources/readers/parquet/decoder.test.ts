@@ -15,11 +15,11 @@ async function firstColumn(name: string): Promise<ColumnBatch['columns'][number]
   return ((await decoder.batches(new Set([0])).next()).value as ColumnBatch).columns[0];
 }
 
-// The file is the one that findings/parquet-rle-integers-read-as-bits.sh writes last.
+// @dsnp/parquetjs 1.8.9 wrote the file: 30, 60 and 120 as UINT_32 with `encoding: 'RLE'`. hyparquet reads 0, 1 and 1.
 it('refuses the integers that parquetjs encodes as RLE', () =>
   expect(firstColumn('parquetjs-rle')).rejects.toThrow(/"days" is encoded as RLE.*PLAIN/));
 
-// The file is the one that findings/parquet-integer64-becomes-nan.sh writes.
+// nanoparquet 0.4.3 wrote the file from R's `bit64::as.integer64(c(1999, -1999, -2999))`.
 it('refuses the negative integers that nanoparquet stores as doubles', async () => {
   const fault = { fault: expect.stringContaining('integer64') };
   expect(await firstColumn('nanoparquet-integer64')).toEqual(['9.876e-321', fault, fault]);
