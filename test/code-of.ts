@@ -1,3 +1,4 @@
+import { expect } from 'vitest';
 import { isConcordatError } from '../src/errors/error.js';
 
 /**
@@ -13,3 +14,10 @@ export const codeOf = (action: () => unknown): string => {
   }
   return 'none';
 };
+
+/** Returns a matcher of the `ConcordatError` with a code, for `toThrow`. */
+export const coded = (code: string | RegExp) =>
+  expect.objectContaining({
+    name: 'ConcordatError',
+    code: typeof code === 'string' ? code : expect.stringMatching(code),
+  });

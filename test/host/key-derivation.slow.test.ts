@@ -6,10 +6,9 @@ import { deriveSecrets, generateMnemonic } from '../../src/crypto/keys/keys.js';
 import type { KeyDerivationRequest } from '../../src/crypto/keys/keystore.js';
 import { decryptKeystoreWith } from '../../src/crypto/keys/keystore.js';
 import { nodeKeyDerivation } from '../../src/host/keys/key-derivation.js';
+import { coded } from '../code-of.js';
 import { randomness } from '../crypto/fixtures/sharing-fixture.js';
 import { EIP_2335 } from '../vectors/known-answers.js';
-
-const coded = (code: string) => expect.objectContaining({ name: 'ConcordatError', code });
 
 describe('a keystore opened on Node.js threads', () => {
   it.each(['scrypt', 'pbkdf2'] as const)(

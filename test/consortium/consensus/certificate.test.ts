@@ -13,6 +13,7 @@ import {
 } from '../../../src/consortium/consensus/certificate.js';
 import type { Slot } from '../../../src/consortium/signing/slot.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { coded } from '../../code-of.js';
 import { consortium, type Fixture } from '../../protocol/fixtures/network.js';
 
 const N = 7;
@@ -159,8 +160,12 @@ describe('a certificate', () => {
       const encoded = encode(certificateCodec(N), certificate);
       expect(decode(certificateCodec(N), encoded)).toEqual(certificate);
       for (let cut = 0; cut < encoded.length; cut++)
-        expect(() => decode(certificateCodec(N), encoded.subarray(0, cut))).toThrow();
-      expect(() => decode(certificateCodec(N), Uint8Array.of(...encoded, 0))).toThrow();
+        expect(() => decode(certificateCodec(N), encoded.subarray(0, cut))).toThrow(
+          coded('ENCODING_TRUNCATED'),
+        );
+      expect(() => decode(certificateCodec(N), Uint8Array.of(...encoded, 0))).toThrow(
+        coded('ENCODING_TRAILING'),
+      );
       const padded = encoded.slice();
       padded[encoded.length - 97]! |= 0x80;
       expect(() => decode(certificateCodec(N), padded)).toThrow(/not canonical/);
@@ -266,8 +271,12 @@ describe('a timeout certificate', () => {
       const encoded = encode(timeoutCertificateCodec(N), each);
       expect(decode(timeoutCertificateCodec(N), encoded)).toEqual(each);
       for (let cut = 0; cut < encoded.length; cut++)
-        expect(() => decode(timeoutCertificateCodec(N), encoded.subarray(0, cut))).toThrow();
-      expect(() => decode(timeoutCertificateCodec(N), Uint8Array.of(...encoded, 0))).toThrow();
+        expect(() => decode(timeoutCertificateCodec(N), encoded.subarray(0, cut))).toThrow(
+          coded('ENCODING_TRUNCATED'),
+        );
+      expect(() => decode(timeoutCertificateCodec(N), Uint8Array.of(...encoded, 0))).toThrow(
+        coded('ENCODING_TRAILING'),
+      );
     }
   });
 });

@@ -4,9 +4,9 @@ import { describe, expect, test } from 'vitest';
 import { ProvenKey } from '../../../src/crypto/bls/bls.js';
 import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
+import { coded } from '../../code-of.js';
 import {
   backends,
-  coded,
   infiniteKey,
   infiniteSignature,
   keys,

@@ -5,9 +5,8 @@ import { HDKey } from 'micro-key-producer/slip10.js';
 import { describe, expect, test } from 'vitest';
 import { fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { deriveSecrets, generateMnemonic, KEY_PATHS } from '../../../src/crypto/keys/keys.js';
+import { coded } from '../../code-of.js';
 import { describeWithVectors, readVectors } from '../../vectors/published.js';
-
-const coded = (code: string) => expect.objectContaining({ name: 'ConcordatError', code });
 
 type Vector = Record<'entropy' | 'mnemonic' | 'seed', string>;
 

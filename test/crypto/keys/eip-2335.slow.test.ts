@@ -2,10 +2,10 @@ import { createCipheriv, createDecipheriv, createHash, pbkdf2Sync, scryptSync } 
 import { describe, expect, test } from 'vitest';
 import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decryptKeystore, encryptKeystore } from '../../../src/crypto/keys/keystore.js';
+import { coded } from '../../code-of.js';
 import { EIP_2335 } from '../../vectors/known-answers.js';
 import { randomness } from '../fixtures/sharing-fixture.js';
 
-const coded = (code: string) => expect.objectContaining({ name: 'ConcordatError', code });
 const secret = randomness('secret', 32);
 const password = 'correct horse';
 

@@ -12,9 +12,9 @@ import {
   KEY_PATHS,
   publicKeys,
 } from '../../../src/crypto/keys/keys.js';
+import { coded } from '../../code-of.js';
 
 const purposes = ['bls', 'identity', 'vrf', 'x25519', 'vault'] as const;
-const coded = (code: string) => expect.objectContaining({ name: 'ConcordatError', code });
 
 const mnemonic = generateMnemonic(Uint8Array.from({ length: 32 }, (_, i) => i * 7));
 const secrets = deriveSecrets(mnemonic);

@@ -10,8 +10,8 @@ import {
   type Keystore,
   passwordLength,
 } from '../../../src/crypto/keys/keystore.js';
+import { coded } from '../../code-of.js';
 
-const coded = (code: string) => expect.objectContaining({ name: 'ConcordatError', code });
 const random = (length: number): Uint8Array => crypto.getRandomValues(new Uint8Array(length));
 const password = 'correct horse';
 const cheap = { password, random, cost: 10 };

@@ -52,7 +52,9 @@ describe('a public key of X25519', () => {
       '5f9c95bca3508c24b1d0b1559c83ef5b04445cc4581c8e86d8224eddd09f1157',
     ].map((hex) => fromHex(hex));
     for (const key of [coordinate(0n), coordinate(1n), coordinate(P - 1n), ...order8]) {
-      expect(() => x25519.getSharedSecret(secrets[0]!, key), toHex(key)).toThrow();
+      expect(() => x25519.getSharedSecret(secrets[0]!, key), toHex(key)).toThrow(
+        'invalid private or public key',
+      );
       expect(montgomeryKeyFault(key), toHex(key)).toBe('small-order');
     }
   });

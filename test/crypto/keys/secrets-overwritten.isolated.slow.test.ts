@@ -1,8 +1,10 @@
 // Buffers with secrets in them are overwritten when they are done with, whether what they served succeeded or not.
+
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { generateMnemonic } from '../../../src/crypto/keys/keys.js';
+import { coded } from '../../code-of.js';
 import { EIP_2335 } from '../../vectors/known-answers.js';
 import { randomness } from '../fixtures/sharing-fixture.js';
 
@@ -145,7 +147,7 @@ describe('secrets that are overwritten after use', () => {
     expectErased({ copied: 10 });
     expect(all.vault).toEqual(marked(32));
     const invalid = new BankSecrets({ ...all, bls: new Uint8Array(32).fill(255) });
-    expect(() => publicKeys(nobleBls, invalid)).toThrow();
+    expect(() => publicKeys(nobleBls, invalid)).toThrow(coded('BLS_SECRET_KEY_INVALID'));
     invalid.erase();
     expectErased({ copied: 16 });
   });
@@ -167,7 +169,7 @@ describe('secrets that are overwritten after use', () => {
     expect(secret).toEqual(marked(32));
     expect(decryptKeystore(made, password).secret).toEqual(secret);
     expectErased({ password: 2, key: 2 });
-    expect(() => decryptKeystore(made, 'another')).toThrow();
+    expect(() => decryptKeystore(made, 'another')).toThrow(coded('KEYSTORE_NOT_OPENED'));
     expectErased({ password: 3, key: 3 });
   });
 
@@ -175,7 +177,9 @@ describe('secrets that are overwritten after use', () => {
     const { createBankKeystore, expectErased } = await watched();
     createBankKeystore(words, nobleBls, cheap);
     expectErased({ entropy: 1, key: 1, seed: 1, derived: 11 });
-    expect(() => createBankKeystore(words, nobleBls, { ...cheap, cost: 99 })).toThrow();
+    expect(() => createBankKeystore(words, nobleBls, { ...cheap, cost: 99 })).toThrow(
+      coded('KEYSTORE_COST_INVALID'),
+    );
     expectErased({ entropy: 2, key: 1, seed: 2, derived: 22 });
   });
 
@@ -189,7 +193,7 @@ describe('secrets that are overwritten after use', () => {
       { ...made, pubkey },
       { ...made, pubkey: undefined },
     ])
-      expect(() => openBankKeystore(altered, password, nobleBls)).toThrow();
+      expect(() => openBankKeystore(altered, password, nobleBls)).toThrow(coded('KEYSTORE_NOT_OPENED'));
     expectErased({ opened: 3 });
   });
 
@@ -201,7 +205,7 @@ describe('secrets that are overwritten after use', () => {
     // Under another number of iterations the key is another one, and the keystore stays closed.
     expect(() =>
       decryptKeystore({ ...keystore.pbkdf2, crypto: { ...parts, kdf } }, keystore.password),
-    ).toThrow();
+    ).toThrow(coded('KEYSTORE_NOT_OPENED'));
     expectErased({ password: 1, key: 1 });
   });
 

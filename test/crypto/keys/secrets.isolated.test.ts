@@ -162,7 +162,9 @@ describe('no error shows a secret', () => {
 
   it('control: this test detects an error that contains a secret', () => {
     for (const leak of [toHex(marked(32)), String(big), words, password, String(marked(32))])
-      expect(() => secretless(told(new ConcordatError({ code: 'LEAK', leak }, `leak ${leak}`)))).toThrow();
+      expect(() => secretless(told(new ConcordatError({ code: 'LEAK', leak }, `leak ${leak}`)))).toThrow(
+        'not to contain',
+      );
   });
 });
 

@@ -16,6 +16,7 @@ describe('SLIP-0010, ed25519', () => {
 
   test('a child that is not hardened does not exist', () => {
     const root = HDKey.fromMasterSeed(new Uint8Array(32));
-    for (const path of ['m/0', "m/44'/0", "m/0'/1"]) expect(() => root.derive(path)).toThrow();
+    for (const path of ['m/0', "m/44'/0", "m/0'/1"])
+      expect(() => root.derive(path)).toThrow('Non-hardened child derivation');
   });
 });

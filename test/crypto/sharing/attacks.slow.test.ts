@@ -118,7 +118,7 @@ describe('a point of small order', () => {
     const shifted = blst.PublicKey.fromBytes(encodeG1(keyOf(1).add(torsionG1)), false);
     const right = blst.Signature.fromBytes(signedBy(1), true, true);
     expect(blst.verify(message, shifted, right)).toBe(true);
-    expect(() => shifted.keyValidate()).toThrow();
+    expect(() => shifted.keyValidate()).toThrow(expect.objectContaining({ code: 'BLST_POINT_NOT_IN_GROUP' }));
   });
 
   it.each(backends)('makes neither another signature nor another key, $name', (bls) => {

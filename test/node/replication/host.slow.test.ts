@@ -13,6 +13,7 @@ import { dryRunConsortium } from '../../../src/sim/replication/comparison/worklo
 import { PAYMENT_MACHINE, tally } from '../../../src/sim/replication/log/payments.js';
 import { concordat, refusal } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
+import { coded } from '../../code-of.js';
 import { entry, executorOn, signed } from '../../replication/operations-fixture.js';
 
 const suite = defaultSuite(await loadBls());
@@ -188,7 +189,7 @@ it('a host whose store was altered stops, and says so in status, health and metr
   const goOn = async () => {
     for (let i = 0; i < 100; i++) await host.submit([tally(`${i}`)]);
   };
-  await expect(goOn()).rejects.toThrow();
+  await expect(goOn()).rejects.toThrow(coded('SUBMISSION_UNKNOWN'));
   expect(onFailure.mock.calls).toMatchObject([[{ code: 'STORE_CORRUPT' }]]);
   expect(host.status.intact).toBe(false);
   expect(host.health).toMatchObject({ score: 0, lowest: 'state' });

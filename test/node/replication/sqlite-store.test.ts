@@ -73,7 +73,7 @@ describe('the store in an SQLite file', () => {
       ['a/1', Uint8Array.of(2)],
       ['a/2', { no: 'bytes' } as unknown as Uint8Array],
     ]);
-    expect(() => store.transact(bad)).toThrow();
+    expect(() => store.transact(bad)).toThrow(expect.objectContaining({ code: 'ERR_INVALID_ARG_TYPE' }));
     expect([store.get('a/1'), store.get('a/2')]).toEqual([Uint8Array.of(1), null]);
     store.close();
   });

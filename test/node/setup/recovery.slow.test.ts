@@ -10,6 +10,7 @@ import {
 } from '../../campaign/nodes/recovery-attempt.js';
 import { auditLedger, RecoveryChecker } from '../../campaign/nodes/recovery-checker.js';
 import { MACHINE } from '../../campaign/nodes/replication-client.js';
+import { coded } from '../../code-of.js';
 import { attack, markRestored, POSITION_ATTACKS } from '../../mutation/attacks/positions.js';
 import { BANKS, SIZE, TableCluster } from '../bank/table-cluster.js';
 
@@ -197,7 +198,7 @@ describe('a recovery lets the banks seal again', () => {
     const file = `successors/recovery-${code}.json`;
     cluster.node('d').write(file, cluster.node('a').read(file)!);
     await confirm('abd');
-    await expect(cluster.start('d')).rejects.toThrow();
+    await expect(cluster.start('d')).rejects.toThrow(coded('CONFIG_INVALID'));
     await confirm('c');
     await cluster.start('abc');
     await expectSeal(cluster, from, 'abc');

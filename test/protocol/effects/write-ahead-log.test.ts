@@ -15,6 +15,7 @@ import {
   outlivesItsEpoch,
   WriteAheadLog,
 } from '../../../src/protocol/effects/write-ahead-log.js';
+import { coded } from '../../code-of.js';
 import { consortium, type Fixture } from '../fixtures/network.js';
 
 let fixture: Fixture;
@@ -233,8 +234,10 @@ describe('a log', () => {
     wal().sign(statement());
     const [entry] = outbox.take().persist as [Uint8Array];
     for (let cut = 0; cut < entry.length; cut++)
-      expect(() => decode(logEntryCodec(1), entry.subarray(0, cut))).toThrow();
-    expect(() => decode(logEntryCodec(1), Uint8Array.of(...entry, 0))).toThrow();
-    expect(() => decode(logEntryCodec(1), Uint8Array.of(9, ...entry.subarray(1)))).toThrow();
+      expect(() => decode(logEntryCodec(1), entry.subarray(0, cut))).toThrow(coded('ENCODING_TRUNCATED'));
+    expect(() => decode(logEntryCodec(1), Uint8Array.of(...entry, 0))).toThrow(coded('ENCODING_TRAILING'));
+    expect(() => decode(logEntryCodec(1), Uint8Array.of(9, ...entry.subarray(1)))).toThrow(
+      coded('ENCODING_OUT_OF_RANGE'),
+    );
   });
 });

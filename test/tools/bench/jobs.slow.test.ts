@@ -13,6 +13,7 @@ import * as bank from '../../../src/protocol/bank/bank.js';
 import * as documents from '../../../src/protocol/model/seal/documents.js';
 import * as seal from '../../../src/protocol/model/seal/seal.js';
 import { JOBS } from '../../../tools/bench/epochs/jobs.js';
+import { coded } from '../../code-of.js';
 
 const sim = {
   ...(await import('../../../src/virtual/consortium.js')),
@@ -44,7 +45,7 @@ describe('the jobs of the benchmark', () => {
   it('times the check of a seal only if it holds', async () => {
     const sealed = await JOBS.seal(build, { banks: 2 });
     expect((await JOBS.verify(build, sealed)).seal.ms).toBeGreaterThan(0);
-    await expect(JOBS.verify(build, { ...sealed, seal: null })).rejects.toThrow();
+    await expect(JOBS.verify(build, { ...sealed, seal: null })).rejects.toThrow(coded('DOCUMENT_MALFORMED'));
   });
 
   it('makes a bank of every source of flights, using its first row for each flight', async () => {

@@ -27,7 +27,7 @@ import {
 import type { Message, MessageOf } from '../../../../src/protocol/wire/messages.js';
 import { RATE_LIMIT_TIMER } from '../../../../src/protocol/wire/response-rate-limiter.js';
 import { PAGE_EPOCHS } from '../../../../src/protocol/wire/statements.js';
-import { codeOf } from '../../../code-of.js';
+import { coded, codeOf } from '../../../code-of.js';
 import { consortium, type Fixture, Net } from '../../fixtures/network.js';
 
 const EPOCHS = 4;
@@ -105,7 +105,9 @@ describe('a sealed epoch', () => {
         `${i}`,
       ).toContain(extend(epoch));
     for (let cut = 1; cut < 40; cut++)
-      expect(() => decode(sealedEpochCodec(4), pages[0]!.subarray(0, pages[0]!.length - cut))).toThrow();
+      expect(() => decode(sealedEpochCodec(4), pages[0]!.subarray(0, pages[0]!.length - cut))).toThrow(
+        coded('ENCODING_TRUNCATED'),
+      );
   });
 });
 

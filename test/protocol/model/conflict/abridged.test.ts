@@ -10,6 +10,7 @@ import {
 } from '../../../../src/protocol/model/conflict/base-version.js';
 import { buildConflictTable, encodeConflictTable } from '../../../../src/protocol/model/conflict/conflict.js';
 import { Random } from '../../../../src/virtual/random.js';
+import { coded } from '../../../code-of.js';
 
 function tableOf(inputs: number, count: number, versions: number, rateLimit: number, seed = 1, common = 30) {
   const random = new Random(seed);
@@ -94,9 +95,9 @@ describe('an abridged table', () => {
 
   it('is refused when cut off, prolonged, or above the limit of rows', () => {
     const { table, restore, partOf } = tableOf(7, 9, 3, 4);
-    expect(() => restore(partOf(0).slice(0, -1), 0)).toThrow();
-    expect(() => restore(Uint8Array.of(...partOf(0), 0), 0)).toThrow();
-    expect(() => restore(partOf(0), 0, table.rows.length - 1)).toThrow();
+    expect(() => restore(partOf(0).slice(0, -1), 0)).toThrow(coded('ENCODING_TRUNCATED'));
+    expect(() => restore(Uint8Array.of(...partOf(0), 0), 0)).toThrow(coded('ENCODING_TRAILING'));
+    expect(() => restore(partOf(0), 0, table.rows.length - 1)).toThrow(coded('ENCODING_TOO_LARGE'));
   });
 
   it('gives a table or a typed error, whichever bit is flipped', () => {

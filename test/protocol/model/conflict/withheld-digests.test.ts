@@ -13,6 +13,7 @@ import {
   type TableRule,
 } from '../../../../src/protocol/model/conflict/conflict.js';
 import { SketchKey } from '../../../../src/protocol/model/sketch/sketch-key.js';
+import { coded } from '../../../code-of.js';
 import { digest } from '../sketch/sketch-fixture.js';
 
 /** Nothing may be disclosed, so every row that would disclose anything is closed. */
@@ -128,8 +129,10 @@ describe('a row that the rate limit closed', () => {
     const place = bytes.length - 5; // the number of bits, and a byte for each of four versions
     expect(bytes[place]).toBe(bits);
     for (const wrong of [bytes.with(place, 0), bytes.with(place, bits + 1), bytes.with(place, 200)])
-      expect(() => decode(codec, wrong)).toThrow();
-    expect(() => decode(codec, bytes.with(place + 1, bytes[place + 1]! | 1))).toThrow();
+      expect(() => decode(codec, wrong)).toThrow(coded('ENCODING_NOT_CANONICAL'));
+    expect(() => decode(codec, bytes.with(place + 1, bytes[place + 1]! | 1))).toThrow(
+      coded('ENCODING_NOT_CANONICAL'),
+    );
   });
 });
 

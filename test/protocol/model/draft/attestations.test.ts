@@ -11,6 +11,7 @@ import {
 import type { DraftHeader } from '../../../../src/protocol/model/draft/draft.js';
 import { agreedFrom, agreedUnanimously, type Holding } from '../../../../src/protocol/model/draft/draft.js';
 import type { VoteMessage } from '../../../../src/protocol/wire/messages.js';
+import { coded } from '../../../code-of.js';
 import { attestation, draftOf, type TestBank, testBankOf } from '../../fixtures/drafting.js';
 import { dealingConsortium, type Fixture } from '../../fixtures/network.js';
 
@@ -90,8 +91,12 @@ describe('attestations that differ', () => {
     expect(decode(attestationsCodec(N), encoded)).toEqual(bundle());
     const step = 7;
     for (let cut = 0; cut < encoded.length; cut += step)
-      expect(() => decode(attestationsCodec(N), encoded.subarray(0, cut))).toThrow();
-    expect(() => decode(attestationsCodec(N), Uint8Array.of(...encoded, 0))).toThrow();
+      expect(() => decode(attestationsCodec(N), encoded.subarray(0, cut))).toThrow(
+        coded('ENCODING_TRUNCATED'),
+      );
+    expect(() => decode(attestationsCodec(N), Uint8Array.of(...encoded, 0))).toThrow(
+      coded('ENCODING_TRAILING'),
+    );
     // A bit for a pair that does not exist: before the count of acknowledgements, and the signature.
     const padded = encoded.slice();
     padded[encoded.length - 98]! |= 0x80;

@@ -22,6 +22,7 @@ import {
 } from '../../../../src/protocol/model/evidence/format.js';
 import { BLS_STATEMENTS } from '../../../../src/protocol/model/evidence/signed-statement.js';
 import { encodeEvidence, verifyEvidence } from '../../../../src/protocol/model/evidence/verify-evidence.js';
+import { coded } from '../../../code-of.js';
 import { consortium, type Fixture, Net } from '../../fixtures/network.js';
 
 let fixture: Fixture;
@@ -188,7 +189,7 @@ describe('evidence', () => {
     const encoded = encode(evidenceCodec, proof('commit'));
     expect(decode(evidenceCodec, encoded)).toEqual(proof('commit'));
     for (let cut = 0; cut < encoded.length; cut++)
-      expect(() => decode(evidenceCodec, encoded.subarray(0, cut))).toThrow();
+      expect(() => decode(evidenceCodec, encoded.subarray(0, cut))).toThrow(coded('ENCODING_TRUNCATED'));
   });
 
   it('of which any byte is flipped proves nothing', () => {

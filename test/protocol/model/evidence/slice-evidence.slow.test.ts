@@ -15,6 +15,7 @@ import {
   slicesStatement,
 } from '../../../../src/protocol/model/slices/slice-header.js';
 import { payloadLimit } from '../../../../src/protocol/model/slices/slice-payload.js';
+import { coded } from '../../../code-of.js';
 import type { Fixture } from '../../fixtures/network.js';
 import {
   accusation,
@@ -252,9 +253,11 @@ describe('evidence about slices', () => {
       const encoded = encode(evidenceCodec, evidence);
       expect(decode(evidenceCodec, encoded)).toEqual(evidence);
       for (let cut = 0; cut < encoded.length; cut += 3)
-        expect(() => decode(evidenceCodec, encoded.subarray(0, cut))).toThrow();
-      expect(() => decode(evidenceCodec, Uint8Array.of(...encoded, 0))).toThrow();
-      expect(() => decode(evidenceCodec, Uint8Array.of(4, ...encoded.subarray(1)))).toThrow();
+        expect(() => decode(evidenceCodec, encoded.subarray(0, cut))).toThrow(coded('ENCODING_TRUNCATED'));
+      expect(() => decode(evidenceCodec, Uint8Array.of(...encoded, 0))).toThrow(coded('ENCODING_TRAILING'));
+      expect(() => decode(evidenceCodec, Uint8Array.of(99, ...encoded.subarray(1)))).toThrow(
+        coded('ENCODING_OUT_OF_RANGE'),
+      );
     }
   });
 

@@ -25,6 +25,7 @@ import {
 } from '../../../../src/protocol/model/slices/slice-header.js';
 import { messageCodec } from '../../../../src/protocol/wire/message-codec.js';
 import type { MessageOf } from '../../../../src/protocol/wire/messages.js';
+import { coded } from '../../../code-of.js';
 import { dealers, dealt, honest, KEY } from '../../fixtures/slice-fixture.js';
 
 const zeros = new Uint8Array(32);
@@ -126,9 +127,9 @@ describe('the wire form', () => {
       for (const [codec, value] of forms) {
         const encoded = encode(codec, value);
         expect(decode(codec, encoded)).toEqual(value);
-        expect(() => decode(codec, Uint8Array.of(...encoded, 0))).toThrow();
+        expect(() => decode(codec, Uint8Array.of(...encoded, 0))).toThrow(coded('ENCODING_TRAILING'));
         for (let cut = 0; cut < encoded.length; cut += 5)
-          expect(() => decode(codec, encoded.subarray(0, cut))).toThrow();
+          expect(() => decode(codec, encoded.subarray(0, cut))).toThrow(coded('ENCODING_TRUNCATED'));
         fc.assert(
           fc.property(fc.nat(encoded.length - 1), fc.integer({ min: 1, max: 255 }), (at, mask) => {
             const bad = encoded.slice();
@@ -152,10 +153,10 @@ describe('the wire form', () => {
       { slice: { ...slice!, share: ORDER }, share, signature },
       { slice, share: [...share!.slice(1), ORDER], signature },
     ])
-      expect(() => encode(envelopeCodec, bad)).toThrow();
+      expect(() => encode(envelopeCodec, bad)).toThrow(coded('ENCODING_OUT_OF_RANGE'));
     const encoded = encode(envelopeCodec, { slice: null, share: [ORDER - 1n], signature });
     encoded[3 + 31]! += 1; // The scalar follows two presence bytes and a count.
-    expect(() => decode(envelopeCodec, encoded)).toThrow();
+    expect(() => decode(envelopeCodec, encoded)).toThrow(coded('ENCODING_NOT_CANONICAL'));
   });
 
   /** Bytes of a message with slices: type, epoch and slot, then the two wire forms, with no statistics in them. */

@@ -11,6 +11,7 @@ import {
   type Holding,
   holdingsCodec,
 } from '../../../../src/protocol/model/draft/draft.js';
+import { coded } from '../../../code-of.js';
 import { NOTHING_DEALT, sameHoldings } from '../../fixtures/holdings.js';
 import { dealingConsortium, type Fixture } from '../../fixtures/network.js';
 
@@ -187,7 +188,7 @@ describe('a list of holdings', () => {
     const encoded = encode(holdingsCodec, all());
     expect(decode(holdingsCodec, encoded)).toEqual(all());
     for (let cut = 0; cut < encoded.length; cut++)
-      expect(() => decode(holdingsCodec, encoded.subarray(0, cut))).toThrow();
-    expect(() => decode(holdingsCodec, Uint8Array.of(...encoded, 0))).toThrow();
+      expect(() => decode(holdingsCodec, encoded.subarray(0, cut))).toThrow(coded('ENCODING_TRUNCATED'));
+    expect(() => decode(holdingsCodec, Uint8Array.of(...encoded, 0))).toThrow(coded('ENCODING_TRAILING'));
   });
 });
