@@ -256,7 +256,7 @@ describe('evidence about slices', () => {
         expect(() => decode(evidenceCodec, encoded.subarray(0, cut))).toThrow(coded('ENCODING_TRUNCATED'));
       expect(() => decode(evidenceCodec, Uint8Array.of(...encoded, 0))).toThrow(coded('ENCODING_TRAILING'));
       expect(() => decode(evidenceCodec, Uint8Array.of(99, ...encoded.subarray(1)))).toThrow(
-        coded('ENCODING_OUT_OF_RANGE'),
+        coded('ENCODING_NOT_CANONICAL'),
       );
     }
   });
