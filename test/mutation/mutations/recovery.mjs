@@ -155,7 +155,7 @@ export const recovery = [
     replace: '',
     campaign: 'nodes',
     attack: 'the results folder',
-    alarm: /^(durability|recovery):/,
+    alarm: /^(durability:|recovery:|every table: \w+ has no result)/,
   },
   {
     name: 'restart-forgets-lock',
