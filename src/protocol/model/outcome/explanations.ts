@@ -63,7 +63,7 @@ export function explainFields(
 }
 
 /** Returns the names of the inputs that hold an explained key. They are the supporters of its key fields. */
-export const holdersOf = (schema: Schema, { fields }: KeyExplanation): readonly string[] =>
+export const holdersOf = (schema: Schema, { fields }: Pick<KeyExplanation, 'fields'>): readonly string[] =>
   fields.find(({ field }) => field === schema.key[0])!.supporters;
 
 /** Returns the explained row with this key digest, if there is one. */

@@ -19,6 +19,7 @@ import {
 } from '../../../data/schema/row.js';
 import type { Schema } from '../../../data/schema/schema.js';
 import type { Value } from '../../../data/schema/value.js';
+import { withComparedRecords } from './compared-records.js';
 import { explainFields, type KeyExplanation, type RowFinder, rowFinder } from './explanations.js';
 import { isCleanResult, type NotCompared } from './not-compared.js';
 import type { Break as OutcomeBreak, OutcomeDescription, OutcomeRow } from './outcome.js';
@@ -36,7 +37,7 @@ export interface BreakSide<T> {
   /**
    * The relation of what they hold to the result.
    * - `agreed`: the agreed value or record, or the agreed absence of the key.
-   * - `near`: a number within the field's tolerance of the agreed value.
+   * - `near`: a number within the field's tolerance of the agreed value, or a record that differs only so.
    * - `other`: a different value or record.
    * - `empty`: an empty field that the schema treats as an abstention.
    * - `hidden`: a record that was not disclosed.
@@ -236,7 +237,7 @@ function toBreak(schema: Schema, source: OutcomeBreak, agreedRowOf: RowFinder): 
     reason,
     ...(agreed && { agreed: toRow(schema, agreed) }),
     dissenters,
-    sides: source.sides.map(({ banks, holds, entry: held }) => ({
+    sides: withComparedRecords(schema, source, agreedRowOf).sides.map(({ banks, holds, entry: held }) => ({
       banks: banks.slice(),
       holds,
       ...(held && { value: toRow(schema, held.values) }),
