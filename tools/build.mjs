@@ -1,5 +1,5 @@
 // `npm run build`: compiles src/ into dist/ with esbuild, deletes output whose source is gone, and bundles the playground
-// and the chart library. It does not check types. `npm ci` and an install from a git URL run it as the script
+// and the reports' scripts. It does not check types. `npm ci` and an install from a git URL run it as the script
 // `postprepare`, because npm would warn everyone who installs the packed package about a script named `prepare`.
 //
 // It then emits the declaration files with the native TypeScript compiler. The option --no-types leaves them out, for
@@ -7,6 +7,7 @@
 //
 // A step whose inputs and output have not changed since its last run writes nothing. Scripts that begin with a build
 // can therefore run side by side.
+import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -19,7 +20,12 @@ import { licenceOf } from './licences.mjs';
 const ROOT = resolve(import.meta.dirname, '..');
 
 /** Entries of dist/ that have no source in src/: the bundles, and the lock of tests that build. */
-const WITHOUT_SOURCE = new Set(['playground', 'report/html/chart-library.js', '.building']);
+const WITHOUT_SOURCE = new Set([
+  'playground',
+  'report/html/chart-library.js',
+  'report/html/tables-bundle.js',
+  '.building',
+]);
 
 /** The files outside src/ and tools/ on which the output depends. The lock file stands for the installed packages. */
 const SETTINGS = ['LICENSE', 'package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.build.json'];
@@ -103,6 +109,10 @@ async function emitJavaScript() {
     join(ROOT, 'dist/report/html/chart-library.js'),
     `/*\n${charts.packages.map(licenceOf).join('\n')}*/\n${charts.text}`,
   );
+  // They also embed the code that renders breaks, so that the page and its script show them alike.
+  const tables = await bundle('src/report/html/tables.js');
+  assert.deepEqual(tables.packages, [], 'the script for tables would need the licences of its packages');
+  writeFileSync(join(ROOT, 'dist/report/html/tables-bundle.js'), tables.text);
   // This import is dynamic because the bundler's script imports from dist/.
   await import('./playground/build.mjs');
 }

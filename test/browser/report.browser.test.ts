@@ -31,9 +31,8 @@ const BROKEN_WORDS = `[...document.querySelectorAll('#breaks *')]
     return range.getClientRects().length > 1 && !node.parentElement.matches('caption') ? word : [];
   }))`;
 const breaks = Array.from({ length: 12 }, (_, i) => ({
-  key: i < 5 ? `${i}`.padStart(16, i % 2 === 0 ? '9' : 'a') : String(15 - i),
-  id: String(i),
-  isId: i < 5,
+  key: i < 5 ? null : String(15 - i),
+  id: `${i}`.padStart(16, i % 2 === 0 ? '9' : 'a'),
   field: null,
   state: i < 5 ? ('unvouched' as const) : ('divergent' as const),
   reason: i === 7 ? 'found by its reason' : HOSTILE,
@@ -252,21 +251,6 @@ describe('in a browser the page', () => {
       expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(718);
       expect(await page.evaluate('getComputedStyle(document.body).color')).toBe('rgb(25, 25, 20)');
       expect(await page.locator('#breaks tbody tr:visible').count()).toBe(12);
-    });
-  });
-
-  it('finds breaks by text and state, and says how many', async () => {
-    await withPage({ width: 1280, height: 900 }, 'light', async (page) => {
-      const shown = page.locator('#breaks tbody tr:visible');
-      const status = page.getByRole('status');
-      expect(await status.textContent()).toBe('12 of 12 shown');
-      await page.getByLabel('Search the breaks').fill('REASON found');
-      expect([await shown.count(), await status.textContent()]).toEqual([1, '1 of 12 shown']);
-      await page.getByLabel('Search the breaks').fill('');
-      await page.locator('form select').selectOption('unvouched');
-      expect(await shown.count()).toBe(5);
-      await page.getByLabel('Search the breaks').fill('there is no such thing');
-      expect([await shown.count(), await status.textContent()]).toEqual([0, '0 of 12 shown']);
     });
   });
 

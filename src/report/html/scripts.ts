@@ -9,17 +9,19 @@ export interface PageScript {
 
 /** The bundle of Chart.js that the build creates. This relative path is valid from both `src` and `dist`. */
 const CHART_LIBRARY = new URL('../../../dist/report/html/chart-library.js', import.meta.url);
+/** The bundle of tables.js, which the build creates too. */
+const TABLE_SCRIPT = new URL('../../../dist/report/html/tables-bundle.js', import.meta.url);
 
 /**
  * Returns the scripts of a page in the order in which they run: Chart.js, the script that draws, and the one
- * that sorts tables.
+ * that sorts and pages tables.
  */
 export function pageScripts(drawing: URL = new URL('./charts.js', import.meta.url)): readonly PageScript[] {
   const shared = readFileSync(new URL('./chart-page.js', import.meta.url), 'utf8');
   return [
     inline('classic', readFileSync(CHART_LIBRARY, 'utf8')),
     inline('module', shared + readFileSync(drawing, 'utf8')),
-    inline('module', readFileSync(new URL('./sortable-tables.js', import.meta.url), 'utf8')),
+    inline('module', readFileSync(TABLE_SCRIPT, 'utf8')),
   ];
 }
 

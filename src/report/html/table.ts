@@ -26,7 +26,7 @@ export const decimalCell = (text: string | null): Html => {
 
 /** The options of {@link dataTable}. */
 export interface TableOptions {
-  /** The table's id, by which a search form refers to it. */
+  /** The table's id, by which a script or a style refers to it. */
   readonly id?: string;
   /** True if the table has a limited height and scrolls within it. */
   readonly isLong?: boolean;
@@ -71,4 +71,15 @@ export function rowsWithin(characters: number, rows: Iterable<Html>): Html[] {
     kept.push(row);
   }
   return kept;
+}
+
+/**
+ * Renders the note above a table or list that has only some of its items, or nothing if it has all.
+ * @param what describes the items that are left out
+ */
+export function excerptNote(shown: number, total: number, rest: string, what = ''): Html {
+  if (shown === total) return html``;
+  const others = `${grouped(total - shown)} more${rest}${what === '' ? '' : `: ${what}`}`;
+  const verb = total - shown === 1 ? 'is' : 'are';
+  return html`<p><b>This page has room for ${grouped(shown)} of the ${grouped(total)}.</b> There ${verb} ${others}.</p>`;
 }

@@ -17,20 +17,27 @@ export function visibleText(text: string): string {
     .replace(/ {2,}|^ | $/g, (spaces) => '␣'.repeat(spaces.length));
 }
 
-/**
- * Returns the {@link visibleText} of each text. If one is wider than `width`, all are cut down to the places
- * where they first differ, with `…` for the rest. Cutting never makes them equal, even if very many then
- * exceed the width.
- * @param widthOf measures a text; by default, it counts UTF-16 units
- */
+/** Returns the {@link differingParts} of the {@link visibleText} of each text. */
 export function excerpts(
   texts: readonly string[],
+  width: number,
+  widthOf?: (text: string) => number,
+): string[] {
+  return differingParts(texts.map(visibleText), width, widthOf);
+}
+
+/**
+ * Returns the texts as they are if all fit into `width`. Otherwise all are cut down to the places where they
+ * first differ, with `…` for the rest. Cutting never makes them equal, even if very many then exceed the width.
+ * @param widthOf measures a text; by default, it counts UTF-16 units
+ */
+export function differingParts(
+  whole: readonly string[],
   width: number,
   widthOf = (text: string) => text.length,
 ): string[] {
   const fits = (text: string): boolean => text.length <= 2 * width && widthOf(text) <= width;
-  const whole = texts.map(visibleText);
-  if (whole.every(fits)) return whole;
+  if (whole.every(fits)) return [...whole];
   // Every pair of texts first differs at a place where two neighbours in sorted order do.
   const sorted = [...new Set(whole)].sort().map((text) => [...text]);
   const places = sorted

@@ -231,7 +231,7 @@ describe('reconcile', () => {
     expect((await run()).code).toBe(0);
     // Nobody else holds record 41, and where absence is a claim they settle that it is not there.
     const text = read('out/report.html').replace(/<[^>]+>/g, '');
-    expect(text).toContain('Banque d’Été &lt;b&gt;: owner New, balance 1.00');
+    expect(text).toContain('Banque d’Été &lt;b&gt;: owner “New”, balance “1.00”');
     expect(text.match(/no record, as agreed/g)).toHaveLength(3);
     expect(read('out/report.html')).toContain('Banque d’Été &lt;b&gt;');
     expect(read('out/report.html')).not.toContain('<b>.csv');

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { namesInShort } from '../../../src/report/html/breaks.js';
+import { namesInShort } from '../../../src/report/html/names.js';
 import { differencesOf } from '../../../src/report/model/differences.js';
 import { aBreak, outside, page } from './report-page-fixture.js';
 import { sampleBank, sampleReport } from './sample-report.js';
@@ -19,13 +19,18 @@ describe('the columns of the banks', () => {
     );
   }
   const cellsOf = (markup: string) =>
-    [...markup.matchAll(/<td class="held.*?>(.*?)<\/td>/g)].map(([, cell]) => cell);
+    [...markup.matchAll(/<td class="held.*?><div>(.*?)<\/div>/g)].map(([, cell]) => cell);
 
   it('show what each bank holds, and mark the one that differs', () => {
     const markup = pageOf(4, '7', '<9');
     expect(markup).toMatch(/>Agreed<.*>a<.*>b \(mine\)<.*>c<.*>d</);
     expect(markup).not.toContain('>Difference<');
-    expect(cellsOf(markup)).toEqual(['<q>7</q>', '<mark><q>&lt;9</q></mark>', '<q>7</q>', 'no input']);
+    expect(cellsOf(markup)).toEqual([
+      '<q>7</q>',
+      '<mark><q>&lt;9</q></mark>',
+      '<q>7</q>',
+      '<span class="soft">no input</span>',
+    ]);
   });
 
   it('number different versions that look alike', () => {
@@ -125,7 +130,7 @@ describe('the breaks', () => {
       page(consortium(8), { breaks: [each, { ...each, agreed: null, state: 'unresolved' }] }),
     );
     expect(text).toContain('<li><q>7.00</q>, as agreed');
-    expect(text).toContain('<td class="number" data-value="9000">9,000.00</td>');
+    expect(text).toContain('data-title="Difference"><div>9,000.00<');
     expect(sidesOf({ ...each, agreed: '8.00', sides: sides.slice(1) })).toMatch(/agreed: 8.00$/);
     expect(text).toContain('<li>hidden: <span');
     expect(text).not.toContain('(mine)');
@@ -137,34 +142,35 @@ describe('the breaks', () => {
   });
 
   it('show the id of an unvouched key, and its text if the reader knows it', () => {
-    const unvouched = { ...aBreak, key: 'ff00', isId: true, state: 'unvouched' };
+    const unvouched = { ...aBreak, key: null, id: 'ff00', state: 'unvouched' };
     expect(outside(page(undefined, { breaks: [{ ...unvouched, keyText: '4711' }] }))).toContain(
       '<code>4711</code> <span class="soft word">id <code>ff00</code>',
     );
     expect(outside(page(undefined, { breaks: [{ ...unvouched, keyText: null }] }))).toContain(
-      '<td data-id><code>ff00</code></td>',
+      '<div><code>ff00</code></div>',
     );
   });
 
-  it('drop decided breaks before unresolved ones when truncated, and count the omitted ones by state', () => {
-    const open = Array.from({ length: 5000 }, (_, i) => ({
-      ...aBreak,
-      key: `open-${i}`,
-      state: 'unresolved',
-    }));
-    const decided = Array.from({ length: 5000 }, (_, i) => ({ ...aBreak, key: `decided-${i}` }));
-    const text = outside(page(undefined, { breaks: [...decided, ...open] }));
-    expect(text.match(/<code>open-/g)).toHaveLength(5000);
-    const shown = text.match(/<code>decided-/g)!.length;
-    const aboveSearch = text.slice(0, text.indexOf('data-searches="breaks"'));
-    expect(aboveSearch).toContain(`${(5000 + shown).toLocaleString('en')} of the 10,000`);
-    expect(aboveSearch).toContain(` ${(5000 - shown).toLocaleString('en')} more in breaks.csv: `);
-    expect(text.indexOf('open-4999')).toBeLessThan(text.indexOf('decided-0'));
-    const many = Array(40_000).fill({ ...aBreak, state: 'unresolved' });
-    expect(outside(page(undefined, { breaks: many }))).toMatch(/more in breaks.csv: [0-9,]+ unresolved/);
-    const alone = { breaks: many, hasFiles: false };
-    expect(outside(page(undefined, alone))).toMatch(/more; `--breaks FILE.csv` writes all/);
-    expect(outside(page(undefined, { ...alone, breaksFile: 'all.csv' }))).toMatch(/more in all.csv/);
+  it('are left out from the end if their data is too large, and are then counted by state', () => {
+    const large = { ...aBreak, reason: 'r', key: 'k'.repeat(2_000_000) };
+    const open = Array(100).fill({ ...aBreak, state: 'unresolved' });
+    const breaks = [...open, ...Array(30).fill(large)];
+    expect(outside(page(undefined, { breaks }))).toMatch(/124 of the 130.* 6 more in breaks.csv: 6 outvoted/);
+  });
+
+  it('show where long values and records differ, and unfold to the whole', () => {
+    const [agreed, other] = [...'ab'].map((end) => `${'x'.repeat(300)}${end} `);
+    const sides = [
+      { banks: ['a'], holds: 'agreed', hasRecord: true, value: agreed },
+      { banks: ['b'], holds: 'other', hasRecord: true, value: other },
+    ];
+    expect(sidesOf({ field: 'note', agreed, sides })).toMatch(
+      /^…x+a␣ x{300}a␣ , as agreed: a …x+b␣ x{300}b␣ : b$/,
+    );
+    const holder = { banks: ['b'], holds: 'other', hasRecord: true, value: null, record: [['note', other]] };
+    expect(sidesOf({ agreedRecord: [['note', agreed]], sides: [holder] })).toMatch(
+      /^another record: …x+b␣” note “x{300}b␣” : b agreed: …x+a␣” note “x{300}a␣”$/,
+    );
   });
 
   it('add up by bank and by field', () => {
@@ -182,18 +188,7 @@ describe('the breaks', () => {
     expect(outside(page(undefined, { differences: null }))).not.toContain('id="totals"');
   });
 
-  it('are sorted by state, and say which of the keys are ids', () => {
-    const text = outside(page(undefined, { breaks: [{ ...aBreak, isId: true }] }));
-    expect(text).toContain('<th scope="col" aria-sort="ascending">State</th>');
-    expect(text).toContain('<td data-id><code>1</code></td>');
-    expect(outside(page(undefined, { breaks: [aBreak] }))).not.toContain('<td data-id');
-  });
-
-  it('have a labelled search box with a live count of matches', () => {
-    const markup = page(undefined, { breaks: [aBreak] });
-    expect(markup).toMatch(/<form class="search" role="search" data-searches="breaks" hidden>/);
-    expect(markup).toMatch(/<label>Search the breaks <input type="search"/);
-    expect(markup).toContain('<output role="status" aria-live="polite">');
+  it('are explained if there are none', () => {
     expect(page(undefined, { breaks: [] })).toContain(
       'no bank holds another record of a key than the agreed one',
     );

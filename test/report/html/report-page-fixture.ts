@@ -31,7 +31,7 @@ export const statistics = {
 } as const;
 export const aBreak = {
   key: '1',
-  isId: false,
+  id: 'ff01',
   field: null,
   state: 'divergent',
   reason: 'r',

@@ -1,0 +1,304 @@
+/**
+ * The table of breaks that `report.html` and the node's page share. The report's script also runs this
+ * module, to render further pages, so it must not depend on Node.js.
+ */
+
+import { isAgreedAbsent, ownSide } from '../../files/breaks-csv.js';
+import { URGENCY } from '../../model/break-order.js';
+import type { NamedRecord, NamedSide } from '../../model/named-break.js';
+import type { ShownBreak } from '../../model/shown-break.js';
+import { visibleText } from '../../text/excerpts.js';
+import { CLASS_WORD } from '../../text/findings.js';
+import { counted, distance } from '../../text/numbers.js';
+import { type Html, html } from '../html.js';
+import { asCode, foldedText, foldedTexts } from '../long-text.js';
+import { listedBanks, namesInShort } from '../names.js';
+import { type SortValue, sortValueOf } from '../sort-order.js';
+import { dataTable, type TableOptions } from '../table.js';
+
+/** The width of the table of breaks on a desktop screen, in bold digits. */
+const TABLE_WIDTH = 110;
+/** The least width of a bank's column, in characters. */
+const MIN_BANK_WIDTH = 9.5;
+/** The width of the key's column, as a multiple of a bank's. The style sheet has the same. */
+const KEY_SHARE = 1.4;
+
+/** The name of each state for people. breaks.csv has the names on the left. */
+export const STATE_NAMES: Readonly<Record<ShownBreak['state'], string>> = {
+  divergent: 'outvoted',
+  unresolved: 'unresolved',
+  unvouched: CLASS_WORD.unvouched,
+};
+
+/** The banks of a table of breaks, and its reader. */
+export interface BreakReaders {
+  /** The names of all banks, including those that were not inputs and so are in no side. */
+  readonly banks: readonly string[];
+  /** The bank for which the page is made, or null if it shows the datasets of all banks. */
+  readonly reportOf: string | null;
+}
+
+/** The columns of a table of breaks. It is plain JSON. */
+export interface BreakLayout extends BreakReaders {
+  /** True if each bank has a column. Otherwise one column lists the sides. */
+  readonly hasColumns: boolean;
+  readonly hasDistances: boolean;
+}
+
+/** Chooses the columns for these breaks. Each bank gets a column if all fit. */
+export function layoutOf(breaks: readonly ShownBreak[], { banks, reportOf }: BreakReaders): BreakLayout {
+  const hasDistances = breaks.some(({ difference }) => difference !== null);
+  return { banks, reportOf, hasDistances, hasColumns: bankColumnsFit(banks, breaks, hasDistances) };
+}
+
+/**
+ * Estimates whether a desktop screen has a column for each bank, in which no word breaks and no text needs
+ * three lines.
+ */
+function bankColumnsFit(
+  banks: readonly string[],
+  breaks: readonly ShownBreak[],
+  hasDistances: boolean,
+): boolean {
+  // The field, the state and the agreed value are as wide as a bank.
+  const width = TABLE_WIDTH / (KEY_SHARE + 3 + banks.length + Number(hasDistances));
+  const fits = (text: string | null, space = width): boolean =>
+    !text ||
+    text.length <= space ||
+    (text.length <= 2 * space && text.split(/[ -]/).every((word) => word.length <= space));
+  const fitsRow = ({ key, id, field, sides, difference }: ShownBreak): boolean =>
+    (id !== null || fits(key, KEY_SHARE * width)) &&
+    fits(field) &&
+    fits(difference && distance(difference)) &&
+    sides.every(({ value }) => fits(`“${value}”`));
+  return width >= MIN_BANK_WIDTH && banks.every((bank) => fits(bank)) && breaks.every(fitsRow);
+}
+
+/** Renders breaks in the given order, with every side. The table needs no script. */
+export function breakTable(
+  breaks: readonly ShownBreak[],
+  { caption, id, ...readers }: BreakReaders & { readonly caption?: string; readonly id?: string },
+): Html {
+  const layout = layoutOf(breaks, readers);
+  return tableOfRows([...breakRows(breaks, layout)], layout, { id: id ?? '' }, caption);
+}
+
+/** Renders the table around some {@link breakRows}. */
+export function tableOfRows(
+  rows: readonly Html[],
+  layout: BreakLayout,
+  options: Pick<TableOptions, 'id' | 'sortedBy'>,
+  caption = 'Breaks',
+): Html {
+  const heads = breakColumns(layout).map(({ title, kind }) =>
+    kind === 'number' ? ([title] as const) : title,
+  );
+  const table = dataTable(heads, rows, caption, { ...options, isLong: true, stacks: true });
+  return html`<div class="breaks ${layout.hasColumns ? 'by-bank' : 'by-side'}">${table}</div>`;
+}
+
+/** Renders a row for each break. */
+export function* breakRows(breaks: Iterable<ShownBreak>, layout: BreakLayout): Generator<Html> {
+  const columns = breakColumns(layout);
+  for (const shown of breaks) {
+    const texts = textsOf(shown);
+    const cells = columns.map(({ title, kind, render }) => {
+      const content = render(shown, texts);
+      const block = content === '' ? '' : html`<div>${content}</div>`;
+      return html`<td class="${kind}" data-title="${title}">${block}</td>`;
+    });
+    yield html`<tr data-state="${shown.state}">${cells}</tr>`;
+  }
+}
+
+/** A column of the table of breaks. */
+interface BreakColumn {
+  readonly title: string;
+  /** The class of its cells. */
+  readonly kind: 'key' | 'word' | 'value' | 'held' | 'number';
+  readonly render: (shown: ShownBreak, texts: BreakTexts) => Html | string;
+  readonly sortValue: (shown: ShownBreak) => SortValue;
+}
+
+/** Returns the columns of a layout, from left to right. */
+export function breakColumns(layout: BreakLayout): BreakColumn[] {
+  const { banks, reportOf, hasColumns, hasDistances } = layout;
+  const ofBank = (bank: string): BreakColumn => ({
+    title: bank === reportOf ? `${bank} (mine)` : bank,
+    kind: 'held',
+    render: (shown, texts) => bankHolding(shown, texts, bank),
+    sortValue: (shown) => sortValueOfSide(ownSide(shown, bank)),
+  });
+  const sides: BreakColumn = {
+    title: 'Who holds what',
+    kind: 'value',
+    render: (shown, texts) => sidesList(shown, texts, layout),
+    sortValue: ({ sides }) => sortValueOfSide(sides[0]),
+  };
+  return [
+    KEY,
+    FIELD,
+    STATE,
+    ...(hasColumns ? [AGREED, ...banks.map(ofBank)] : [sides]),
+    ...(hasDistances ? [DIFFERENCE] : []),
+    {
+      title: 'Reason',
+      kind: 'value',
+      render: (shown, texts) =>
+        html`${foldedText(visibleText(shown.reason))}${hasColumns ? recordLines(shown, texts) : []}`,
+      sortValue: ({ reason }) => sortValueOf(reason),
+    },
+  ];
+}
+
+const sortValueOfSide = (side?: NamedSide | null): SortValue => sortValueOf(side?.value ?? side?.holds ?? '');
+
+const KEY: BreakColumn = {
+  title: 'Key',
+  kind: 'key',
+  // An unvouched key is followed by its id, by which other banks know it.
+  render({ key, id }) {
+    const text = foldedText(visibleText(key ?? id ?? ''), asCode);
+    const hasBoth = key !== null && id !== null && key !== id;
+    return hasBoth ? html`${text} <span class="soft word">id <code>${id}</code></span>` : text;
+  },
+  sortValue: ({ key, id }) => (key === null ? { kind: 'id', value: id ?? '' } : sortValueOf(key)),
+};
+
+const FIELD: BreakColumn = {
+  title: 'Field',
+  kind: 'word',
+  render: ({ field }) => field ?? 'whole record',
+  sortValue: ({ field }) => sortValueOf(field ?? 'whole record'),
+};
+
+const STATE: BreakColumn = {
+  title: 'State',
+  kind: 'word',
+  render: ({ state }) => STATE_NAMES[state],
+  sortValue: ({ state }) => ({ kind: 'number', value: URGENCY.indexOf(state) }),
+};
+
+const AGREED: BreakColumn = {
+  title: 'Agreed',
+  kind: 'value',
+  render: (shown, texts) => (shown.agreedRecord ? 'a record' : agreedOf(shown, texts)),
+  sortValue: ({ agreed }) => sortValueOf(agreed ?? ''),
+};
+
+const DIFFERENCE: BreakColumn = {
+  title: 'Difference',
+  kind: 'number',
+  render: ({ difference }) => (difference === null ? '' : distance(difference)),
+  // Breaks without a difference sort as the smallest, so that descending order begins with the largest.
+  sortValue: ({ difference }) => ({ kind: 'number', value: Number.parseFloat(difference ?? '-1') }),
+};
+
+/** The markup of each value and record of one break. */
+type BreakTexts = ReadonlyMap<string | NamedRecord, Html>;
+
+/** Renders the values and records of a break together, so that long ones show where they differ. */
+function textsOf({ agreed, agreedRecord, sides }: ShownBreak): BreakTexts {
+  const values = [agreed, ...sides.map(({ value }) => value)].flatMap((value) => value || []);
+  const records = [agreedRecord, ...sides.map(({ record }) => record)].flatMap((each) =>
+    each ? [each] : [],
+  );
+  const markup = [
+    ...foldedTexts(values.map(visibleText), (text) => html`<q>${text}</q>`),
+    ...foldedTexts(records.map(recordText)),
+  ];
+  return new Map([...values, ...records].map((each, i) => [each, markup[i]!]));
+}
+
+const recordText = (record: NamedRecord): string =>
+  record
+    .map(([field, value]) => `${field} ${value === '' ? '(empty)' : `“${visibleText(value)}”`}`)
+    .join(', ');
+
+function agreedOf(
+  { field, state, agreed, agreedRecord, sides }: ShownBreak,
+  texts: BreakTexts,
+): Html | string {
+  if (state !== 'divergent') return html`<b class="odd">none</b>`;
+  if (field !== null) return agreed === '' ? 'empty' : agreed ? texts.get(agreed)! : 'as decided';
+  if (agreedRecord) return texts.get(agreedRecord)!;
+  return isAgreedAbsent(sides) ? 'no record' : 'the record in the table';
+}
+
+/** Describes what the banks on one side of a break hold, without the fields of a whole record. */
+function holdingOf(side: NamedSide, { sides, agreedRecord }: ShownBreak, texts: BreakTexts): Html | string {
+  const { holds, value, record } = side;
+  if (holds === 'empty') return 'empty, which is no claim';
+  if (value !== null) return value === '' ? 'empty' : texts.get(value)!;
+  if (!side.hasRecord) return holds === 'agreed' ? 'no record, as agreed' : 'no record';
+  if (holds === 'agreed') return 'the agreed record';
+  if (record) return agreedRecord ? 'another record' : 'a record';
+  if (holds === 'hidden') return 'hidden';
+  const records = sides.filter(({ hasRecord }) => hasRecord);
+  const isOther = records.some(({ holds }) => holds === 'agreed') || records[0] !== side;
+  return isOther ? 'another record, hidden' : 'a record, hidden';
+}
+
+const toleranceNote = ({ holds }: NamedSide): string => (holds === 'near' ? ', within tolerance' : '');
+
+/**
+ * Marks a side's text if it differs from the decision or, without a decision, is not the single most common
+ * one.
+ */
+function marked(text: Html, side: NamedSide, { state, about, sides, dissenters }: ShownBreak): Html {
+  if (state === 'divergent') {
+    const isWrongRecord = about === 'existence' && side.holds === 'other';
+    const differs = isWrongRecord || side.banks.some((bank) => dissenters.includes(bank));
+    return differs ? html`<mark>${text}</mark>` : text;
+  }
+  const claims = sides.filter(({ holds }) => holds !== 'empty');
+  const hasRival = claims.some((other) => other !== side && other.banks.length >= side.banks.length);
+  return claims.includes(side) && hasRival ? html`<mark class="odd">${text}</mark>` : text;
+}
+
+/** Renders what a bank holds, for its own column. */
+function bankHolding(shown: ShownBreak, texts: BreakTexts, bank: string): Html | string {
+  const { sides, isRepeat } = shown;
+  const side = ownSide(shown, bank);
+  if (!side) return isRepeat ? '' : html`<span class="soft">no input</span>`;
+  const textOf = (each: NamedSide): Html => html`${holdingOf(each, shown, texts)}${toleranceNote(each)}`;
+  const own = textOf(side);
+  // Hidden or masked versions can look alike, so a number shows which banks hold the same one.
+  const isAmbiguous = sides.some((other) => other !== side && textOf(other).markup === own.markup);
+  return marked(isAmbiguous ? html`${own} (version ${sides.indexOf(side) + 1})` : own, side, shown);
+}
+
+/** Renders the whole records of a break, one to a line, because they are too long for a bank's column. */
+function recordLines({ agreedRecord, sides }: ShownBreak, texts: BreakTexts): Html[] {
+  const line = (whose: Html | string, record?: NamedRecord | null): Html[] =>
+    record?.length ? [html`<div>${whose}: ${texts.get(record)!}</div>`] : [];
+  return [
+    ...line('agreed', agreedRecord),
+    ...sides.flatMap(({ banks, record }) => line(listedBanks(banks), record)),
+  ];
+}
+
+/**
+ * Lists the sides of a break, and the agreed value unless a side shows it. Many agreeing banks are only
+ * counted.
+ */
+function sidesList(shown: ShownBreak, texts: BreakTexts, { banks: all, reportOf }: BreakReaders): Html {
+  const { state, sides, agreedRecord } = shown;
+  const items = sides.map((side) => {
+    const { banks, holds, value, record } = side;
+    const others = sides.flatMap((other) => (other === side ? [] : other.banks));
+    const names =
+      holds === 'agreed' && banks.length > 2
+        ? counted(banks.length, 'bank')
+        : namesInShort(banks, others, all.length, 'all inputs');
+    const note = holds === 'agreed' && value !== null ? ', as agreed' : toleranceNote(side);
+    const fields = record?.length ? html`: ${texts.get(record)!}` : '';
+    const held = marked(html`${holdingOf(side, shown, texts)}${note}${fields}`, side, shown);
+    const mine = side === ownSide(shown, reportOf) ? html` <b>(mine)</b>` : [];
+    return html`<li>${held}${mine}: <span class="soft">${names}</span></li>`;
+  });
+  if (state === 'divergent' && (agreedRecord || sides.every(({ holds }) => holds !== 'agreed'))) {
+    items.push(html`<li><span class="soft">agreed:</span> ${agreedOf(shown, texts)}</li>`);
+  }
+  return html`<ul class="sides">${items}</ul>`;
+}
