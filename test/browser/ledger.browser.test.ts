@@ -1,16 +1,36 @@
-import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import axe from 'axe-core';
-import { expect, it, onTestFinished } from 'vitest';
-import type { Ledger } from '../../src/node/ledger/ledger.js';
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Monitor } from '../../src/node/operator/monitor.js';
 import { serveOperator } from '../../src/node/operator/server.js';
 import { epochsPanel } from '../../src/node/reconciliation/epochs-panel.js';
-import { launchChromium } from '../../tools/chromium.mjs';
 import { ledgerAt, worked } from '../cli/commands/breaks-fixture.js';
+import { Folder } from '../cli/folder.js';
+import { BROWSERS } from './browsers.js';
 
-/** Opens the page of the bank `north` at its ledger. `at` returns the path of a file in its folder. */
-async function openPage(ledger: Ledger, at: (name: string) => string) {
+const KEPT_STATEMENTS = 30;
+
+let example: Folder;
+beforeAll(() => {
+  example = worked().folder;
+}, 240_000);
+afterAll(() => example?.remove());
+
+/** Opens the page of the bank `north` at its ledger, on a copy of its folder from the midst of the work. */
+async function openPage(browser: Browser) {
+  const folder = new Folder();
+  cpSync(example.at('o'), folder.at('o'), { recursive: true });
+  const at = (name: string) => folder.at(`o/north/${name}`);
+  for (const name of readdirSync(at('results')).slice(5)) rmSync(at(`results/${name}`), { recursive: true });
+  const laterStatements = () =>
+    readdirSync(at('ledger/journal'))
+      .slice(KEPT_STATEMENTS)
+      .map((name) => at(`ledger/journal/${name}`));
+  for (const file of laterStatements()) rmSync(file);
+
+  const ledger = await ledgerAt(at('node.json'));
   const { manifest } = ledger;
   const monitor = new Monitor('north', () => ({
     manifest,
@@ -28,20 +48,22 @@ async function openPage(ledger: Ledger, at: (name: string) => string) {
     results: at('results'),
     requestEpoch: () => ({ epoch: 5 }),
   });
-  const browser = await launchChromium();
-  onTestFinished(async () => {
-    await browser.close();
-    await server.close();
-  });
   const page = await browser.newPage({ viewport: { width: 1200, height: 1200 } });
+  page.setDefaultTimeout(15_000);
+  onTestFinished(async () => {
+    await page.close();
+    await server.close();
+    folder.remove();
+  });
   const posted: string[] = [];
   page.on('request', (request) => posted.push(request.postData() ?? ''));
   await page.goto(server.url);
   await page.fill('#token', token);
   await page.keyboard.press('Enter');
   await page.click('a[href="#ledger"]');
-  await page.evaluate(axe.source);
+
   const look = async (part: string, name: string) => {
+    await page.evaluate(axe.source);
     if (process.env.SCREENSHOTS)
       await page.screenshot({ path: join(process.env.SCREENSHOTS, `ledger-${name}.png`) });
     expect
@@ -50,39 +72,110 @@ async function openPage(ledger: Ledger, at: (name: string) => string) {
       )
       .toEqual([]);
   };
+  const chooseKey = (who: string) => page.setInputFiles('#work-key', at(`${who}.pem`));
+  const says = (hasText: string) => page.locator('#work-signed, #work-said').filter({ hasText }).waitFor();
   const sign = async (who: string, type: string, answer: string) => {
-    await page.setInputFiles('#work-key', at(`${who}.pem`));
+    await chooseKey(who);
     await page.click(`#working [value=${type}]`);
-    await page.waitForSelector(`#work-said:has-text("${answer}")`);
+    await says(answer);
   };
-  return { page, posted, look, sign };
+  /** Lists what the journal's files have gained. */
+  const signed = () =>
+    laterStatements().map((file) => {
+      const { by, type } = JSON.parse(JSON.parse(readFileSync(file, 'utf8')).text);
+      return `${by} ${type}`;
+    });
+  return { page, posted, look, chooseKey, says, sign, signed };
 }
 
-it('two people resolve a break in the page, and their keys stay in the browser', async () => {
-  const { folder } = worked();
-  onTestFinished(() => folder.remove());
-  const at = (name: string) => folder.at(`o/north/${name}`);
-  // Back to epoch 4, in the midst of the work.
-  for (const name of readdirSync(at('results')).slice(5)) rmSync(at(`results/${name}`), { recursive: true });
-  for (const name of readdirSync(at('ledger/journal')).slice(30)) rmSync(at(`ledger/journal/${name}`));
-  const ledger = await ledgerAt(at('node.json'));
-  const { page, posted, look, sign } = await openPage(ledger, at);
-  await look('#ledger', 'wide');
-  await page.click('#ledger button:text("P-130")');
-  await page.fill('#work-comment', 'Typed <b>twice</b>');
-  await sign('nora', 'propose', 'Signed by nora');
-  await sign('nora', 'approve', 'may not approve');
-  await page.setViewportSize({ width: 390, height: 850 });
-  await page.emulateMedia({ colorScheme: 'dark' });
-  await look('#working', 'dialog');
-  await sign('nils', 'approve', 'Signed by nils');
-  await page.click('#done');
-  await page.click('[name=status][value=resolved]');
-  await page.waitForSelector('[aria-pressed=true]:text("resolved 2")');
-  await look('#ledger', 'narrow');
-  const [download] = await Promise.all([page.waitForEvent('download'), page.click('[value="/ledger.csv"]')]);
-  expect(readFileSync(await download.path(), 'utf8')).toContain('Typed <b>twice</b>,nora,nils');
-  expect(posted.filter(Boolean).map((body) => Object.keys(JSON.parse(body)).join())).toEqual(
-    Array(3).fill('text,signature'),
-  );
-}, 240_000);
+describe.each(BROWSERS)('the ledger’s dialog in $name', ({ name, launch }) => {
+  let browser: Browser;
+  beforeAll(async () => {
+    browser = await launch();
+  });
+  afterAll(() => browser?.close());
+
+  // Only one browser is audited, because an audit takes seconds.
+  if (name === 'Chromium') {
+    it('lets two people resolve a break, and their keys stay in the browser', async () => {
+      const { page, posted, look, sign } = await openPage(browser);
+      await look('#ledger', 'wide');
+      await page.click('#ledger button:text("P-130")');
+      await page.fill('#work-comment', 'Typed <b>twice</b>');
+      await page.selectOption('#work-reason', { index: 1 });
+      await sign('nora', 'propose', 'Signed by nora');
+      await sign('nora', 'approve', 'may not approve');
+      await look('#working', 'dialog-wide');
+      await page.setViewportSize({ width: 360, height: 850 });
+      await page.emulateMedia({ colorScheme: 'dark' });
+      await look('#working', 'dialog');
+      await sign('nils', 'approve', 'Signed by nils');
+      await page.click('#done');
+      await page.click('[name=status][value=resolved]');
+      await page.waitForSelector('[aria-pressed=true]:text("resolved 2")');
+      await look('#ledger', 'narrow');
+      const [download] = await Promise.all([
+        page.waitForEvent('download'),
+        page.click('[value="/ledger.csv"]'),
+      ]);
+      expect(readFileSync(await download.path(), 'utf8')).toContain('Typed <b>twice</b>,nora,nils');
+      expect(posted.filter(Boolean).map((body) => Object.keys(JSON.parse(body)).join())).toEqual(
+        Array(3).fill('text,signature'),
+      );
+    });
+
+    it('signs once if the answer is lost and the person presses again', async () => {
+      const { page, sign, signed } = await openPage(browser);
+      await page.click('#ledger button:text("P-130")');
+      await page.fill('#work-comment', 'Asked south');
+      await page.route('**/ledger?*', (route) => route.fetch().then(() => route.abort()), { times: 1 });
+      await sign('nora', 'comment', 'did not answer');
+      await sign('nora', 'comment', 'Signed by nora');
+      expect(signed()).toEqual(['nora comment']);
+    });
+  }
+
+  it('signs once on a double click, whichever form the second click meets', async () => {
+    const { page, sign, signed, chooseKey, says } = await openPage(browser);
+    await page.click('#ledger button:text("P-130")');
+    await page.selectOption('#work-reason', { index: 1 });
+
+    // Clicks from a script pass the page's own filter, so both reach the node.
+    const statuses: number[] = [];
+    page.on('response', (each) => each.request().method() === 'POST' && statuses.push(each.status()));
+    await chooseKey('nora');
+    await page.evaluate(`for (const _ of [1, 2]) document.querySelector('#working [value=propose]').click()`);
+    await expect.poll(() => statuses.toSorted(), { timeout: 20_000 }).toEqual([200, 201]);
+    await says('Signed by nora');
+
+    await chooseKey('nils');
+    await page.dblclick('#working [value=approve]', { delay: 150 });
+    await says('Signed by nils');
+    expect(await page.textContent('#work-said')).toBe('');
+
+    // A second click that comes later still meets "Reopen".
+    await sign('nils', 'reopen', 'give the reason');
+    await says('Signed by nils: Approve');
+    expect(signed()).toEqual(['nora propose', 'nils approve']);
+
+    await page.fill('#work-comment', 'Wrong day');
+    await sign('nils', 'reopen', 'Signed by nils: Reopen');
+    await sign('nora', 'propose', 'choose the reason');
+    expect(signed()).toEqual(['nora propose', 'nils approve', 'nils reopen']);
+  });
+
+  it('shows the true owner, and signs no empty comment', async () => {
+    const { page, sign, signed } = await openPage(browser);
+    await page.click('#ledger button:text("P-130")');
+    expect(await page.inputValue('#work-owner')).toBe('');
+    await sign('nora', 'assign', 'choose the owner');
+    await page.fill('#work-comment', '  ');
+    await sign('nora', 'comment', 'the comment is empty');
+
+    await page.selectOption('#work-owner', 'nils');
+    await sign('nora', 'assign', 'Signed by nora');
+    expect(await page.inputValue('#work-owner')).toBe('nils');
+    await sign('nora', 'assign', 'already the owner');
+    expect(signed()).toEqual(['nora assign']);
+  });
+});

@@ -2,6 +2,7 @@ import { cpSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { TICKET_MS } from '../../src/node/operator/access.js';
 import { writeEvidenceFile } from '../../src/node/storage/evidence-file.js';
 import { launchChromium } from '../../tools/chromium.mjs';
 import { HOSTILE, served, TOKEN } from '../node/operator/served.js';
@@ -124,13 +125,20 @@ describe('the operator’s page, in one visit by keyboard', () => {
     expect(readFileSync(await download.path(), 'utf8')).toBe(bank.folder.text('000000/breaks.csv'));
   });
 
-  it('opens a report, whose scripts run away from the token', async () => {
+  it('opens a report, whose scripts run away from the token, and which can be reloaded later', async () => {
     const [report] = await Promise.all([
       page.context().waitForEvent('page'),
       button('Report of epoch 0, in a new tab').press('Enter'),
     ]);
     await report.locator('th button').first().waitFor({ state: 'attached' });
     expect(await report.evaluate('[origin, opener]')).toEqual(['null', null]);
+
+    const firstUrl = report.url();
+    bank.node.now += TICKET_MS;
+    await report.reload({ waitUntil: 'commit' });
+    await report.waitForURL((url) => url.pathname.endsWith('report.html') && url.href !== firstUrl);
+    await report.locator('#differences').waitFor();
+    expect(await report.evaluate('origin')).toBe('null');
     await report.close();
   });
 
@@ -159,5 +167,15 @@ describe('the operator’s page, in one visit by keyboard', () => {
     expect(await page.evaluate('sessionStorage.length + localStorage.length + document.cookie.length')).toBe(
       0,
     );
+  });
+
+  it('then asks for the token before it shows an expired report, and does not keep it', async () => {
+    await page.goto(`${bank.url}/epochs/0/report.html?ticket=0.0`);
+    await shows('[role=alert]', 'has expired');
+    await page.keyboard.insertText(TOKEN);
+    await page.keyboard.press('Enter');
+    await page.locator('#differences').waitFor();
+    await page.goto(bank.url);
+    await page.locator('#token:focus').waitFor();
   });
 });

@@ -28,10 +28,8 @@ const SCALAR_COLUMNS = [
 ] as const;
 
 /** Describes each side of a break: a value and the banks that hold it. */
-export const sideTexts = ({ sides }: BreakRow): string[] =>
-  sides.map(
-    ({ banks, holds, value }) => `${value === null ? holds : JSON.stringify(value)}: ${joinedNames(banks)}`,
-  );
+export const sideTexts = ({ sides }: BreakRow, quote: (value: string) => string = JSON.stringify): string[] =>
+  sides.map(({ banks, holds, value }) => `${value === null ? holds : quote(value)}: ${joinedNames(banks)}`);
 
 /**
  * Encodes breaks as a file. No cell can run as a spreadsheet formula.

@@ -12,6 +12,9 @@ import {
 
 type Person = Extract<JournalAction, { type: 'policy' }>['people'][number];
 
+/** A statement that a person signs about a break. */
+export type PersonalAction = Exclude<JournalAction, { type: 'policy' }>;
+
 /** The work that people have done on one break. */
 export interface BreakWork {
   readonly owner?: string;
@@ -21,7 +24,7 @@ export interface BreakWork {
   readonly proposal?:
     | (Extract<JournalAction, { type: 'propose' }> & { digest: string; key: string; approver?: string })
     | undefined;
-  readonly actions: readonly Exclude<JournalAction, { type: 'policy' }>[];
+  readonly actions: readonly PersonalAction[];
 }
 
 /**
@@ -67,7 +70,7 @@ export class LedgerJournal {
       persist();
       this.people = action.people;
     } else {
-      const person = this.#authorOf(action.by, signed);
+      const person = this.authorOf(action.by, signed);
       const work = this.work.get(action.break) ?? { actions: [] };
       const change = this.#change(manifest, action, person, sha256Hex(signed.text));
       persist();
@@ -83,7 +86,11 @@ export class LedgerJournal {
     this.length++;
   }
 
-  #authorOf(name: string, signed: SignedStatementText): Person {
+  /**
+   * Returns the person with this name, who must have signed the statement.
+   * @throws `LEDGER_REFUSED`
+   */
+  authorOf(name: string, signed: SignedStatementText): Person {
     const person =
       this.people.find((each) => each.name === name) ??
       throwLedgerError(`${name} is not in the bank’s policy`);
@@ -93,7 +100,7 @@ export class LedgerJournal {
 
   #change(
     manifest: Manifest,
-    action: BreakWork['actions'][number],
+    action: PersonalAction,
     { name, key, may }: Person,
     digest: string,
   ): Partial<BreakWork> {
@@ -127,7 +134,7 @@ export class LedgerJournal {
 }
 
 /** Describes a signed action in one line. */
-export function actionText(action: BreakWork['actions'][number]): string {
+export function actionText(action: PersonalAction): string {
   const what =
     action.type === 'assign'
       ? ` to ${action.owner}`

@@ -34,6 +34,10 @@ export const badge = (tone: keyof typeof MARKS, word: string): Html =>
 /** Renders a side note, or the placeholder of an empty section. */
 export const remark = (text: HtmlValue): Html => html`<p class="soft">${text}</p>`;
 
+/** Renders a sentence that has its commands between backticks, as the terminal shows them. */
+export const withCode = (text: string): Html[] =>
+  text.split('`').map((part, i) => (i % 2 === 1 ? html`<code>${part}</code>` : html`${part}`));
+
 /** Renders a button that opens or downloads a file of an epoch. */
 export const fileButton = (epoch: number, file: string, word = file): Html =>
   html`<button class="link" data-does="open" value="/epochs/${epoch}/${file}" \

@@ -117,9 +117,9 @@ const hex = (bytes) => [...new Uint8Array(bytes)].map((byte) => byte.toString(16
 const fromBase64 = (text) =>
   Uint8Array.from(atob(text.replaceAll('-', '+').replaceAll('_', '/')), (each) => each.charCodeAt(0));
 
-async function chosenKey() {
+async function readKey(file) {
   try {
-    const pem = await byId('work-key').files[0].text();
+    const pem = await file.text();
     return await crypto.subtle.importKey(
       'pkcs8',
       fromBase64(pem.replace(/-----.*?-----|\s/g, '')),
@@ -132,21 +132,56 @@ async function chosenKey() {
   }
 }
 
-/** Signs a statement of this type. */
-async function signAct(type) {
+/** Shows a break in the dialog. The chosen key stays. */
+function showBreak(dialog) {
+  working = dialog;
+  const key = byId('work-key');
+  byId('work-body').innerHTML = dialog.markup;
+  if (key) byId('work-key')?.replaceWith(key);
+  byId('working').showModal();
+  byId('work-title').focus();
+}
+
+/** Signs the action that the form describes at this moment. Returns the signer's name and the statement. */
+async function signForm(type) {
   const { id, facts, proposal } = working;
-  const key = await chosenKey();
+  const [owner, reason, comment] = ['owner', 'reason', 'comment'].map((name) => byId(`work-${name}`)?.value);
+  if (type === 'assign' && !owner) throw new Error('choose the owner');
+  if (type === 'propose' && !reason) throw new Error('choose the reason');
+
+  const key = await readKey(byId('work-key').files[0]);
   const own = hex(fromBase64((await crypto.subtle.exportKey('jwk', key)).x));
+  // Work on other breaks moves the journal's head, so the statement needs the present one.
   const { origin, people, prefix } = await call(`/ledger/${encodeURIComponent(id)}`);
   const by = people.find((each) => each.key === own)?.name;
   if (!by) throw new Error('this key is not in the bank’s policy');
-  const [owner, reason, comment] = ['owner', 'reason', 'comment'].map((name) => byId(`work-${name}`)?.value);
+
   const more = { assign: { owner }, propose: { reason }, approve: { proposal } }[type];
   const text = JSON.stringify({ ...origin, type, by, break: id, facts, comment, ...more });
   const signature = hex(await crypto.subtle.sign('Ed25519', key, new TextEncoder().encode(prefix + text)));
-  await call('/ledger', 'POST', JSON.stringify({ text, signature }));
-  await actions.work({ value: id });
-  return `Signed by ${by}.`;
+  return { by, body: JSON.stringify({ text, signature }) };
+}
+
+/** Signs the action of a button, and says what became of it. By `seen`, the node recognises a repeat. */
+async function sign({ value: type, textContent: label }) {
+  const { id, seen } = working;
+  const isShown = () => byId('working').open && working.id === id;
+  let statement;
+  try {
+    statement = await signForm(type);
+    const { dialog } = await call(`/ledger?seen=${seen}`, 'POST', statement.body);
+    // The answer to a repeat must not clear what has been typed since the first answer.
+    if (!isShown() || working.seen !== seen) return;
+    showBreak(dialog);
+    setText('work-signed', `Signed by ${statement.by}: ${label}.`);
+    setText('work-said', '');
+  } catch (error) {
+    const isUnanswered = statement && !error.status;
+    const outcome = isUnanswered
+      ? `The node did not answer, and may have “${label}” already. Press it again: it is signed only once.`
+      : `“${label}” was not signed: ${error.message}.`;
+    setText(isShown() ? 'work-said' : 'alarm', outcome);
+  }
 }
 
 byId('working').addEventListener('close', () => byId('work-body').replaceChildren());
@@ -155,16 +190,10 @@ byId('working').addEventListener('close', () => byId('work-body').replaceChildre
 const actions = {
   leave: () => signOut(),
   async work({ value }) {
-    working = await call(`/ledger/${encodeURIComponent(value)}`);
-    const key = byId('work-key');
-    byId('work-body').innerHTML = working.markup;
-    if (key) byId('work-key')?.replaceWith(key);
-    setText('work-said', '');
-    byId('working').showModal();
-    byId('work-title').focus();
+    showBreak(await call(`/ledger/${encodeURIComponent(value)}`));
+    for (const id of ['work-signed', 'work-said']) setText(id, '');
   },
-  sign: async ({ value }) =>
-    setText('work-said', await signAct(value).catch((error) => `Not done: ${error.message}.`)),
+  sign,
   done: () => byId('working').close(),
   pause() {
     isPaused = !isPaused;
@@ -191,9 +220,11 @@ const actions = {
   },
 };
 
-document.addEventListener('click', async ({ target }) => {
+document.addEventListener('click', async ({ target, detail: clicks }) => {
   const button = target.closest('button');
   if (!button || button.getAttribute('aria-disabled') === 'true') return;
+  // The first click of a double click may have put another button under the pointer.
+  if (clicks > 1 && button.closest('#working')) return;
   if (!('stale' in root.dataset)) setText('alarm', '');
   try {
     await actions[button.dataset.does ?? button.id]?.(button);
@@ -217,8 +248,42 @@ document.addEventListener('submit', (event) => {
       .replace(/[^!-~]/g, '?'),
   );
   byId('token').value = '';
-  refresh();
+  resume();
 });
 
-if (sessionStorage.getItem('token')) refresh();
-else signOut();
+/**
+ * Connects the tabs of this node. A tab that is signed in gets a ticket for one whose report was reloaded. The
+ * token never leaves its tab, so signing out ends that.
+ */
+const tabs = new BroadcastChannel('tickets');
+const isReportPath = (path) => /^\/epochs\/\d+\/report\.html$/.test(path);
+/** The path of the report to which this tab returns, if its ticket has expired. */
+const report = [new URLSearchParams(location.search).get('report')].find(isReportPath);
+const returnToReport = (url) => location.replace(url + location.hash);
+
+tabs.addEventListener('message', async ({ data: { path, url } }) => {
+  if (url && path === report) returnToReport(url);
+  if (url || !isReportPath(path) || !sessionStorage.getItem('token')) return;
+  // Without an answer, the other tab goes on asking for the token.
+  const ticket = await call(`/ticket${path}`).catch(() => null);
+  if (ticket) tabs.postMessage({ path, url: ticket.url });
+});
+
+/** Goes on with the token of this tab. */
+async function resume() {
+  if (!report) return refresh();
+  try {
+    const { url } = await call(`/ticket${report}`);
+    // A report has no button for signing out.
+    sessionStorage.removeItem('token');
+    returnToReport(url);
+  } catch (error) {
+    signOut(error.status === 401 ? 'The node rejected this token.' : 'The node does not answer.');
+  }
+}
+
+if (sessionStorage.getItem('token')) resume();
+else if (report) {
+  signOut('The link to this report has expired. Sign in to see it again.');
+  tabs.postMessage({ path: report });
+} else signOut();

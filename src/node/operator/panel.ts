@@ -104,6 +104,8 @@ export interface PageContent {
   readonly kind: string;
   readonly sections: readonly Section[];
   readonly tiles: readonly Html[];
+  /** The sentences for the top of the page, each without its full stop. */
+  readonly callouts?: readonly string[];
   /** The current epoch in a sentence. */
   readonly progress: string;
   /** The number of banks that are proven faulty. */

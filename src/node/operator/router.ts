@@ -45,6 +45,10 @@ export const NOT_FOUND = json(404, { code: 'NOT_FOUND', error: 'nothing is here'
 /** Returns the path as it was sent. A URL would resolve `..`, which may be part of a key. */
 const pathOf = ({ url = '' }: IncomingMessage): string => url.split('?', 1)[0]!;
 
+/** Returns whether a browser asks for a report in order to show it, so that a person reads the answer. */
+export const isPageVisit = (request: IncomingMessage): boolean =>
+  pathOf(request).endsWith('.html') && (request.headers.accept ?? '').includes('text/html');
+
 /**
  * Returns the listener that serves these routes.
  * @param onError returns the response to a request whose handler threw
@@ -104,7 +108,9 @@ function refusalOf(
   if (isCrossSite(headers) && (rule !== 'anybody' || isBrowser(headers))) return CROSS_SITE;
   if (rule === 'anybody' || rule === 'loopback' || hasToken) return null;
   if (rule === 'ticket' && access.isTicketValid(path, query.get('ticket') ?? '')) return null;
-  return UNAUTHORIZED;
+  if (rule !== 'ticket' || !isPageVisit(request)) return UNAUTHORIZED;
+  // A reloaded report has outlived its ticket. The operator page gets a new one, and returns to the report.
+  return { status: 303, headers: { location: `/?${new URLSearchParams({ report: path })}` }, body: '' };
 }
 
 function wrongMethod(routes: readonly HttpRoute[], path: string): HttpResponse {

@@ -31,7 +31,7 @@ section > p.soft:nth-child(2) { margin: 0; } td, td:first-child { min-width: 4re
 time { white-space: nowrap; font-variant-numeric: tabular-nums; }
 dialog { max-width: min(28rem, 90vw); padding: 1.4rem; background: var(--card); color: var(--ink); border: 1px solid var(--line); border-radius: .6rem; }
 @media (min-width: 60rem) { .number + :not(.number) { padding-left: 2rem; } td[data-title="Key"] { min-width: 10.5rem; } }
-#working { width: 40rem; max-width: 94vw; overflow-wrap: anywhere; } #work-said { margin-top: .8rem; font-weight: 600; } #work-title { outline: none; }
+#working { width: 40rem; max-width: 94vw; overflow-wrap: anywhere; } #work-signed, #work-said { margin-top: .8rem; font-weight: 600; } #work-title { outline: none; }
 #working ul, #ledger ul { margin: .3rem 0; padding-left: 1.2rem; font-size: .9rem; } #working h3, #ledger h3 { margin: 1rem 0 0; }
 #working select { font: inherit; padding: .25rem; }
 label.wide { display: block; margin-top: .8rem; font-size: .9rem; } label.wide input { display: block; width: 100%; }
@@ -80,7 +80,7 @@ It is kept for this tab alone.</p>
 <div class="actions"><button id="cancel">Cancel</button><button id="asks" class="main">Ask</button></div>
 </dialog>
 <dialog id="working" aria-labelledby="work-title"><div id="work-body"></div>\
-<p id="work-said" role="alert"></p><button id="done">Close</button></dialog>
+<p id="work-signed" role="status" class="good"></p><p id="work-said" role="alert"></p><button id="done">Close</button></dialog>
 </main>
 <script type="module">${trusted(script)}</script>
 </body>

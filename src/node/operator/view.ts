@@ -14,7 +14,7 @@ import { systemReason } from '../../system/errors.js';
 import { SOFTWARE_VERSION } from '../../system/software.js';
 import type { Ledger } from '../ledger/ledger.js';
 import { ledgerSection } from './breaks-panel.js';
-import { badge, remark, table, time } from './components.js';
+import { badge, remark, table, time, withCode } from './components.js';
 import type { Monitor, NodeStatus } from './monitor.js';
 import type { Panels } from './panel.js';
 import type { ResultReader } from './result-reader.js';
@@ -30,8 +30,8 @@ export interface OperatorView {
   readonly markup: string;
 }
 
-/** Parses the number of an epoch in a query. Returns null for anything else. */
-export const parseEpoch = (text: string | null): number | null =>
+/** Parses a whole number in a query, such as that of an epoch. Returns null for anything else. */
+export const parseCount = (text: string | null): number | null =>
   /^\d{1,15}$/.test(text ?? '') ? Number(text) : null;
 
 /** Renders one of the figures at the top of the page. */
@@ -58,7 +58,7 @@ export async function operatorView(
     callouts.push(`The folder of results cannot be read: ${systemReason(error)}`);
     return [];
   });
-  const from = parseEpoch(query.get('from'));
+  const from = parseCount(query.get('from'));
   const first = Math.max(
     0,
     all.findIndex((epoch) => epoch <= (from ?? epoch)),
@@ -79,11 +79,12 @@ export async function operatorView(
     { id: 'notices', title: 'Notices', content: noticesSection(monitor) },
   ];
   const verdict = status.failure ? 'Failed' : notReadyReasons.length > 0 ? 'Not ready' : 'Ready';
+  callouts.push(...(content.callouts ?? []));
   if (status.pendingChange) callouts.unshift(status.pendingChange);
   const clauses = notReadyReasons.filter((reason) => reason !== status.halt);
   if (clauses.length > 0) callouts.unshift(`${verdict}: ${clauses.join('; ')}`);
   const peers = `${linked.length} of ${manifest.size - 1}`;
-  const warnings = monitor.notices.filter(({ level }) => level !== 'info').length;
+  const warnings = monitor.notices.filter(({ level, endedAt }) => level !== 'info' && !endedAt).length;
   const tiles = [
     tile(peers, 'peers linked', linked.length < manifest.size - 1 && 'odd'),
     ...content.tiles,
@@ -95,7 +96,7 @@ export async function operatorView(
 ${toleranceInWords(manifest.size, manifest.faults)} · ${content.kind} · \
 manifest <code>${toHex(manifest.consortiumId).slice(0, 16)}</code> · times in UTC</p>
 <div>${partitionLines(manifest.schema.partition).map(remark)}</div>
-<div>${status.halt ? html`<p class="callout">${status.halt}</p>` : ''}${callouts.map((text) => html`<p class="callout">${text}.</p>`)}</div>
+<div>${status.halt ? html`<p class="callout">${withCode(status.halt)}</p>` : ''}${callouts.map((text) => html`<p class="callout">${withCode(text)}.</p>`)}</div>
 <dl class="tiles">${tiles}</dl>
 <nav aria-label="Sections"><ul>${sections.map(({ id, title }) => html`<li><a href="#${id}">${title}</a></li>`)}</ul></nav>
 ${sections.map(section)}`;
@@ -172,8 +173,15 @@ const LEVELS = { info: badge('soft', 'note'), warn: badge('odd', 'warning'), err
 /** Renders the notices, newest first. */
 function noticesSection({ notices }: Monitor): Html {
   if (notices.length === 0) return remark('No notices since the node started.');
-  const rows = notices.map(({ level, text, at, count }) => ({
-    cells: [LEVELS[level], time(at), text, grouped(count)],
+  const rows = notices.map(({ level, text, at, count, endedAt }) => ({
+    cells: [
+      endedAt ? badge('soft', 'over') : LEVELS[level],
+      time(at),
+      endedAt
+        ? html`<span class="soft">Over since ${time(endedAt)}: ${withCode(text)}</span>`
+        : withCode(text),
+      grouped(count),
+    ],
   }));
   return html`${table('Notices, newest first', ['Level', 'Last at', 'What', ['Times']], rows)}\
 ${remark('The latest since the node started. Earlier ones are in its log.')}`;

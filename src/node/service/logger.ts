@@ -48,7 +48,7 @@ export const errorFields = (error: unknown): { code: string; reason: string } =>
 export class NodeLog {
   readonly #recent = new Map<string, { until: number; count: number }>();
   /** Called for each {@link alert}, to show it on the operator page. */
-  onAlert: (level: 'warn' | 'error', sentence: string) => void = () => {};
+  onAlert: (level: 'warn' | 'error', sentence: string, event: string) => void = () => {};
 
   constructor(private readonly logger?: Logger) {}
 
@@ -63,7 +63,7 @@ export class NodeLog {
   /** Logs a throttled event that needs the operator's attention, and passes it to {@link onAlert}. */
   alert(level: 'warn' | 'error', event: string, fields: LogFields, times = 1): void {
     this.throttled(level, event, fields, times);
-    this.onAlert(level, `${event}: ${fields.reason ?? Object.entries(fields).flat().join(' ')}`);
+    this.onAlert(level, `${event}: ${fields.reason ?? Object.entries(fields).flat().join(' ')}`, event);
   }
 
   /**

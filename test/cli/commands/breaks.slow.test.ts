@@ -5,7 +5,7 @@ import { exportBreaks } from '../../../src/node/ledger/export.js';
 import { Ledger } from '../../../src/node/ledger/ledger.js';
 import { loadPersonKey } from '../../../src/node/ledger/person-keys.js';
 import { signStatement } from '../../../src/node/ledger/statements.js';
-import { breakDialog } from '../../../src/node/operator/breaks-panel.js';
+import { breakDialog } from '../../../src/node/operator/break-dialog.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
 import { createTestManifest } from '../../../src/sim/simulate/test-manifest.js';
 import { World } from '../../node/service/world.js';

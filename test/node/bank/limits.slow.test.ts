@@ -1,5 +1,5 @@
 // Crosses the limits of docs/reference/limits.md among nodes, and follows the advice of each halt.
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { StoredResults } from '../../../src/node/reconciliation/stored-result.js';
 import { createConsortium } from '../../../src/virtual/consortium.js';
@@ -44,12 +44,7 @@ describe('the limit on differences', () => {
     expect((await cluster.get('a', '/metrics')).body).toContain(
       'concordat_last_seal_not_compared{bank="d",cause="left-out"} 1',
     );
-    // The page waits for turns of the node's event loop, which come only while virtual time passes.
-    let page = '';
-    void cluster.get('a', '/view').then(({ body }) => {
-      page = body;
-    });
-    await vi.waitUntil(() => cluster.scheduler.advance(10).then(() => page), 60_000);
+    const page = await cluster.page('a');
     expect(page).toContain('Not compared: all keys of d');
     expect(page).not.toContain('No breaks');
     expect((await cluster.get('a', '/epochs/1/report.html')).body).toContain('! Agreed without d');

@@ -49,4 +49,20 @@ export class ServedCluster extends TableCluster {
     const response = await fetch(`${this.lastLine(bank, 'page served')!.url}${path}`, { headers });
     return { status: response.status, body: await response.text() };
   }
+
+  /** Lets virtual time pass until some work is done. A page waits for turns of its node's event loop, which come only then. */
+  async during<T>(work: Promise<T>): Promise<T> {
+    let isDone = false;
+    const done = work.finally(() => {
+      isDone = true;
+    });
+    done.catch(() => {});
+    await vi.waitUntil(() => this.scheduler.advance(10).then(() => isDone), { timeout: 60_000, interval: 5 });
+    return done;
+  }
+
+  /** Returns the markup of a bank's page. */
+  async page(bank: string, query = ''): Promise<string> {
+    return JSON.parse((await this.during(this.get(bank, `/view${query}`))).body).markup;
+  }
 }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { Ledger } from '../../../src/node/ledger/ledger.js';
-import { breakDialog } from '../../../src/node/operator/breaks-panel.js';
+import { breakDialog } from '../../../src/node/operator/break-dialog.js';
 import { suite } from '../service/world.js';
 import { served } from './served.js';
 

@@ -168,6 +168,25 @@ describe('a node over HTTP', () => {
     expect(await status(url)).toBe(401);
   });
 
+  it('sends a browser with an expired report to the page, and gives it none of the report', async () => {
+    const visit = { accept: 'text/html,*/*' };
+    const path = '/epochs/0/report.html';
+    const { url } = JSON.parse((await bank.ask(`/ticket${path}`, bearer)).body) as { url: string };
+    bank.node.now += TICKET_MS;
+    expect(await bank.ask(url, visit)).toMatchObject({
+      status: 303,
+      headers: { location: `/?report=${encodeURIComponent(path)}` },
+      body: '',
+    });
+    expect([await status(url), await status(SEAL, visit), await status(`/ticket${path}`, visit)]).toEqual([
+      401, 401, 401,
+    ]);
+    expect(await bank.ask('/epochs/7/report.html', { ...bearer, ...visit })).toMatchObject({
+      status: 404,
+      headers: { 'content-type': expect.stringContaining('text/plain') },
+    });
+  });
+
   it('is healthy but not ready without a quorum, and gives reasons only with the token', async () => {
     bank.node.status = { linked: ['bank-0'] };
     expect([await status('/health'), await status('/ready')]).toEqual([200, 503]);

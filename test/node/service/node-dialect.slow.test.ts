@@ -1,6 +1,6 @@
 import { copyFileSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openBank } from '../../../src/node/index.js';
 import { successorDialect } from '../../../src/node/service/node-dialect.js';
 import { concordat, ROOT } from '../../cli/built.js';
@@ -185,12 +185,5 @@ it('a node logs and shows a notice when it is new, without the cell', async () =
       expect(cluster.lastLine('a', 'export notice')!.reason).toMatch(/^column "v": "\*\*\*" in line 2/);
   }
   expect(counts).toEqual([0, 1, 1, 2]);
-  let page = '';
-  void cluster.get('a', '/view').then(({ body }) => {
-    page = body;
-  });
-  await vi.waitFor(async () => {
-    await cluster.scheduler.advance(20);
-    expect(page).toContain('export notice: ignored column');
-  }, 30_000);
+  expect(await cluster.page('a')).toContain('export notice: ignored column');
 });
