@@ -50,28 +50,61 @@ export function evaluate(coefficients: readonly bigint[], x: number): bigint {
 }
 
 /**
+ * Returns an integer that equals Π (x − xs[j]) modulo {@link ORDER}, over all j except `skipped`. The factors
+ * are small, so they are multiplied as numbers for as long as that is exact.
+ */
+function productOfDistances(x: number, xs: readonly number[], skipped = -1): bigint {
+  let product = 1n;
+  let pending = 1;
+  for (let j = 0; j < xs.length; j++) {
+    if (j === skipped) continue;
+    const distance = x - xs[j]!;
+    if (Number.isSafeInteger(pending * distance)) {
+      pending *= distance;
+    } else {
+      product = (product * BigInt(pending)) % ORDER;
+      pending = distance;
+    }
+  }
+  return product * BigInt(pending);
+}
+
+/**
  * Barycentric Lagrange interpolation over fixed x-coordinates, for polynomials whose degree is below their
- * number. Everything that depends only on the coordinates is computed once.
+ * number. The coordinates are public, and everything that depends only on them is computed once.
  */
 export class Interpolation {
-  /** 1 / Π (xs[i] − xs[j]), for each i over all other j. */
-  readonly #weights: readonly bigint[];
+  /** Π (xs[i] − xs[j]), for each i over all other j. */
+  readonly #products: readonly bigint[];
 
   /** @param xs distinct modulo {@link ORDER} */
   constructor(private readonly xs: readonly number[]) {
-    const products = xs.map((xi, i) =>
-      xs.reduce((product, xj, j) => (j === i ? product : scalars.create(product * BigInt(xi - xj))), 1n),
-    );
-    this.#weights = scalars.invertBatch(products);
+    this.#products = xs.map((xi, i) => productOfDistances(xi, xs, i));
   }
 
   /** Returns the weights w with p(x) = Σ w[i]·p(xs[i]). `x` must not be one of the xs. */
   weightsAt(x: number): bigint[] {
-    const distances = this.xs.map((xi) => scalars.create(BigInt(x - xi)));
-    const whole = distances.reduce((product, distance) => scalars.mul(product, distance), 1n);
-    const inverses = scalars.invertBatch(distances);
-    return this.#weights.map((weight, i) => scalars.mul(scalars.mul(whole, inverses[i]!), weight));
+    const divisors = this.xs.map((xi, i) => this.#products[i]! * BigInt(x - xi));
+    return quotients(productOfDistances(x, this.xs), divisors);
   }
+}
+
+/**
+ * Divides one integer by each of several, modulo {@link ORDER}, with one inversion (Montgomery's trick).
+ * Inverting them all and then multiplying would take two more reductions for each.
+ */
+function quotients(dividend: bigint, divisors: readonly bigint[]): bigint[] {
+  const productsBefore = [1n];
+  for (const divisor of divisors) productsBefore.push((productsBefore.at(-1)! * divisor) % ORDER);
+
+  const results = new Array<bigint>(divisors.length);
+  // The dividend over the product of the divisors up to i.
+  let quotient = (dividend * scalars.inv(productsBefore.at(-1)!)) % ORDER;
+  for (let i = divisors.length - 1; i >= 0; i--) {
+    results[i] = scalars.mul(quotient, productsBefore[i]!);
+    quotient = (quotient * divisors[i]!) % ORDER;
+  }
+  return results;
 }
 
 /** Σ weights[i]·values[i] modulo {@link ORDER}. */

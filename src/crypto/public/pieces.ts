@@ -2,7 +2,7 @@
 // checksum of 4 bytes. The checksum only locates accidental damage: anyone can recompute it.
 import { expectList } from '../../errors/argument.js';
 import { ConcordatError, unlessRefused } from '../../errors/error.js';
-import { concatBytes, equalBytes, expectAnyBytes } from '../encoding/bytes.js';
+import { concatBytes, expectAnyBytes } from '../encoding/bytes.js';
 import { type Decoded, decode, encode, fixed, oneOf, struct, u16, u32 } from '../encoding/encoding.js';
 import { hash } from '../hashes/hash.js';
 import { findRepeat } from './arguments.js';
@@ -37,28 +37,46 @@ const SPLIT_LENGTH = 41;
 const HEADER_LENGTH = SPLIT_LENGTH + 1;
 const CHECKSUM_LENGTH = 4;
 
-const checksumOf = (content: Uint8Array): Uint8Array => hash('piece', content).subarray(0, CHECKSUM_LENGTH);
+/** Returns the hash of a piece's header and body. Its first bytes are the checksum. */
+const digestOf = (content: Uint8Array): Uint8Array => hash('piece', content);
 
 /** Encodes a piece with the facts of its split. */
 export function writePiece(split: Split, { index, body }: Piece): Uint8Array {
   const content = concatBytes(encode(splitCodec, split), Uint8Array.of(index), body);
-  return concatBytes(content, checksumOf(content));
+  return concatBytes(content, digestOf(content).subarray(0, CHECKSUM_LENGTH));
 }
 
-function readPiece(bytes: Uint8Array, kind: Split['kind'], position: number): Piece & { split: Split } {
+/** Returns whether `bytes` have the first `length` bytes of `prefix` at an offset. It allocates no view. */
+function hasAt(bytes: Uint8Array, offset: number, prefix: Uint8Array, length: number): boolean {
+  for (let i = 0; i < length; i++) if (bytes[offset + i] !== prefix[i]) return false;
+  return true;
+}
+
+/** A piece with its split, and the bytes from which both were read. */
+interface ReadPiece extends Piece {
+  readonly split: Split;
+  readonly content: Uint8Array;
+}
+
+/** @param first the first piece of the list. A piece of the same split gets the same object as its `split`. */
+function readPiece(bytes: Uint8Array, kind: Split['kind'], position: number, first?: ReadPiece): ReadPiece {
   const argument = `${kind}s[${position}]`;
   const content = expectAnyBytes(bytes, argument).subarray(0, -CHECKSUM_LENGTH);
   const isIntact =
-    content.length >= HEADER_LENGTH && equalBytes(checksumOf(content), bytes.subarray(-CHECKSUM_LENGTH));
-  const split = isIntact ? unlessRefused(() => decode(splitCodec, content.subarray(0, SPLIT_LENGTH))) : null;
+    content.length >= HEADER_LENGTH && hasAt(bytes, content.length, digestOf(content), CHECKSUM_LENGTH);
+  // A split has only one encoding, so the pieces of one split begin with the same bytes.
+  const split =
+    first && hasAt(content, 0, first.content, SPLIT_LENGTH)
+      ? first.split
+      : unlessRefused(() => decode(splitCodec, content.subarray(0, SPLIT_LENGTH)));
   const index = content[SPLIT_LENGTH]!;
-  if (split?.kind !== kind || index >= split.count) {
+  if (!isIntact || split?.kind !== kind || index >= split.count) {
     throw new ConcordatError(
       { code: 'PIECE_DAMAGED', position },
       `${argument} is damaged, or is not a ${kind}`,
     );
   }
-  return { split, index, body: content.subarray(HEADER_LENGTH) };
+  return { split, content, index, body: content.subarray(HEADER_LENGTH) };
 }
 
 /**
@@ -70,11 +88,13 @@ export function readPieces(
   kind: Split['kind'],
 ): { split: Split; pieces: Piece[] } {
   const name = `${kind}s`;
-  const pieces = Array.from(expectList(given, name, MAX_PIECES), (bytes, at) => readPiece(bytes, kind, at));
+  const pieces: ReadPiece[] = [];
+  for (const bytes of expectList(given, name, MAX_PIECES)) {
+    pieces.push(readPiece(bytes, kind, pieces.length, pieces[0]));
+  }
   const split = pieces[0]?.split;
   if (!split) throw new ConcordatError({ code: 'PIECES_TOO_FEW', got: 0 }, `no ${name} were given`);
-  const facts = encode(splitCodec, split);
-  const position = pieces.findIndex((piece) => !equalBytes(encode(splitCodec, piece.split), facts));
+  const position = pieces.findIndex((piece) => piece.split !== split);
   if (position >= 0) {
     throw new ConcordatError(
       { code: 'PIECES_MIXED', position },

@@ -4,10 +4,10 @@
 // The tag is a hash of the salt and the secret, and is shared along with them. A holder who alters a share
 // shifts the payload without knowing the salt, and so cannot make the tag fit. A tag outside the sharing
 // would let one holder test guesses of the secret.
-import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
+import { bytesToNumberBE } from '@noble/curves/utils.js';
 import { copyBytes, equalSecrets, eraseBytes, expectAnyBytes } from '../encoding/bytes.js';
 import { encode } from '../encoding/encoding.js';
-import { isScalar, SCALAR_LENGTH, WIDE_LENGTH, weightedSum } from '../groups/scalars.js';
+import { ORDER, SCALAR_LENGTH, WIDE_LENGTH } from '../groups/scalars.js';
 import { hash } from '../hashes/hash.js';
 import { split as splitScalar, weightsAt } from '../sharing/shamir.js';
 import { expectInteger, expectOptions } from './arguments.js';
@@ -38,8 +38,25 @@ const MAX_TOTAL_BYTES = 2 ** 28;
 
 const blockCount = (length: number): number => Math.ceil((SECRET_OFFSET + length) / BLOCK_LENGTH);
 
-const blockOf = (bytes: Uint8Array, block: number, length: number): Uint8Array =>
-  bytes.subarray(block * length, (block + 1) * length);
+const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+
+/**
+ * Reads 32 bytes as a big-endian integer. It goes by whole words, since the library's way through hexadecimal
+ * text is several times slower, and uses the bytes as indexes.
+ */
+function readInteger(view: DataView, at: number): bigint {
+  const high = (view.getBigUint64(at) << 64n) | view.getBigUint64(at + 8);
+  const low = (view.getBigUint64(at + 16) << 64n) | view.getBigUint64(at + 24);
+  return (high << 128n) | low;
+}
+
+/** Writes an integer below 2^256 as 32 bytes, big-endian. */
+function writeInteger(view: DataView, at: number, value: bigint): void {
+  view.setBigUint64(at, value >> 192n);
+  view.setBigUint64(at + 8, value >> 128n);
+  view.setBigUint64(at + 16, value >> 64n);
+  view.setBigUint64(at + 24, value);
+}
 
 /**
  * The tag covers the padding too. Otherwise, whether an altered share is accepted could depend on the secret.
@@ -85,11 +102,12 @@ export function split(secret: Uint8Array, options: SplitOptions): Uint8Array[] {
   payload.set(tagOf(facts, payload), SALT_LENGTH);
 
   const bodies = Array.from({ length: shares }, () => new Uint8Array(blocks * SCALAR_LENGTH));
+  const views = bodies.map(viewOf);
   for (let block = 0; block < blocks; block++) {
     const coefficients = randomBytes((threshold - 1) * WIDE_LENGTH);
-    const value = bytesToNumberBE(blockOf(payload, block, BLOCK_LENGTH));
+    const value = bytesToNumberBE(payload.subarray(block * BLOCK_LENGTH, (block + 1) * BLOCK_LENGTH));
     for (const { x, y } of splitScalar(value, { threshold, shares, coefficients })) {
-      bodies[x - 1]!.set(numberToBytesBE(y, SCALAR_LENGTH), block * SCALAR_LENGTH);
+      writeInteger(views[x - 1]!, block * SCALAR_LENGTH, y);
     }
     eraseBytes(coefficients);
   }
@@ -126,21 +144,31 @@ export function combine(shares: readonly Uint8Array[]): Uint8Array {
     pieces.length,
   );
 
-  const payload = new Uint8Array(blocks * BLOCK_LENGTH);
+  // A scalar has one byte more than a block, which must be zero. Blocks are written from the last to the
+  // first, so that the block before overwrites this byte.
+  const written = new Uint8Array(1 + blocks * BLOCK_LENGTH);
+  const output = viewOf(written);
+  const bodies = pieces.map(({ body }) => viewOf(body));
   // A block that is out of range does not end the loop, since the time would show a forger which block it
   // was.
-  let isInRange = true;
-  for (let block = 0; block < blocks; block++) {
-    const ys = pieces.map(({ body }) => bytesToNumberBE(blockOf(body, block, SCALAR_LENGTH)));
-    const value = numberToBytesBE(weightedSum(weights, ys), SCALAR_LENGTH);
-    if (value[0] !== 0 || !ys.every(isScalar)) isInRange = false;
-    payload.set(value.subarray(1), block * BLOCK_LENGTH);
+  let excess = 0;
+  for (let block = blocks - 1; block >= 0; block--) {
+    let sum = 0n;
+    for (let i = 0; i < bodies.length; i++) {
+      const y = readInteger(bodies[i]!, block * SCALAR_LENGTH);
+      excess |= Number(y >= ORDER);
+      sum += weights[i]! * y;
+    }
+    writeInteger(output, block * BLOCK_LENGTH, sum % ORDER);
+    excess |= written[block * BLOCK_LENGTH]!;
   }
+
+  const payload = written.subarray(1);
   try {
     const isAuthentic = equalSecrets(tagOf(facts, payload), payload.subarray(SALT_LENGTH, SECRET_OFFSET));
-    if (!isAuthentic || !isInRange) throw forgedError('share');
+    if (!isAuthentic || excess !== 0) throw forgedError('share');
     return copyBytes(payload.subarray(SECRET_OFFSET, SECRET_OFFSET + facts.length));
   } finally {
-    eraseBytes(payload);
+    eraseBytes(written);
   }
 }
