@@ -1,11 +1,13 @@
 import { loadBls } from '../../src/crypto/bls/load.js';
 import { nobleBls } from '../../src/crypto/bls/noble.js';
+import { createCommittee, generateKeyPair, sign, verify } from '../../src/crypto/public/bls.js';
 import { randomBytes, secretKey } from './random-bytes.js';
 import { type Table, timedRows } from './table.js';
 
 const SIGNERS = 67;
+const DOMAIN = 'example.org/benchmark/1';
 
-/** Compares the two BLS backends. */
+/** Compares the two BLS backends, and the public single signatures with a committee's votes. */
 export async function measureBls(): Promise<Table[]> {
   const blst = await loadBls();
   if (blst.name !== 'blst')
@@ -20,6 +22,11 @@ export async function measureBls(): Promise<Table[]> {
   const expectTrue = (holds: boolean) => {
     if (!holds) throw new Error('a good signature did not verify');
   };
+
+  const pair = generateKeyPair();
+  const committee = await createCommittee({ domain: DOMAIN, members: [pair] });
+  const vote = committee.vote(pair.secretKey, message);
+  const signature = sign(pair.secretKey, DOMAIN, message);
 
   const both = (what: string, run: (bls: typeof blst) => unknown) =>
     timedRows(
@@ -38,6 +45,18 @@ export async function measureBls(): Promise<Table[]> {
 
     ...(await timedRows('validate a key and its proof of possession', [
       { by: 'noble, whatever the backend', run: () => nobleBls.proveKey(keys[0]!.bytes, possession) },
+    ])),
+
+    ...(await timedRows('sign through `concordat/crypto`', [
+      { by: '`committee.vote`', run: () => committee.vote(pair.secretKey, message) },
+      { by: '`bls.sign`', run: () => sign(pair.secretKey, DOMAIN, message) },
+    ])),
+    ...(await timedRows('verify through `concordat/crypto`', [
+      { by: '`committee.verifyVote`', run: () => expectTrue(committee.verifyVote(0, message, vote)) },
+      {
+        by: '`bls.verify`, which also decodes the key',
+        run: () => expectTrue(verify(pair.publicKey, DOMAIN, message, signature)),
+      },
     ])),
   ];
   return [

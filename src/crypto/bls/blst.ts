@@ -1,4 +1,4 @@
-import { expectAnyBytes } from '../encoding/bytes.js';
+import { expectAnyBytes, expectBytes } from '../encoding/bytes.js';
 import { type Bls, ProvenKey } from './bls.js';
 import {
   decodeSignatures,
@@ -82,11 +82,7 @@ export function blstBls(blst: BlstModule): Bls {
     return point;
   };
 
-  // Check the length first, because blst would also accept the uncompressed form of 192 bytes.
-  const decodeSignature = (signature: Uint8Array): BlstPoint => {
-    if (signature.length !== 96) throw new RangeError('a signature is 96 bytes');
-    return blst.Signature.fromBytes(signature, true, true);
-  };
+  const decodeSignature = (signature: Uint8Array): BlstPoint => signaturePoint(blst, signature);
 
   // blst multiplies only by weights that it keeps secret, so this doubles and adds, for all signatures at
   // once.
@@ -142,6 +138,29 @@ export function blstBls(blst: BlstModule): Bls {
       );
     },
   };
+}
+
+/**
+ * Verifies one signature under a key without a proof of possession, which only aggregates need. Returns false
+ * for a malformed key or signature.
+ */
+export function verifyWithBlst(
+  blst: BlstModule,
+  publicKey: Uint8Array,
+  message: Uint8Array,
+  signature: Uint8Array,
+): boolean {
+  return holds(() => {
+    // blst would also accept the uncompressed form of 96 bytes.
+    const key = blst.PublicKey.fromBytes(expectBytes(publicKey, 48, 'publicKey'), true);
+    return blst.verify(message, key, signaturePoint(blst, signature));
+  });
+}
+
+/** Decodes a signature, and throws unless it is a compressed point of the subgroup other than infinity. */
+function signaturePoint(blst: BlstModule, signature: Uint8Array): BlstPoint {
+  // blst would also accept the uncompressed form of 192 bytes.
+  return blst.Signature.fromBytes(expectBytes(signature, 96, 'signature'), true, true);
 }
 
 /** Runs a verification. Malformed input makes blst throw, which counts as a failed verification. */

@@ -5,10 +5,7 @@ import { nobleBls } from './noble.js';
 import { failedSelfTest } from './self-test.js';
 
 /** The package's name is built at run time, so that a browser bundler neither resolves nor includes it. */
-const nativePackage: string = ['@chainsafe', 'blst'].join('/');
-
-/** The modules that have passed the self-test, which runs once per process. */
-const passed = new WeakSet<BlstModule>();
+export const NATIVE_PACKAGE: string = ['@chainsafe', 'blst'].join('/');
 
 const fallBack = (fallback: string): Bls => ({ ...nobleBls, fallback });
 
@@ -23,13 +20,12 @@ export async function loadBls(prefer: 'noble' | 'blst' = 'blst'): Promise<Bls> {
   let blst: BlstModule;
   try {
     const loaded: { default: BlstModule } = await import(
-      /* @vite-ignore */ /* webpackIgnore: true */ nativePackage
+      /* @vite-ignore */ /* webpackIgnore: true */ NATIVE_PACKAGE
     );
     blst = loaded.default;
   } catch (error) {
     return fallBack(`blst does not load: ${errorMessage(error)}`);
   }
-  const failed = passed.has(blst) ? null : failedSelfTest(blst);
-  if (failed === null) passed.add(blst);
+  const failed = failedSelfTest(blst);
   return failed === null ? blstBls(blst) : fallBack(`blst fails its self-test: ${failed}`);
 }

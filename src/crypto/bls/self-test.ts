@@ -58,6 +58,9 @@ function selfTestChecks(blst: BlstModule): Record<string, () => boolean> {
   };
 }
 
+/** The modules that have passed the self-test, which runs once per process. */
+const passed = new WeakSet<BlstModule>();
+
 /**
  * Runs a known-answer test on the native library: an official vector, signatures that must fail and points
  * that must be rejected. It detects a binary that was built wrongly for this processor, but not a malicious
@@ -65,7 +68,9 @@ function selfTestChecks(blst: BlstModule): Record<string, () => boolean> {
  * @returns the name of the first failed check, or null
  */
 export function failedSelfTest(blst: BlstModule): string | null {
+  if (passed.has(blst)) return null;
   // A check throws if the module refuses valid input, or lacks a function.
   for (const [name, passes] of Object.entries(selfTestChecks(blst))) if (!unlessThrown(passes)) return name;
+  passed.add(blst);
   return null;
 }

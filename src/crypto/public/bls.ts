@@ -1,6 +1,6 @@
 import { hkdfModR } from 'micro-key-producer/bls.js';
-import { unlessRefused } from '../../errors/error.js';
 import * as core from '../bls/core.js';
+import { singleSignatures } from '../bls/single.js';
 import { eraseBytes, expectAnyBytes } from '../encoding/bytes.js';
 import { expectRandom } from '../keys/entropy.js';
 import { hash } from './hash.js';
@@ -57,7 +57,7 @@ function keyPairOf(secretKey: Uint8Array): KeyPair {
  * Signs a message for one purpose. The result is the standard signature on `hash(domain, message)`, so it is
  * valid in no other domain, as no committee's vote, and as none of Concordat's own statements.
  *
- * It computes in JavaScript and is not constant-time.
+ * Without the optional package `@chainsafe/blst`, it computes in JavaScript and is not constant-time.
  * @param domain 1 to 255 bytes in UTF-8, unique to your application and purpose
  * @returns 96 bytes
  * @throws `BLS_SECRET_KEY_INVALID`, `RANDOMNESS_DEGENERATE` or `DOMAIN_INVALID`.
@@ -74,7 +74,7 @@ function keyPairOf(secretKey: Uint8Array): KeyPair {
  */
 export function sign(secretKey: Uint8Array, domain: string, message: Uint8Array): Uint8Array {
   const digest = hash(domain, expectAnyBytes(message, 'message'));
-  return core.coreSign(expectSecretKey(secretKey), digest, core.SIGNATURE_DST);
+  return singleSignatures().sign(expectSecretKey(secretKey), digest);
 }
 
 /**
@@ -101,6 +101,5 @@ export function verify(
   signature: Uint8Array,
 ): boolean {
   const digest = hash(domain, expectAnyBytes(message, 'message'));
-  const key = unlessRefused(() => core.decodePublicKey(publicKey));
-  return key !== null && core.coreVerify(key, digest, signature, core.SIGNATURE_DST);
+  return singleSignatures().verify(publicKey, digest, signature);
 }
