@@ -40,14 +40,15 @@ export function restateField(
 
 function alter(schema: Schema, values: readonly Value[], random: Random, another: number): Value[] {
   const out = [...values];
-  const open = schema.fields
-    .map((_, i) => i)
-    .filter((i) => !schema.keyIndexes.includes(i) && hasOtherValue(schema.fields[i]!));
-  for (const [place, i] of random.shuffle(open).entries()) {
+  for (const [place, i] of random.shuffle(changeableFields(schema)).entries()) {
     if (place === 0 || random.chance(another)) out[i] = otherValue(schema.fields[i]!, out[i]!, random);
   }
   return out;
 }
+
+/** Returns the indexes of the fields outside the key that allow at least two values. */
+export const changeableFields = ({ fields, keyIndexes }: Schema): number[] =>
+  [...fields.keys()].filter((i) => !keyIndexes.includes(i) && hasOtherValue(fields[i]!));
 
 function hasOtherValue(field: Field): boolean {
   if (field.min !== undefined && field.min === field.max) return false;

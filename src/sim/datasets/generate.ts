@@ -1,7 +1,7 @@
 /**
- * Generates the banks' datasets for a simulation: a table of true payments, and a copy for each bank with
- * random errors. `bank-errors.ts` decides which bank has which error, and `falsify.ts` changes individual
- * records.
+ * Generates the banks' datasets for a simulation: a true table, and a copy for each bank with random errors.
+ * The table has generated payments, or rows of a real table. `bank-errors.ts` decides which bank has which
+ * error. `falsify.ts` changes individual payments, and `table-errors.ts` the rows of a real table.
  */
 
 import { maxFaults } from '../../consortium/manifest/quorum.js';
@@ -18,10 +18,19 @@ import {
   type BankErrors,
   dissentersNeeded,
   drawErrors,
+  type ErrorModel,
   type ErrorSource,
   MAX_NOISE,
+  type Values,
 } from './bank-errors.js';
-import { misstateField } from './falsify.js';
+import { changeableFields, misstateField, restateField } from './falsify.js';
+import { TableErrors } from './table-errors.js';
+
+/** The rows of a real table, in a random order. */
+export interface SourceTable {
+  readonly schema: Schema;
+  readonly rows: readonly Values[];
+}
 
 /** The options of {@link generate}. */
 export interface GenerateOptions {
@@ -55,11 +64,16 @@ export interface GenerateOptions {
   readonly random: Random;
   /** The indices of the honest banks. There must be at least one if any errors are requested. */
   readonly honest: readonly number[];
+  /**
+   * The table whose first `records` rows are the true ones, in place of payments. It excludes `noise`,
+   * `absence` and `authority`.
+   */
+  readonly table?: SourceTable | undefined;
 }
 
 /** The generated dataset of each bank, and the true dataset. */
 export interface GeneratedDatasets {
-  /** The schema of the payments table. */
+  /** The schema of the table. */
   readonly schema: Schema;
   /** The dataset of each bank. Banks without errors, including Byzantine banks, share the `truth` object. */
   readonly datasets: readonly Dataset[];
@@ -124,8 +138,8 @@ export interface GenerateEpochsOptions extends GenerateOptions {
   /** The fraction of records, from 0 to 1, that change between epochs. */
   readonly churn: number;
   /**
-   * Supplies the true table of the first epoch. All calls that share a cache must have the same seed and
-   * schema.
+   * Supplies the true table of the first epoch. All calls that share a cache must have the same seed,
+   * schema and `table`.
    */
   readonly truths?: TruthCache | undefined;
 }
@@ -156,8 +170,9 @@ export function generateEpochs(options: GenerateEpochsOptions): GeneratedDataset
 
 /** The true records, both in the order in which they were drawn and as a dataset. */
 interface Truth {
-  readonly rows: readonly Value[][];
+  readonly rows: readonly Values[];
   readonly truth: Dataset;
+  readonly model: ErrorModel;
 }
 
 /**
@@ -175,24 +190,40 @@ export class TruthCache {
 }
 
 function drawTruth(options: GenerateOptions): Truth {
+  return options.table ? firstRowsOf(options.table, options.records) : drawPayments(options);
+}
+
+function firstRowsOf(table: SourceTable, records: number): Truth {
+  const rows = table.rows.slice(0, records);
+  const truth = Dataset.fromRecords(table.schema, rows);
+  return { rows, truth, model: new TableErrors(rows, truth) };
+}
+
+function drawPayments(options: GenerateOptions): Truth {
   const random = options.random.fork('payments');
   const rows = Array.from({ length: options.records }, (_, place) => payment(place, random));
   const usual = options.absence === 'abstain' ? ABSTAINING : PAYMENTS;
   const schema = options.authority ? paymentsWith(usual.absence, options.authority) : usual;
-  return { rows, truth: Dataset.fromRecords(schema, rows) };
+  const model: ErrorModel = {
+    fields: changeableFields(schema),
+    misstate: (row, random) => misstateField(schema, row, random),
+    restate: (row, field, random) => restateField(schema, row, field, random),
+    extraRows: (random) => (place) => payment(place, random),
+  };
+  return { rows, truth: Dataset.fromRecords(schema, rows), model };
 }
 
-function changeTruth({ rows: earlier, truth }: Truth, share: number, random: Random): Truth {
+function changeTruth({ rows: earlier, truth, model }: Truth, share: number, random: Random): Truth {
   const rows = [...earlier];
   const places = random.shuffle([...rows.keys()]).slice(0, Math.round(rows.length * share));
-  for (const place of places) rows[place] = misstateField(truth.schema, rows[place]!, random);
-  return { rows, truth: truth.update({ records: places.map((place) => rows[place]!) }) };
+  for (const place of places) rows[place] = model.misstate(rows[place]!, random) ?? rows[place]!;
+  return { rows, truth: truth.update({ records: places.map((place) => rows[place]!) }), model };
 }
 
-function datasetsOf({ rows, truth }: Truth, options: GenerateOptions): GeneratedDatasets {
+function datasetsOf({ rows, truth, model }: Truth, options: GenerateOptions): GeneratedDatasets {
   const { banks, honest } = options;
   const { schema } = truth;
-  const errors = drawAllErrors({ schema, rows, honest }, options);
+  const errors = drawAllErrors({ model, rows, honest }, options);
   const datasets = Array.from({ length: banks }, (_, bank) => {
     const own = errors.get(bank);
     return own ? truth.update(toChanges(schema, rows, own)) : truth;
@@ -202,9 +233,7 @@ function datasetsOf({ rows, truth }: Truth, options: GenerateOptions): Generated
 
 function drawAllErrors(source: ErrorSource, options: GenerateOptions): BankErrors {
   const { banks, records, random, divergence, disputed = 0, noise = 0 } = options;
-  const draw = random.fork('slips');
-  const extra = (place: number): Value[] => payment(place, draw);
-  const { errors, places } = drawErrors(source, Math.round(records * divergence), extra, draw);
+  const { errors, places } = drawErrors(source, Math.round(records * divergence), random.fork('slips'));
   const others = random
     .fork('disputes')
     .shuffle([...source.rows.keys()].filter((place) => !places.has(place)));
@@ -222,8 +251,8 @@ function drawAllErrors(source: ErrorSource, options: GenerateOptions): BankError
 /** Converts one bank's errors to changes of the true dataset. A null row is a missing record. */
 function toChanges(
   schema: Schema,
-  rows: readonly Value[][],
-  errors: ReadonlyMap<number, readonly Value[] | null>,
+  rows: readonly Values[],
+  errors: ReadonlyMap<number, Values | null>,
 ): DatasetChanges {
   const missing = [...errors].flatMap(([place, row]) => (row === null && rows[place] ? [rows[place]] : []));
   return {

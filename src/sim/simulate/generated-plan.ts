@@ -8,13 +8,15 @@ import {
   integerOption,
   throwOptionError,
 } from '../../data/option-error.js';
+import { trustedBanks } from '../../data/schema/field.js';
+import type { Schema } from '../../data/schema/schema.js';
 import type { SimulationReport } from '../../report/model/report.js';
 import { counted } from '../../report/text/numbers.js';
-import { DRY_RUN_OPTIONS, type DryRunOptions, setUpDryRun } from '../../virtual/options.js';
+import { DRY_RUN_OPTIONS, type DryRunOptions, fittedLimit, setUpDryRun } from '../../virtual/options.js';
 import { Random } from '../../virtual/random.js';
 import { resolveAdversary } from '../adversaries/adversaries.js';
 import type { Adversary } from '../adversaries/adversary.js';
-import { DEFAULT_CHURN, generateEpochs, type TruthCache } from '../datasets/generate.js';
+import { DEFAULT_CHURN, generateEpochs, type SourceTable, type TruthCache } from '../datasets/generate.js';
 import { checkDataOptions, type DataOptions, shareOption } from './generate-datasets.js';
 import {
   booleanOption,
@@ -74,11 +76,13 @@ const OPTIONS: Readonly<Record<keyof GeneratedPlanOptions, true | 'internal'>> =
 /**
  * Validates the options, generates the data, and draws the Byzantine banks.
  * @param truths a cache of the true table, for several simulations with the same seed
+ * @param table the rows from which the data is derived, in place of generated payments
  * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`, `ADVERSARY_UNKNOWN`, `ADVERSARY_INVALID`
  */
 export async function planOnGeneratedData(
   options: GeneratedPlanOptions,
   truths?: TruthCache,
+  table?: SourceTable,
 ): Promise<SimulationPlan> {
   expectKnownOptions(options, OPTIONS);
   const banks = integerOption('banks', options.banks ?? 7, 1, MAX_BANKS);
@@ -110,14 +114,19 @@ export async function planOnGeneratedData(
   const chosen = places.slice(0, byzantine).sort((a, b) => a - b);
   const adversaries = new Map(chosen.map((bank, i) => [bank, named[i % named.length]!]));
   const honest = places.filter((bank) => !adversaries.has(bank)).sort((a, b) => a - b);
-  const data = generateEpochs({ ...shape, churn, banks, faults, random, honest, epochs, truths });
+  const data = generateEpochs({ ...shape, churn, banks, faults, random, honest, epochs, truths, table });
   const epochDatasets = data.map(({ datasets }) => datasets);
-  const setup = await setUpDryRun(options, { schema: data[0]!.schema, faults, seed, epochs: epochDatasets });
+  const { schema } = data[0]!;
+  const setup = await setUpDryRun(options, { schema, faults, seed, epochs: epochDatasets });
+  const names = bankNames(schema, banks);
   return {
     ...setup,
-    epochs: epochDatasets.map((datasets) =>
-      datasets.map((dataset, i) => ({ id: bankName(i, banks), dataset })),
-    ),
+    manifestParameters: {
+      // A real table's schema often allows far longer records than it has, so the limit follows its rows.
+      ...(table && { disclosureRateLimit: fittedLimit(schema, epochDatasets[0]!) }),
+      ...setup.manifestParameters,
+    },
+    epochs: epochDatasets.map((datasets) => datasets.map((dataset, i) => ({ id: names[i]!, dataset }))),
     truths: data.map(({ truth }) => truth),
     adversaries,
     network,
@@ -163,6 +172,12 @@ export async function simulationReport({
   return protocol === 'naive' ? naiveReport(plan) : ((await runConsortium(plan)).report as SimulationReport);
 }
 
-function bankName(index: number, banks: number): string {
-  return `bank-${String(index + 1).padStart(String(banks).length, '0')}`;
+/** Returns the banks that any field of a schema trusts. */
+export const authoritiesOf = ({ fields }: Schema): string[] => [...new Set(fields.flatMap(trustedBanks))];
+
+/** Returns `bank-1`, `bank-2` and so on, after the schema's authorities, which must be members. */
+function bankNames(schema: Schema, banks: number): string[] {
+  const digits = String(banks).length;
+  const numbered = Array.from({ length: banks }, (_, i) => `bank-${String(i + 1).padStart(digits, '0')}`);
+  return [...new Set([...authoritiesOf(schema), ...numbered])].slice(0, banks);
 }

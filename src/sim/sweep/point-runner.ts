@@ -7,7 +7,7 @@ import { MeasuredConsortium } from '../simulate/measured-consortium.js';
 import { estimatedSeconds, type Grid, type PointSettings } from './grid.js';
 
 /**
- * Measures points of a sweep, and keeps what the next point can use again: the banks' keys and the generated
+ * Measures points of a sweep, and keeps what the next point can use again: the banks' keys and the true
  * table. Neither changes a figure, so a row does not depend on the points that were measured before it.
  */
 export class PointRunner {
@@ -21,7 +21,7 @@ export class PointRunner {
    * network.
    */
   async measure(point: SweepPoint): Promise<SweepRow[]> {
-    const { seed, epochs, churn, faults, networkOptions, attacks } = this.settings;
+    const { seed, epochs, churn, faults, networkOptions, attacks, table } = this.settings;
     const { adversary, ...options } = point;
     const adversaries = attacks.get(adversary)!;
     const plan = await planOnGeneratedData(
@@ -35,6 +35,7 @@ export class PointRunner {
         churn,
       },
       this.#truths,
+      table,
     );
     const consortium = new MeasuredConsortium({
       ...plan,
@@ -94,7 +95,7 @@ export async function measureGrid(
   onProgress: (done: number) => void,
   runners: readonly Pick<PointRunner, 'measure'>[] = [new PointRunner(grid)],
 ): Promise<SweepRow[]> {
-  // Points with the same number of records share a generated table. Long runs go first, so that runners end
+  // Points with the same number of records share a true table. Long runs go first, so that runners end
   // together.
   const queue = [...grid.points.entries()]
     .sort(([, a], [, b]) => b.records - a.records || estimatedSeconds(b, grid) - estimatedSeconds(a, grid))

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { sweepPage } from '../../../src/report/sweep/page.js';
 import { ChangesCounter } from '../../../src/sim/baseline/changes-counter.js';
 import {
@@ -168,4 +169,51 @@ it('measures guarded with its padding and without an OPRF, and says that it does
   expect(guarded).toMatchObject({ profile: 'guarded', agreement: true, violations: [], oprfBytes: 0 });
   expect(guarded!.bytes).toBeGreaterThan(shared!.bytes);
   expect(sweepPage(result, '')).toContain('does not stop guessing');
+});
+
+describe('a sweep over a table', () => {
+  const schemaWith = (resolve: 'majority' | { authority: string[] }) =>
+    defineSchema({
+      name: 'counterparties',
+      version: 1,
+      absence: 'vote',
+      key: ['id'],
+      fields: { id: { type: 'integer' }, name: { type: 'string', resolve }, rating: { type: 'integer' } },
+    });
+  const table = Array.from({ length: 40 }, (_, id) => ({ id, name: `Fund ${id}`, rating: id % 5 }));
+
+  it('has the figures of simulate on that table, if the banks have no errors', async () => {
+    const schema = schemaWith('majority');
+    const result = await sweep({ schema, table, banks: [4], records: [40], divergence: [0] });
+    const datasets = { 'bank-1': table, 'bank-2': table, 'bank-3': table, 'bank-4': table };
+    const { report } = await simulate({ schema, datasets, seed: 1, compress: true });
+    expect(result).toMatchObject({
+      table: { name: 'counterparties', records: 40 },
+      rows: [
+        {
+          bytes: report.bytes.total,
+          naiveBytes: report.naive.bytes,
+          naiveCompressedBytes: report.naive.compressedBytes,
+          hubBytes: report.naive.hubBytes,
+        },
+      ],
+    });
+  });
+
+  it('passes all checks under attack, in each profile, with a schema that trusts a bank by its name', async () => {
+    const { rows } = await sweep({
+      schema: schemaWith({ authority: ['vendor', 'bank-2'] }),
+      table,
+      banks: [4],
+      records: [20],
+      divergence: [0.2],
+      disputed: [0.2],
+      profile: ['shared', 'guarded', 'private'],
+      adversaries: ['falsify'],
+      epochs: 2,
+      churn: 0.1,
+    });
+    expect(rows).toMatchObject(Array(6).fill({ agreement: true, violations: [] }));
+    expect(rows[0]!.disclosedRecords).toBeGreaterThan(0);
+  });
 });
