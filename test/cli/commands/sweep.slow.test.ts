@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { defaultThreads } from '../../../src/cli/sweep/threads.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { sweep } from '../../../src/sim/index.js';
 import { planGrid } from '../../../src/sim/sweep/grid.js';
 import { blocksOf, textOf } from '../../package/documents.js';
@@ -8,9 +9,23 @@ import { build, concordat, ROOT, refusal } from '../built.js';
 import { Folder } from '../folder.js';
 
 let folder: Folder;
+const SCHEMA = {
+  name: 'funds',
+  version: 1,
+  absence: 'abstain',
+  key: ['id'],
+  fields: { id: { type: 'integer' }, name: { type: 'string' } },
+};
+const TABLE = Array.from({ length: 100 }, (_, id) => ({ id, name: `Fonds Genève ${id}` }));
+const FUNDS = ['id;name', ...TABLE.map(({ id, name }) => `${id};${name}`), ''].join('\n');
+
 beforeAll(() => {
   build();
   folder = new Folder();
+  const dialects = { '*': { delimiter: ';' }, 'another-bank': { delimiter: '|' } };
+  folder.write('schema.json', JSON.stringify({ ...SCHEMA, dialects }));
+  folder.write('funds.csv', FUNDS);
+  folder.write('untidy.csv', Buffer.from(`${FUNDS}100;Left out\nten;Bad\n`, 'latin1'));
 });
 afterAll(() => folder.remove());
 
@@ -32,6 +47,7 @@ describe('concordat sweep', () => {
       [
         `${ROOT}/dist/cli/main.js`,
         'sweep',
+        ...'funds.csv --schema schema.json'.split(' '),
         ...GRID,
         ...files,
         ...'--adversary silent --network lossy --latency 20'.split(' '),
@@ -43,6 +59,8 @@ describe('concordat sweep', () => {
     );
     expect([code, stderr]).toEqual([0, '']);
     const expected = await sweep({
+      schema: parseSchema(SCHEMA),
+      table: TABLE,
       banks: [4],
       records: [10, 100],
       divergence: [0, 0.1],
@@ -56,7 +74,36 @@ describe('concordat sweep', () => {
       /^banks,records,divergence,agreement,bytes,messages,naiveBytes,naiveCompressedBytes,lowerBoundBytes,/,
     );
     expect(first).toMatch(`4,10,0,true,${expected.rows[0]!.bytes},`);
-    expect(folder.text('page.html')).toContain('--banks 4 --records 100,10 --divergence 0,0.1');
+    expect(folder.text('page.html')).toMatch(
+      /sweep --schema schema.json .*--banks 4 --records 100,10 --divergence 0,0.1.* funds.csv/,
+    );
+  });
+
+  it('reads its table with the options of reconcile, and reports the rows that it skips', async () => {
+    const run = (args: string) =>
+      concordat(folder.path, 'sweep', ...`${args} -n 4 --records 10 --json`.split(' '));
+    const clean = await run('funds.csv --schema schema.json');
+    const untidy = await run(
+      'untidy.csv --schema schema.json --encoding windows-1252 --where id<100 --skip-bad-rows',
+    );
+    expect([untidy.code, untidy.stdout]).toEqual([0, clean.stdout]);
+    expect(untidy.stderr).toContain('skipped 1 bad row');
+    expect(JSON.parse((await run('funds.csv --key id')).stdout).table.records).toBe(100);
+  });
+
+  it.each(['funds.csv', 'schema.json'])('does not overwrite its input %s', async (input) => {
+    const before = folder.text(input);
+    const result = await concordat(
+      folder.path,
+      'sweep',
+      'funds.csv',
+      '--schema',
+      'schema.json',
+      '--csv',
+      input,
+    );
+    expect(refusal(result, 2)).toContain('it is an input and would be overwritten; choose another --csv');
+    expect(folder.text(input)).toBe(before);
   });
 
   it('prints the tables that the tutorial shows', async () => {
@@ -113,6 +160,11 @@ describe('concordat sweep', () => {
     [['--profile', 'open'], 'The value "open" must be one of'],
     [['--adversary', 'nobody'], 'no adversary is called "nobody"'],
     [['--banks', '100', '--records', '1000000'], '--force is needed'],
+    [['--schema', 'schema.json'], 'need its file'],
+    [['funds.csv'], 'give either --key'],
+    [['funds.csv', '--key', 'id', '--records', '101'], '--records lists 101, but the table has only 100'],
+    [['funds.csv', '--schema', 'schema.json', '--where', 'id > 500'], 'no record was read'],
+    [['untidy.csv', '--schema', 'schema.json', '--encoding', 'windows-1252'], 'untidy.csv:103'],
     [['--report', 'old.csv'], 'name the same file'],
     [['--report', 'missing/page.html'], 'its directory does not exist'],
   ])('refuses %j, and leaves an old file as it was', async (args, message) => {

@@ -1,0 +1,127 @@
+// The options with which `reconcile` and `sweep` read their tables, and the reading itself.
+
+import type { Command } from 'commander';
+import type { Schema } from '../data/schema/schema.js';
+import {
+  applySelection,
+  type BankTables,
+  type RowSelection,
+  tableFiles,
+  tryLocate,
+} from '../sources/bank-tables.js';
+import { readerOfSimilarFiles } from '../sources/changes/similar-exports.js';
+import { collectTables } from '../sources/datasets/input-tables.js';
+import { readTableFiles, type TableReadResult } from '../sources/datasets/tables.js';
+import { withEncoding } from '../sources/encoding-option.js';
+import { type RunInputs, textSchemaOf } from '../sources/inference/text-schema.js';
+import { readSchemaFile } from '../sources/schema-file.js';
+import { throwUsageError } from '../system/errors.js';
+import { type EncodingFlag, encodingOption } from './encoding-flag.js';
+import { asOfOption, commandLine, repeated, type ShareLimit, shareLimit, whereOption } from './options.js';
+
+/** The parsed options of {@link addTableOptions}. */
+export interface TableFlags extends RowSelection, EncodingFlag {
+  readonly schema?: string;
+  readonly key?: readonly string[];
+  readonly ignore?: readonly string[];
+  readonly skipBadRows?: boolean;
+  readonly maxBadRows?: ShareLimit;
+}
+
+/** The kinds of source from which a table can be read, for a command's help. */
+export const TABLE_FORMS = 'CSV, .xlsx, .parquet, .duckdb, postgres://…#table or .source.json';
+
+/**
+ * Adds the options that say how tables are read.
+ * @param rejectsFile the file in which the command lists the rows that it leaves out, if it writes one
+ */
+export function addTableOptions(command: Command, rejectsFile?: string): Command {
+  const listing = rejectsFile ? ` and list them in ${rejectsFile}` : '';
+  return command
+    .option(
+      '--key <column,…>',
+      'without a schema: pair rows by these columns, and compare all as text',
+      repeated,
+    )
+    .option('--ignore <column,…>', 'with --key: leave out these columns, which some files may lack', repeated)
+    .option('--schema <schema.json>', 'the fields, key and rules of a record')
+    .addOption(encodingOption())
+    .addOption(asOfOption())
+    .addOption(whereOption())
+    .option('--skip-bad-rows', `leave out unreadable rows${listing}; not under "absence": "vote"`)
+    .option(
+      '--max-bad-rows <N|P%>',
+      'fail if more rows than this are left out (default: no limit)',
+      shareLimit,
+    );
+}
+
+/** Returns the paths of the tables and of their schema, which no output may overwrite. */
+export const inputPaths = (files: readonly string[], { schema }: TableFlags): string[] =>
+  files.map((name) => tryLocate(name)?.from ?? name).concat(schema ?? []);
+
+/** The options of {@link readTables} that a command chooses itself. */
+export interface ReadOptions {
+  readonly onProgress: (text: string) => void;
+  /** The only bank whose bad and repeated rows are kept. */
+  readonly reader?: string | undefined;
+  /** Whether the files are those of only some banks, so that a schema may have dialects for others. */
+  readonly isPartial?: boolean;
+}
+
+/** The tables that a command has read. */
+export interface TableInput extends Pick<RunInputs, 'ignoredColumns'> {
+  readonly schema: Schema;
+  /** The datasets, and the notices about the files and about what was assumed for them. */
+  readonly tables: BankTables;
+  readonly results: readonly TableReadResult[];
+}
+
+/**
+ * Reads one table for each bank.
+ * @throws `USAGE_INVALID`, `INPUT_UNREADABLE`, and the errors of the readers
+ */
+export async function readTables(
+  files: readonly string[],
+  banks: readonly string[],
+  flags: TableFlags,
+  { onProgress, reader, isPartial = false }: ReadOptions,
+): Promise<TableInput> {
+  const { schema, ...given } = await inputsOf(files, banks, flags, isPartial);
+  const { skipBadRows = false, maxBadRows = () => false, encoding, asOf, where } = flags;
+  const inputs = applySelection(given.files, schema, flags);
+  const results = await readTableFiles(schema, inputs, onProgress, {}, readerOfSimilarFiles(inputs));
+  const read = collectTables(
+    schema,
+    results,
+    { skipBadRows, isTooMany: maxBadRows, isByKey: flags.key !== undefined, reader },
+    flags.key ? null : commandLine('check', { schema: flags.schema, encoding, asOf, where }, files),
+  );
+  const tables = { ...read, notices: [...given.notices, ...read.notices] };
+  return { schema, tables, results, ignoredColumns: given.ignoredColumns };
+}
+
+/** Reads the schema of `--schema`, or derives one for `--key`. */
+async function inputsOf(
+  files: readonly string[],
+  banks: readonly string[],
+  flags: TableFlags,
+  isPartial: boolean,
+): Promise<RunInputs> {
+  if ((flags.key === undefined) === (flags.schema === undefined)) {
+    throwUsageError('give either --key, to compare every column as text, or --schema');
+  }
+  if (flags.key) return textSchemaOf(files, banks, flags.key, flags.ignore, flags.encoding);
+  if (flags.ignore) {
+    throwUsageError('--ignore needs --key: a schema ignores every column for which it has no field');
+  }
+  const source = readSchemaFile(flags.schema!);
+  const applies = ([bank]: [string, unknown]): boolean => !isPartial || bank === '*' || banks.includes(bank);
+  const dialects = Object.fromEntries(Object.entries(source.dialects).filter(applies));
+  return {
+    schema: source.schema,
+    files: await withEncoding(tableFiles(files, banks, { ...source, dialects }), flags.encoding),
+    notices: [],
+    ignoredColumns: undefined,
+  };
+}
