@@ -7,6 +7,13 @@ export class Checksum {
   #low = 0;
   #high = 0;
 
+  /** Returns the checksum of a list of texts. */
+  static of(...texts: string[]): number {
+    const checksum = new Checksum();
+    for (const text of texts) checksum.addText(text);
+    return checksum.value;
+  }
+
   /** The checksum of everything that was added, as a whole number below 2^52. */
   get value(): number {
     return (this.#high >>> 12) * 2 ** 32 + (this.#low >>> 0);
@@ -31,9 +38,12 @@ export class Checksum {
     this.addNumber(text.length);
     for (let i = 0; i < text.length; i++) this.addNumber(text.charCodeAt(i));
   }
+}
 
-  addChecksum(other: Checksum): void {
-    this.addNumber(other.#low);
-    this.addNumber(other.#high);
-  }
+/** Adds two checksums exactly, so that a sum of many does not depend on their order. */
+export const sumOfChecksums = (a: number, b: number): number => (a + b) % 2 ** 52;
+
+/** Adds a checksum to the sum that a map has for a key. */
+export function addToSum<K>(sums: Map<K, number>, key: K, checksum: number): void {
+  sums.set(key, sumOfChecksums(sums.get(key) ?? 0, checksum));
 }

@@ -1,6 +1,7 @@
 // A reader sees only its own file, so some of its notices turn out to be harmless once the other files are
 // known.
 
+import { countDisputedDetails, type StatementDetails } from '../../data/records/statement-details.js';
 import type { BankTables } from '../bank-tables.js';
 import { type Notice, remark } from '../notice.js';
 import type { ReadTable } from '../table/table-loader.js';
@@ -10,49 +11,47 @@ import type { TableReadResult } from './tables.js';
 const MAX_NAMED = 3;
 
 /**
- * Drops or shortens the notices about things that cannot affect the comparison of these files.
+ * Drops or shortens the notices about things that cannot affect the comparison of these files, and names the
+ * details in which bank statements differ.
  * @param results the files, all of which must have been read
  */
 export function withoutHarmlessNotices(
   notices: BankTables['notices'],
   results: readonly TableReadResult[],
 ): BankTables['notices'] {
-  const tableByBank = new Map(results.map(({ bank, table }) => [bank, table!]));
-  const tables = [...tableByBank.values()];
-  return notices.flatMap((each) => {
-    const { bank, notice } = each;
-    if (notice.kind === 'dropped-zeros' && isTypedEverywhere(notice.field!, tables)) return [];
-    if (!notice.digests) return [each];
-    const revised = aboutUnreadElements(notice, tableByBank.get(bank)!, tables);
-    return revised ? [{ ...each, notice: revised }] : [];
+  const tables = results.map(({ table }) => table!);
+  const details = tables.map(({ dataset }) => dataset.omissions?.details);
+  const hasOneFormat = details.every((each) => each?.format === details[0]?.format);
+  const kept = notices.flatMap((each) => {
+    const { kind, field, names = [] } = each.notice;
+    if (kind === 'dropped-zeros' && isTypedEverywhere(field!, tables)) return [];
+    if (kind !== 'unread-elements') return [each];
+    // Statements of one format are compared in these elements. Any other file cannot have them.
+    if (hasOneFormat) return [];
+    const text = `entries have ${names.length} elements that are not compared; \`concordat check\` lists them`;
+    return [names.length <= MAX_NAMED ? each : { ...each, notice: remark(text) }];
   });
+  const added = results.flatMap(({ bank, file }, i) =>
+    aboutDisputedDetails(details[i], details).map((notice) => ({ bank, file, notice })),
+  );
+  return [...added, ...kept];
 }
 
 /** Returns whether no file has texts in a field. All then drop the final zeros of its numbers alike. */
 const isTypedEverywhere = (field: string, tables: readonly ReadTable[]): boolean =>
   tables.every(({ columns }) => columns.some((column) => column.field === field && column.isTyped));
 
-/**
- * Shortens a statement's list of the elements that are not compared to those in which statements of its
- * format differ. Any other file, such as a ledger, cannot have these elements, so it neither confirms nor
- * contradicts them.
- */
-function aboutUnreadElements(notice: Notice, own: ReadTable, tables: readonly ReadTable[]): Notice | null {
-  const { names = [], digests } = notice;
-  const peers = tables.filter(({ statementFormat }) => statementFormat === own.statementFormat);
-  const peerDigests = peers.map(({ noticeData }) => noticeData.find((each) => each.digests)?.digests);
-  const differing = names.filter((name) =>
-    peerDigests.some((each) => each?.get(name) !== digests!.get(name)),
-  );
-  if (differing.length > 0) {
-    return remark(
-      `elements that are not compared differ between the files, or belong to entries that differ: ${differing.join(', ')}`,
-    );
-  }
-
-  if (peers.length === tables.length) return null;
-  if (names.length <= MAX_NAMED) return notice;
-  return remark(
-    `entries have ${names.length} elements that are not compared; \`concordat check\` lists them`,
-  );
+/** Names the details in which a file of statements differs from another, if `notCompared` will list any. */
+function aboutDisputedDetails(
+  own: StatementDetails | undefined,
+  all: readonly (StatementDetails | undefined)[],
+): Notice[] {
+  if (!own || countDisputedDetails(own, all) === 0) return [];
+  const differs = (name: string, peer: StatementDetails | undefined): boolean =>
+    !!peer &&
+    (peer.format === own.format || name === 'value_date') &&
+    peer.sumByName.get(name) !== own.sumByName.get(name);
+  const names = [...own.sumByName.keys()].filter((name) => all.some((peer) => differs(name, peer))).sort();
+  const text = `details that are not compared differ between the files, or belong to entries that differ: ${names.join(', ')}`;
+  return names.length === 0 ? [] : [remark(text)];
 }

@@ -7,6 +7,7 @@
 
 import { getOrInsert } from '../../../data/maps.js';
 import type { Dataset, Omissions, StatedAccount } from '../../../data/records/dataset.js';
+import { countDisputedDetails } from '../../../data/records/statement-details.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import { isOpened } from '../conflict/key-class.js';
 import { anyRecord, banksWithVersion, type ContestedRequest } from './request.js';
@@ -25,7 +26,7 @@ export interface NotCompared {
   readonly bank: string;
   /**
    * The number of keys concerned, or `all` if no record of the bank met that of another. `quiet-account`
-   * counts accounts.
+   * counts accounts, and `statement-details` entries and statements.
    */
   readonly keys: 'all' | number;
   /**
@@ -43,8 +44,10 @@ export interface NotCompared {
    * - `no-column`: no bank's source supplies `field`.
    * - `quiet-account`: that many accounts of its bank statements have no entries, and another bank's
    *   statements give them another balance or, under `"absence": "vote"`, lack them.
+   * - `statement-details`: another bank has that many of its entries or statements with other details, which
+   *   no field compares.
    *
-   * The last four arise only in a dry run. A node refuses such rows, and cannot see the columns or accounts
+   * The last five arise only in a dry run. A node refuses such rows, and cannot see the columns or accounts
    * of other banks. Later versions may add causes.
    */
   readonly cause:
@@ -55,7 +58,8 @@ export interface NotCompared {
     | 'skipped'
     | 'repeated'
     | 'no-column'
-    | 'quiet-account';
+    | 'quiet-account'
+    | 'statement-details';
   /** The field concerned, under `key-spelling` and `no-column`. */
   readonly field?: string | undefined;
 }
@@ -90,6 +94,7 @@ function omittedByReaders(
   datasets: readonly Dataset[],
 ): NotCompared[] {
   const all = datasets.map(omissionsOf);
+  const details = all.map((each) => each?.details);
   const isMissingEverywhere = (field: string) => all.every((each) => each?.missingFields.includes(field));
   const entries = all.flatMap((omissions, i): NotCompared[] => {
     if (!omissions) return [];
@@ -100,6 +105,7 @@ function omittedByReaders(
       { bank, keys: omissions.repeatedKeys, cause: 'repeated' },
       ...fields.map((field) => ({ bank, keys: datasets[i]!.size, cause: 'no-column' as const, field })),
       { bank, keys: disputedQuietAccounts(datasets[i]!, datasets).length, cause: 'quiet-account' },
+      { bank, keys: countDisputedDetails(omissions.details, details), cause: 'statement-details' },
     ];
   });
   return entries.filter(({ keys }) => keys !== 0);

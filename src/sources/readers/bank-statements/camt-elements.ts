@@ -45,7 +45,7 @@ export function entryElementAt(path: string): EntryElement | null {
 /**
  * Returns the form in which an element's text is compared, so that the amounts `100` and `100.00` are equal.
  */
-export function comparedText({ isNumber }: EntryElement, text: string): string {
+export function comparedText({ isNumber }: Pick<EntryElement, 'isNumber'>, text: string): string {
   const number = isNumber ? NUMBER.exec(text) : null;
   if (!number) return text;
   const [, whole = '', fraction = ''] = number;

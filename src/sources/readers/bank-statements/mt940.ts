@@ -14,6 +14,10 @@ import { fieldsOf, type MessageField, REMEDY } from './mt940-fields.js';
 /** The columns that only MT940 provides: the supplementary details of field 61, and field 86. */
 export const MT940_TEXTS: readonly string[] = ['details', 'information'];
 
+/** Matches the tags that may follow a closing balance. */
+const DETAIL = /^(64|65|86|NS|text)/;
+/** Matches the zeros before and after the amount of a balance. */
+const PADDING = /(?<=[A-Z]{3})0+|(?<=,\d{0,14})0{1,14}$/g;
 const BALANCE = new RegExp(String.raw`^([CD]) *(\d{6}) *([A-Z]{3}) *(${AMOUNT})$`);
 
 /** An amount, and whether it was written with a decimal comma. */
@@ -28,7 +32,8 @@ type DatedBalance = Balance & Amount & { readonly day: bigint | null };
 
 /** One message, which is a statement or a page of one, before its entries are read. */
 interface Page {
-  readonly fields: readonly MessageField[];
+  /** The fields, followed by those between the closing balance and the next message. */
+  readonly fields: MessageField[];
   readonly account: string;
   readonly opening: DatedBalance;
   readonly closing: DatedBalance;
@@ -54,14 +59,15 @@ export function parseMt940(text: string, diagnostics: Diagnostics): BankStatemen
       diagnostics.refuse(line, `:${tag}: is of an MT942, which has no balances: ask for an MT940`);
     }
     if (tag === 'NS') diagnostics.note(line, "a field :NS:, which is not SWIFT's, is not read");
-    // Skip the available balances and remarks that follow a closing balance.
-    else if (fields.length > 0 || !/^(64|65|86)/.test(tag)) fields.push(field);
+    const last = fields.length === 0 && DETAIL.test(tag) ? pages.at(-1) : undefined;
+    (last?.fields ?? fields).push(field);
     if (!tag.startsWith('62')) continue;
     pages.push(pageOf(fields, diagnostics));
     fields = [];
   }
-  if (fields[0]) {
-    diagnostics.refuse(fields[0].line, `what begins here has no closing balance (:62F:): ${REMEDY}`);
+  const unfinished = fields.find(({ tag }) => !DETAIL.test(tag));
+  if (unfinished) {
+    diagnostics.refuse(unfinished.line, `what begins here has no closing balance (:62F:): ${REMEDY}`);
   }
   const periods = periodsOf(pages);
   const bankStatements = pages.map((page, i) => bankStatementOf(page, periods[i]!, diagnostics));
@@ -69,7 +75,7 @@ export function parseMt940(text: string, diagnostics: Diagnostics): BankStatemen
   return bankStatements;
 }
 
-function pageOf(fields: readonly MessageField[], diagnostics: Diagnostics): Page {
+function pageOf(fields: MessageField[], diagnostics: Diagnostics): Page {
   const one = (tag: string): MessageField => {
     const [field, second] = fields.filter((each) => each.tag.startsWith(tag));
     if (second) {
@@ -100,13 +106,21 @@ function bankStatementOf(
   diagnostics: Diagnostics,
 ): Mt940BankStatement {
   const entries: (Booking & Amount)[] = [];
+  const { unread } = diagnostics;
+  let entry: (Booking & Amount) | undefined;
   for (const field of fields) {
-    if (field.tag === '61') entries.push(entryOf(field, period, diagnostics));
-    const texts = entries.at(-1)?.texts;
+    const { tag } = field;
     // Lines are wrapped at a fixed width, even within words, so they are joined without a space.
-    if (field.tag === '86' && texts) {
-      texts.information = joinTexts(texts.information ?? '', field.lines.join(''));
+    const text = field.lines.join('');
+    if (entry && /^6[12]/.test(tag)) {
+      entries.push(diagnostics.withUnread(entry));
+      entry = undefined;
     }
+    if (tag === '61') entry = entryOf(field, period, diagnostics);
+    else if (entry && tag === '86') entry.texts.information = joinTexts(entry.texts.information ?? '', text);
+    else if (entry && tag === 'NS') unread.add(tag, text);
+    else if (/^6[45]/.test(tag)) unread.addToStatement('balances', tag, text.trim().replace(PADDING, ''));
+    else if (DETAIL.test(tag)) unread.addToStatement('remarks', text.trim());
   }
   // If all amounts are whole thousands, the statement balances in either reading.
   const grouped = entries.find(({ mayBeGrouped }) => mayBeGrouped);
@@ -124,6 +138,7 @@ function bankStatementOf(
     opening,
     closing,
     entries,
+    unread: unread.endStatement(),
   };
 }
 

@@ -9,9 +9,9 @@ import { MT940_TEXTS, parseMt940 } from '../../../../src/sources/readers/bank-st
 
 function read(text: string) {
   const diagnostics = new Diagnostics('a.sta');
-  const { header, rows } = bankStatementTable(parseMt940(text, diagnostics), MT940_TEXTS, diagnostics);
+  const { info, rows } = bankStatementTable('mt940', parseMt940(text, diagnostics), MT940_TEXTS, diagnostics);
   return {
-    rows: rows.map(({ cells }) => Object.fromEntries(header.cells.map((name, c) => [name, cells[c]]))),
+    rows: rows.map(({ cells }) => Object.fromEntries(info.header.cells.map((name, c) => [name, cells[c]]))),
     notices: diagnostics.notices.map(noticeText).join('\n'),
   };
 }
