@@ -13,7 +13,7 @@ import type { Dialect } from '../dialects/dialect.js';
 import type { SourceRow } from '../source-row.js';
 import { readCellAt } from '../table/cell.js';
 import { meets } from '../table/row-filter.js';
-import type { SampledRows } from './column.js';
+import type { SampledTable } from './column.js';
 
 /** A field of each type that a condition can have, in the order in which they are tried. */
 const { fields: TYPES } = parseSchema({
@@ -35,7 +35,7 @@ const { fields: TYPES } = parseSchema({
  */
 export function conditionTest(
   condition: string,
-  { columns, fields }: Pick<SampledRows, 'columns' | 'fields'>,
+  { columns, fields }: SampledTable,
   dialect: Dialect,
 ): (row: SourceRow) => boolean | null {
   const { name, operator, values } = parseCondition(condition)!;
