@@ -103,6 +103,7 @@ async function emitJavaScript() {
     logLevel: 'error',
   });
   removeStaleOutput('');
+  await addCodePages();
   // Report pages embed these parts of Chart.js.
   const charts = await bundle('tools/chart-library.js');
   writeFileSync(
@@ -115,6 +116,21 @@ async function emitJavaScript() {
   writeFileSync(join(ROOT, 'dist/report/html/tables-bundle.js'), tables.text);
   // This import is dynamic because the bundler's script imports from dist/.
   await import('./playground/build.mjs');
+}
+
+/** Gives the decoder for browsers the characters that the decoder for Node.js reads in each single-byte encoding. */
+async function addCodePages() {
+  const { ENCODINGS, isSingleByte } = await import('../dist/sources/encodings/encodings.js');
+  const { decodeStrictly } = await import('../dist/sources/encodings/decoder.js');
+  const pageOf = (encoding) =>
+    Array.from({ length: 256 }, (_, byte) => decodeStrictly(encoding, Uint8Array.of(byte)) ?? '\ufffd').join(
+      '',
+    );
+  const pages = Object.fromEntries(
+    ENCODINGS.filter(isSingleByte).map((encoding) => [encoding, pageOf(encoding)]),
+  );
+  const file = join(ROOT, 'dist/sources/encodings/browser-decoder.js');
+  writeFileSync(file, `const CODE_PAGES = ${JSON.stringify(pages)};\n${readFileSync(file, 'utf8')}`);
 }
 
 function emitDeclarations() {

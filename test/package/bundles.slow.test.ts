@@ -3,7 +3,9 @@ import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import iconv from 'iconv-lite';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { ENCODINGS } from '../../src/sources/encodings/encodings.js';
 import {
   type AuditCase,
   onDemandCases,
@@ -18,6 +20,7 @@ import { Installed } from './installed.js';
 const MAX_VERIFY_LOADED = 90_000;
 const MAX_VERIFY_IN_ONE_FILE = 120_000;
 const MAX_VERIFY_SEAL_IN_ONE_FILE = 96_000;
+const MAX_READ_CSV = 70_000;
 const MAX_SHAMIR = 15_000;
 
 const TREE_BUILDER = /node_modules\/(merkletreejs|buffer)\//;
@@ -145,6 +148,30 @@ describe('concordat/verify', async () => {
       expect(await resultsOf(cases)).toMatchObject(expectedOf(cases));
     },
   );
+});
+
+it('`readCsv` bundles without the tables that a browser has, and reads every encoding', async () => {
+  const program = `export { defineSchema } from 'concordat';
+    export { defineDialect, readCsv } from 'concordat/sources';`;
+  await bundle(project, program, directory);
+  expect(gzippedSize(directory, ['main.js'])).toBeLessThanOrEqual(MAX_READ_CSV);
+
+  // Each file has those of these letters that its encoding can write. Node.js's decoders agree with a
+  // browser's on them.
+  const files = ENCODINGS.map((encoding) => {
+    const letters = [...'éŁЖλ中'].filter(
+      (each) => iconv.decode(iconv.encode(each, encoding), encoding) === each,
+    );
+    const name = letters.join('');
+    return { encoding, name, bytes: [...iconv.encode(`name\n${name}`, encoding)] };
+  });
+  const names = await run(`import { defineDialect, defineSchema, readCsv } from './main.js';
+    const fields = { name: { type: 'string' } };
+    const schema = defineSchema({ name: 'names', version: 1, absence: 'vote', key: ['name'], fields });
+    const read = ({ encoding, bytes }) =>
+      readCsv(schema, Uint8Array.from(bytes), { file: encoding, dialect: defineDialect({ encoding }) });
+    console.log(JSON.stringify(${JSON.stringify(files)}.map((file) => read(file).dataset.toObjects()[0].name)));`);
+  expect(names).toEqual(files.map(({ name }) => name));
 });
 
 it('Shamir alone takes at most 15 kB, without merkletreejs or buffer', async () => {

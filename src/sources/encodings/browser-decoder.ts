@@ -1,0 +1,23 @@
+// Takes the place of `decoder.ts` in bundles for browsers, through the field `browser` of package.json.
+// Bundlers cannot drop iconv-lite's tables for Asian encodings, which every browser has already.
+
+import type { Encoding } from './encodings.js';
+
+/** The character of each byte in the single-byte encodings, or U+FFFD. The build takes them from iconv-lite. */
+declare const CODE_PAGES: Partial<Record<Encoding, string>>;
+
+/** Decodes bytes, or returns null if they are invalid. A byte-order mark stays in the text. */
+export function decodeStrictly(encoding: Encoding, bytes: Uint8Array): string | null {
+  const page = CODE_PAGES[encoding];
+  if (page) {
+    const text = new TextDecoder('utf-16le').decode(
+      new Uint16Array(bytes).map((byte) => page.charCodeAt(byte)),
+    );
+    return text.includes('\ufffd') ? null : text;
+  }
+  try {
+    return new TextDecoder(encoding, { fatal: true, ignoreBOM: true }).decode(bytes);
+  } catch {
+    return null;
+  }
+}
