@@ -128,12 +128,16 @@ describe('reading similar files', () => {
     const files = filesOf([csv(ROWS), csv(ROWS.slice(1))]);
     const [first] = await readTableFiles(schema, files, () => {});
     const shortcut = readerOfSimilarFiles(files, 0);
-    await shortcut(files[0]!, async () => {
-      folder.write('b0.csv', csv(ROWS.slice(1)));
-      return first!.table!;
-    });
+    await shortcut(
+      files[0]!,
+      async () => {
+        folder.write('b0.csv', csv(ROWS.slice(1)));
+        return first!.table!;
+      },
+      schema,
+    );
     const readWhole = vi.fn();
-    await shortcut(files[1]!, readWhole);
+    await shortcut(files[1]!, readWhole, schema);
     expect(readWhole).toHaveBeenCalled();
   });
 });
