@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import iconv from 'iconv-lite';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { ENCODINGS } from '../../src/sources/encodings/encodings.js';
+import { ENCODINGS, isSingleByte } from '../../src/sources/encodings/encodings.js';
 import {
   type AuditCase,
   onDemandCases,
@@ -159,7 +159,7 @@ it('`readCsv` bundles without the tables that a browser has, and reads every enc
   // Each file has those of these letters that its encoding can write. Node.js's decoders agree with a
   // browser's on them.
   const files = ENCODINGS.map((encoding) => {
-    const letters = [...'éŁЖλ中'].filter(
+    const letters = [...(isSingleByte(encoding) ? 'éŁЖλ' : 'λ中')].filter(
       (each) => iconv.decode(iconv.encode(each, encoding), encoding) === each,
     );
     const name = letters.join('');
