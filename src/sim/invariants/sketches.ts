@@ -1,5 +1,6 @@
 import { getOrInsert } from '../../data/maps.js';
 import { unlessRefused } from '../../errors/error.js';
+import type { DraftHeader } from '../../protocol/model/draft/draft.js';
 import { decodeSymbols, MAX_SKETCH_SYMBOLS } from '../../protocol/model/sketch/sketch-symbols.js';
 import type { Message, MessageOf } from '../../protocol/wire/messages.js';
 import { GuaranteeChecker } from './facts.js';
@@ -40,14 +41,21 @@ interface SymbolExchange {
  */
 export class SketchChecker extends GuaranteeChecker {
   readonly #exchanges = new Map<string, SymbolExchange>();
-  readonly #exhausted = new Set<number>();
+  /** The honest banks that have sent an honest leader their last part, by view, until that view has a draft. */
+  readonly #exhaustedByView = new Map<number, number[]>();
+  #undecodedBanks = 0;
 
   /**
    * The number of views in which an honest leader needed the last part of an honest bank's sketch, and made
    * no draft. Two items share all of m symbols with probability 170/m⁴, and such a pair does not decode.
    */
   get undecodedViews(): number {
-    return this.#exhausted.size;
+    return this.#exhaustedByView.size;
+  }
+
+  /** The number of times that such a leader made its draft without that bank, which must then ask to join. */
+  get undecodedBanks(): number {
+    return this.#undecodedBanks;
   }
 
   /** Checks a message that any bank sends. */
@@ -60,10 +68,18 @@ export class SketchChecker extends GuaranteeChecker {
       exchange.counts = [...(symbolCounts(message.sketch.symbols, true) ?? [])];
       exchange.first = exchange.counts.length;
     }
-    if (message.type === 'draft') this.#exhausted.delete(message.draft.header.slot.view);
+    if (message.type === 'draft') this.#onDraft(message.draft.header);
     if (message.type !== 'sketch') return;
-    if (message.part === LAST_PART && this.facts.honest.includes(to)) this.#exhausted.add(message.view);
+    if (message.part === LAST_PART && this.facts.honest.includes(to)) {
+      getOrInsert(this.#exhaustedByView, message.view, () => []).push(from);
+    }
     this.#onPart(from, to, message);
+  }
+
+  #onDraft({ slot, inputs }: DraftHeader): void {
+    const exhausted = this.#exhaustedByView.get(slot.view) ?? [];
+    this.#undecodedBanks += exhausted.filter((bank) => !inputs.includes(bank)).length;
+    this.#exhaustedByView.delete(slot.view);
   }
 
   #onRequest(from: number, to: number, { view, estimate }: MessageOf<'sketch-request'>): void {
