@@ -87,7 +87,7 @@ export async function readTables(
   flags: TableFlags,
   { onProgress, reader, isPartial = false }: ReadOptions,
 ): Promise<TableInput> {
-  const { schema, ...given } = await inputsOf(files, banks, flags, isPartial);
+  const { schema, isCheckable, ...given } = await inputsOf(files, banks, flags, isPartial);
   const { skipBadRows = false, maxBadRows = () => false, encoding, asOf, where } = flags;
   const inputs = applySelection(given.files, schema, flags);
   const results = await readTableFiles(schema, inputs, onProgress, {}, readerOfSimilarFiles(inputs));
@@ -95,23 +95,29 @@ export async function readTables(
     schema,
     results,
     { skipBadRows, isTooMany: maxBadRows, isByKey: flags.key !== undefined, reader },
-    flags.key ? null : commandLine('check', { schema: flags.schema, encoding, asOf, where }, files),
+    isCheckable ? commandLine('check', { schema: flags.schema, encoding, asOf, where }, files) : null,
   );
   const tables = { ...read, notices: [...given.notices, ...read.notices] };
   return { schema, tables, results, ignoredColumns: given.ignoredColumns };
 }
 
-/** Reads the schema of `--schema`, or derives one for `--key`. */
+/**
+ * Reads the schema of `--schema`, or derives one for `--key`. `isCheckable` says whether `concordat check`
+ * would accept these inputs: it needs a schema, and a file for each of its dialects.
+ */
 async function inputsOf(
   files: readonly string[],
   banks: readonly string[],
   flags: TableFlags,
   isPartial: boolean,
-): Promise<RunInputs> {
+): Promise<RunInputs & { readonly isCheckable: boolean }> {
   if ((flags.key === undefined) === (flags.schema === undefined)) {
     throwUsageError('give either --key, to compare every column as text, or --schema');
   }
-  if (flags.key) return textSchemaOf(files, banks, flags.key, flags.ignore, flags.encoding);
+  if (flags.key) {
+    const inputs = await textSchemaOf(files, banks, flags.key, flags.ignore, flags.encoding);
+    return { ...inputs, isCheckable: false };
+  }
   if (flags.ignore) {
     throwUsageError('--ignore needs --key: a schema ignores every column for which it has no field');
   }
@@ -123,5 +129,6 @@ async function inputsOf(
     files: await withEncoding(tableFiles(files, banks, { ...source, dialects }), flags.encoding),
     notices: [],
     ignoredColumns: undefined,
+    isCheckable: Object.entries(source.dialects).every(applies),
   };
 }
