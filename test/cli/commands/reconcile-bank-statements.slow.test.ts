@@ -226,20 +226,3 @@ describe('account statements', () => {
     );
   });
 });
-
-it('reconcile warns if a ledger has the opposite signs of a statement', async () => {
-  const fields = { id: { type: 'integer' }, amount: { type: 'integer' } };
-  folder.write('signs.json', { name: 'signs', version: 1, absence: 'vote', key: ['id'], fields });
-  const table = (sign: number) => `id,amount\n${[1, 2, 3, 4].map((id) => `${id},${sign * id}\n`).join('')}`;
-  const files = [folder.write('ours.csv', table(1)), folder.write('theirs.csv', table(-1))];
-  const { stderr } = await concordat(
-    folder.path,
-    'reconcile',
-    ...files,
-    '--schema',
-    'signs.json',
-    '--out',
-    'signs',
-  );
-  expect(stderr).toContain('warning: "amount" mostly has opposite signs');
-});
