@@ -45,7 +45,7 @@ describe('the table of a sweep', () => {
     [{ records: [10, 401] }, 'records lists 401, but the table has only 400 records'],
     [{ table: undefined }, 'table is needed together with a schema'],
     [{ schema: undefined }, 'schema is needed together with a table'],
-    [{ schema: schema.toJSON() }, 'schema is not a schema'],
+    [{ schema: JSON.parse(JSON.stringify(schema)) }, 'schema is not a schema'],
     [{ table: 'names.csv' }, 'table is neither a list of rows nor a Dataset'],
     [{ table: Promise.resolve(table) }, 'await the result'],
     [{ table: [] }, 'table has no records'],
