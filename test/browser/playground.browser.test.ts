@@ -2,9 +2,11 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { pathToFileURL } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { launchChromium } from '../../tools/chromium.mjs';
+import { BROWSERS } from './browsers.js';
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 let command: ChildProcess;
@@ -43,21 +45,18 @@ describe('the playground, in one visit by keyboard', () => {
     expect(page.workers()).toEqual([]);
   });
 
-  it('writes numbers into the link as plain digits, even if they were out of bounds when typed', async () => {
-    await page.fill('[name=byzantine]', '4.0');
-    await page.fill('[name=banks]', '1e1');
-    await page.press('#share', 'Enter');
-    await shows('#shared', /#banks=10&byzantine=4$/);
-    await page.fill('[name=byzantine]', '0');
-  });
-
-  it('puts the form into the link, and can be stopped in a large run', async () => {
-    await page.fill('[name=banks]', '31');
+  it('puts the form into the link as plain digits, and can be stopped in a large run', async () => {
+    await page.fill('[name=banks]', '3.1e1');
     await page.keyboard.press('Enter');
     await shows('#status', 'Computing');
-    await page.keyboard.press('Tab');
-    await page.keyboard.press('Enter');
+    // The first stop is "Copy link".
+    for (const key of ['Tab', 'Tab', 'Enter']) await page.keyboard.press(key);
     await shows('#status', 'Stopped');
+    expect(page.url()).toMatch(/#banks=31$/);
+  });
+
+  it('copies the link of the run on the screen, and not the unsent form', async () => {
+    await page.fill('[name=banks]', '5');
     await page.press('#share', 'Enter');
     await shows('#shared', /#banks=31$/);
   });
@@ -102,6 +101,11 @@ describe('the playground, in one visit by keyboard', () => {
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
   });
 
+  it('shows every cell of its tables on a phone', async () => {
+    const hidden = `[...document.querySelectorAll('.scroll')].map((box) => box.scrollWidth - box.clientWidth)`;
+    expect(await page.evaluate(hidden)).toEqual([0, 0]);
+  });
+
   it('shows two first batches among the honest banks of Raft', async () => {
     await page.press('[value=concordat]', 'ArrowLeft');
     await page.press('#end', 'Enter');
@@ -111,11 +115,13 @@ describe('the playground, in one visit by keyboard', () => {
     ).toBe(2);
   });
 
-  it('opens with an attack, and has Play on the first screen of a laptop and of a phone', async () => {
+  it('opens with an attack, and has its summary and Play on the first screen of a laptop and of a phone', async () => {
     await page.goto(page.url().split('#')[0]!);
     await shows('#title', 'Equivocation: 4 banks, 1 Byzantine bank');
     await shows('#play', 'Play');
-    for (const width of [1280, 390]) {
+    await shows('#who', /Bank 4.*proof against Bank 4/);
+    await shows('#bytes', /Honest banks sent .*× less than in naive broadcast .*Bank 4 sent/);
+    for (const width of [1280, 360]) {
       await page.setViewportSize({ width, height: 660 });
       const bottom = `document.querySelector('#play').getBoundingClientRect().bottom + scrollY`;
       expect(await page.evaluate(bottom)).toBeLessThan(660);
@@ -123,4 +129,24 @@ describe('the playground, in one visit by keyboard', () => {
   });
 
   it('has fetched nothing, and nothing has failed', () => expect(troubles).toEqual([]));
+});
+
+describe.each(BROWSERS)('an attack that needs other settings, in $name', ({ launch }) => {
+  it('is not shown as defeated, and gets its settings when it is chosen', async () => {
+    const own = await launch();
+    onTestFinished(() => own.close());
+    const visit = await own.newPage({ viewport: { width: 360, height: 660 } });
+    const url = pathToFileURL('dist/playground/index.html').href;
+    await visit.goto(`${url}#byzantine=1&strategy=false-sum&records=10`);
+    await visit.locator('#summary', { hasText: 'never happened' }).waitFor();
+    expect(await visit.locator('#summary .sound, #verdict .sound, #row-concordat .sound').count()).toBe(0);
+    expect(await visit.getAttribute('#what a', 'href')).toContain('profile=shared&statistics=on');
+
+    await visit.selectOption('[name=strategy]', 'garbage-sketch');
+    expect(await visit.textContent('#adjusted')).toContain('Byzantine banks lead: last');
+    await visit.click('form button');
+    await visit.locator('#summary .sound').waitFor();
+    expect(await visit.textContent('#what')).toContain('altered “commitment”');
+    expect(await visit.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(360);
+  });
 });

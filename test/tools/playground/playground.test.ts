@@ -4,9 +4,15 @@ import { servePage } from '../../../src/cli/commands/playground.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { OFFERED } from '../../../tools/playground/page/markup.js';
 import { GALLERY } from '../../../tools/playground/play/gallery.js';
+import { NEEDS, NEEDS_LATER_EPOCH, unmetNeeds } from '../../../tools/playground/play/needs.js';
 import { play } from '../../../tools/playground/play/play.js';
 import type { RecordedTrace } from '../../../tools/playground/play/recorded-trace.js';
-import { DEFAULT_SCENARIO, fragmentOf, readScenario } from '../../../tools/playground/play/scenario.js';
+import {
+  DEFAULT_SCENARIO,
+  fragmentOf,
+  readScenario,
+  type Scenario,
+} from '../../../tools/playground/play/scenario.js';
 
 const bls = await loadBls();
 const read = (fragment: string) =>
@@ -20,10 +26,6 @@ describe('a link', () => {
       'banks=31&byzantine=30&strategy=flood&second=silent&lead=last&records=2000&errors=20&disputes=10&statistics=on&network=wan&latency=10&fault=forgery&seed=0';
     expect(fragmentOf(read(fragment))).toBe(fragment);
     expect(read('')).toEqual(DEFAULT_SCENARIO);
-  });
-
-  it('may use the former name of `byzantine`', () => {
-    expect(read('banks=7&liars=2')).toEqual(read('banks=7&byzantine=2'));
   });
 
   it.each([
@@ -57,7 +59,7 @@ describe('the gallery says what happens', () => {
     ['Forged statistics', /A message of (Bank \d) is checked and thrown out.*without the dataset of \1/],
   ])('%s', (title, story) => {
     const [trace] = tracesOf(title);
-    expect(trace!.sound).toBe(true);
+    expect(trace!.grade).toBe('sound');
     expect(storyOf(trace!)).toMatch(story);
     expect(trace!.findings.join()).toContain('100.0 %');
     if (title === 'Forged statistics') expect(trace!.findings.join()).toContain('4 banks add up to');
@@ -71,7 +73,7 @@ describe('the gallery says what happens', () => {
 
   it('Equivocation splits naive broadcast and Raft, and the traces have every byte that the simulator counted', () => {
     const traces = [...tracesOf('Equivocation')];
-    expect(traces.map(({ sound }) => sound)).toEqual([true, false, true, false]);
+    expect(traces.map(({ grade }) => grade)).toEqual(['sound', 'failed', 'sound', 'failed']);
     expect(traces[1]!.verdict).toBe('Honest banks disagree');
     const results = traces[1]!.changes.flatMap(({ decided }) => decided?.join() ?? []);
     expect(new Set(results).size).toBeGreaterThan(1);
@@ -79,18 +81,57 @@ describe('the gallery says what happens', () => {
     expect(new Set(changes.filter(({ proven }) => proven).map(({ bank }) => bank))).toEqual(
       new Set(byzantine),
     );
-    for (const { flights, bytes } of traces) expect(flights.bytes.reduce((a, b) => a + b)).toBe(bytes);
+    for (const trace of traces) {
+      const { from, bytes } = trace.flights;
+      const ofByzantine = bytes.filter((_, i) => trace.byzantine.includes(from[i]!));
+      expect(bytes.reduce((a, b) => a + b)).toBe(trace.bytes);
+      expect(ofByzantine.reduce((a, b) => a + b)).toBe(trace.byzantineBytes);
+    }
   });
 
   it('naive broadcast is not said to withstand an attack that it does not model', () => {
     const [, naive] = play(read('byzantine=1&strategy=lying-leader&records=10'), bls);
-    expect(naive!.verdict).toContain('not modelled');
+    expect(naive).toMatchObject({ grade: 'untested', verdict: expect.stringContaining('not modelled') });
   });
 
   it('a run with too many Byzantine banks is not called a success', () => {
     const [trace] = play(read('byzantine=3&strategy=collude&records=40'), bls);
-    expect(trace!.sound).toBe(false);
+    expect(trace!.grade).toBe('failed');
     expect(trace!.findings.join()).not.toContain('100.0 %');
+  });
+});
+
+describe('whether an attack happened', () => {
+  const runOf = (scenario: Scenario): RecordedTrace => play(scenario, bls).next().value;
+  const withNeeds = (scenario: Scenario): Scenario => ({ ...scenario, ...unmetNeeds(scenario) });
+
+  it('is denied for a strategy that finds nothing to attack, until it has what it needs', () => {
+    const scenario = read('byzantine=1&strategy=false-sum&records=10');
+    expect(runOf(scenario)).toMatchObject({ grade: 'untested', attacks: [{ departure: null }] });
+    const trace = runOf(withNeeds(scenario));
+    expect(trace.grade).toBe('sound');
+    expect(storyOf(trace)).toMatch(/altered “draft”.*thrown out/);
+  });
+
+  it.each([
+    ['silent', /does not send its “new-view”/],
+    ['delay', /delays its “new-view”/],
+    ['beggar', /extra “want”/],
+  ])('is told by the first message that differs: %s', (strategy, text) => {
+    const { attacks } = runOf(read(`byzantine=1&strategy=${strategy}&records=10`));
+    expect(attacks![0]!.departure!.text).toMatch(text);
+  });
+
+  it('is judged for each strategy, so that one attacker’s effects do not count for another', () => {
+    const trace = runOf(read('banks=7&byzantine=2&strategy=lying-leader&second=dead-row&records=50'));
+    expect(trace.attacks!.map(({ departure }) => departure !== null)).toEqual([true, false]);
+    expect(trace.grade).toBe('untested');
+  });
+
+  it('has needs only for strategies on offer', () => {
+    expect(OFFERED.strategy.map(([name]) => name)).toEqual(
+      expect.arrayContaining([...NEEDS.keys(), ...NEEDS_LATER_EPOCH]),
+    );
   });
 });
 
@@ -108,7 +149,7 @@ it('the server gives one page and nothing else, on loopback', async () => {
 it('deals the totals as secret slices under guarded, but not under shared', () => {
   for (const profile of ['shared', 'guarded']) {
     const [trace] = play(read(`records=10&errors=0&statistics=on&profile=${profile}`), bls);
-    expect(trace!.sound).toBe(true);
+    expect(trace!.grade).toBe('sound');
     expect(storyOf(trace!).includes('hand out slices')).toBe(profile === 'guarded');
   }
 });

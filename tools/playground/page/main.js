@@ -3,10 +3,12 @@
 import { gunzipSync } from 'fflate';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { counted, duration } from '../../../src/report/text/numbers.js';
+import { unmetNeeds } from '../play/needs.js';
 import { DEFAULT_SCENARIO, fragmentOf, readScenario } from '../play/scenario.js';
 import { $ } from './dom.js';
 import { showComparison } from './panels.js';
 import { load } from './player.js';
+import { showSummary } from './summary.js';
 
 const form = $('form');
 const fields = form.elements;
@@ -17,14 +19,16 @@ const source = URL.createObjectURL(new Blob([gunzipSync(compressed)], { type: 't
 const traces = new Map();
 let worker = null;
 let isBusy = false;
+/** The scenario of the run on the screen, which the form may no longer show. Null if the link was refused. */
+let shown = null;
 
 const radioOf = (protocol) => $(`#protocols [value=${protocol}]`);
 const hintOf = (select) => select.selectedOptions[0].dataset.hint;
 // A number input accepts 1e2 and 7.0 as whole numbers, but a link must have digits only.
 const settingOf = (name) =>
   fields[name].type === 'number' ? fields[name].valueAsNumber : fields[name].value;
-const chosen = () =>
-  `#${fragmentOf(Object.fromEntries(Object.keys(DEFAULT_SCENARIO).map((name) => [name, settingOf(name)])))}`;
+const chosen = () => Object.fromEntries(Object.keys(DEFAULT_SCENARIO).map((name) => [name, settingOf(name)]));
+const currentCard = (part) => $(`.gallery [aria-current=true] ${part}`)?.textContent;
 const read = (fragment) =>
   readScenario(fragment, (name) => [...fields[name].options].map(({ value }) => value));
 
@@ -54,12 +58,28 @@ function watch(protocol) {
 function explainForm() {
   for (const select of form.querySelectorAll('select'))
     $(`#hint-${select.name}`).textContent = hintOf(select);
-  $('#shared').textContent = '';
   if (!fields.banks.validity.valid) return;
   const banks = fields.banks.valueAsNumber;
   fields.byzantine.max = banks - 1;
   $('#tolerated').textContent =
     `${banks} banks tolerate ${counted(maxFaults(banks), 'Byzantine bank')}. With more, nothing is promised: try it.`;
+}
+
+/** Sets what the chosen strategies need, and says what was changed. */
+function meetNeeds() {
+  const changes = [];
+  for (const [name, value] of Object.entries(unmetNeeds(chosen()))) {
+    const field = fields[name];
+    field.value = value;
+    changes.push(`${field.labels[0].firstChild.textContent}: ${field.selectedOptions?.[0].text ?? value}.`);
+  }
+  explainForm();
+  $('#adjusted').textContent = changes.length > 0 ? `Set for this attack. ${changes.join(' ')}` : '';
+}
+
+function showResults() {
+  showSummary(traces, shown, currentCard('.attack'));
+  showComparison(traces);
 }
 
 function fillForm(scenario) {
@@ -81,7 +101,7 @@ function compute(scenario) {
     if (!trace) return;
     traces.set(trace.protocol, trace);
     radioOf(trace.protocol).disabled = false;
-    showComparison(traces);
+    showResults();
     if (traces.size === 1) watch(trace.protocol);
   };
   setStatus('Computing, with real signatures:', true);
@@ -92,23 +112,25 @@ function run() {
   stop('');
   for (const protocol of traces.keys()) radioOf(protocol).disabled = true;
   traces.clear();
-  showComparison(traces);
+  shown = null;
+  showResults();
   load(null);
-  $('#problem').textContent = '';
+  for (const note of ['#problem', '#shared', '#adjusted']) $(note).textContent = '';
+
   const hash = location.hash || cards[0].hash;
   for (const card of cards) card.ariaCurrent = String(card.hash === hash);
-  $('#scene').textContent = $('.gallery [aria-current=true] .attack')?.textContent ?? '';
   try {
-    const scenario = read(hash.slice(1));
-    const title = $('.gallery [aria-current=true] strong')?.textContent;
+    shown = read(hash.slice(1));
+    const title = currentCard('strong');
     $('#title').textContent =
-      `${title ? `${title}: ` : ''}${scenario.banks} banks, ${scenario.byzantine > 0 ? counted(scenario.byzantine, 'Byzantine bank') : 'all honest'}`;
-    fillForm(scenario);
-    compute(scenario);
+      `${title ? `${title}: ` : ''}${shown.banks} banks, ${shown.byzantine > 0 ? counted(shown.byzantine, 'Byzantine bank') : 'all honest'}`;
+    fillForm(shown);
+    compute(shown);
   } catch (error) {
     $('#title').textContent = 'Nothing was run';
     $('#problem').textContent = `This cannot be run: ${error.message}. Pick an attack, or make your own.`;
   }
+  $('#share').hidden = !shown;
 }
 
 function runInView() {
@@ -118,14 +140,16 @@ function runInView() {
 }
 
 form.oninput = explainForm;
+fields.strategy.onchange = meetNeeds;
+fields.second.onchange = () => fields.second.value !== 'same' && meetNeeds();
 form.onsubmit = (event) => {
   event.preventDefault();
-  if (chosen() === location.hash) runInView();
-  else location.hash = chosen();
+  const hash = `#${fragmentOf(chosen())}`;
+  if (hash === location.hash) runInView();
+  else location.hash = hash;
 };
 $('#share').onclick = async () => {
-  if (!form.reportValidity()) return;
-  const { href } = new URL(chosen(), location.href);
+  const { href } = new URL(`#${fragmentOf(shown)}`, location.href);
   try {
     await navigator.clipboard.writeText(href);
     $('#shared').textContent = `Copied: ${href}`;

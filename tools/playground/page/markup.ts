@@ -2,6 +2,7 @@ import { type Html, html } from '../../../src/report/html/html.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { FAULTS } from '../../../src/sim/replication/comparison/faults.js';
 import { GALLERY } from '../play/gallery.js';
+import { NEEDS_LATER_EPOCH } from '../play/needs.js';
 import { BOUNDS, type Choice, DEFAULT_SCENARIO, fragmentOf } from '../play/scenario.js';
 
 type Option = readonly [value: string, label: string, hint?: string];
@@ -10,7 +11,16 @@ const STRATEGIES = Object.values(adversaries)
   .filter(
     ({ description = '' }) => !/^(with proofs|with a reconcile function|private profile)/.test(description),
   )
-  .map(({ name, description = '' }): Option => [name, name, description]);
+  .map(
+    ({ name, description = '' }): Option =>
+      NEEDS_LATER_EPOCH.has(name)
+        ? [
+            name,
+            `${name} (idle here)`,
+            `${description}. It needs a later day, and this page runs only the first.`,
+          ]
+        : [name, name, description],
+  );
 
 /** The allowed values of each choice, in the form and in a link. */
 export const OFFERED: Readonly<Record<Choice, readonly Option[]>> = {
@@ -68,10 +78,18 @@ const PROTOCOLS = [
   ],
 ] as const;
 
+const COLUMNS = [
+  'Outcome',
+  'Bytes of honest banks',
+  'Bytes of Byzantine banks',
+  'Messages',
+  'Records disclosed',
+];
+
 const rows = (title: string, protocols: readonly (typeof PROTOCOLS)[number][]): Html =>
-  html`<tbody><tr><th colspan="5" scope="rowgroup" class="job">${title}</th></tr>${protocols.map(
+  html`<tbody><tr><th colspan="${COLUMNS.length + 1}" scope="rowgroup" class="job">${title}</th></tr>${protocols.map(
     ([id, name]) =>
-      html`<tr id="row-${id}"><th scope="row">${name}</th><td></td><td></td><td></td><td></td></tr>`,
+      html`<tr id="row-${id}"><th scope="row">${name}</th>${COLUMNS.map((column) => html`<td data-title="${column}"></td>`)}</tr>`,
   )}</tbody>`;
 
 /** The static markup of the page, which does not depend on a run. */
@@ -79,20 +97,22 @@ export const BODY = html`
 <header>
 <p class="brand">Concordat playground</p>
 <h1>Can banks agree when some of them lie?</h1>
-<p class="lead">Banks hold slightly different records of the same payments, and need one version with nobody in charge.
-They can agree while fewer than a third are <em>Byzantine</em>, which means that they break the rules. Watch one attack, then pick another below.</p>
+<p class="lead">Banks need one version of their payments, with nobody in charge.
+They can agree while fewer than a third are <em>Byzantine</em>, that is, break the rules.</p>
 <noscript><p>The simulator runs in your browser, and needs JavaScript.</p></noscript>
 </header>
 <main>
 <section id="theatre" tabindex="-1" aria-labelledby="title">
-<div class="bar"><h2 id="title">The run</h2>
-<div id="protocols" role="radiogroup" aria-label="Protocol to watch">${PROTOCOLS.map(
+<div class="bar"><h2 id="title">The run</h2><button id="share" hidden>Copy link</button></div>
+<p id="shared" class="hint" role="status"></p>
+<p class="failed" id="problem" role="alert"></p>
+<div id="summary" hidden><h3 id="summary-verdict"></h3>
+<dl><div><dt>Who lied</dt><dd id="who"></dd></div><div><dt>The attack</dt><dd id="what"></dd></div><div><dt>Bytes</dt><dd id="bytes"></dd></div></dl></div>
+<div class="bar"><div id="protocols" role="radiogroup" aria-label="Protocol to watch">${PROTOCOLS.map(
   ([id, name, hint]) =>
     html`<label><input type="radio" name="protocol" value="${id}" data-hint="${hint}" disabled>${name}</label>`,
-)}</div></div>
-<p id="scene"></p>
-<p class="bad" id="problem" role="alert"></p>
-<p class="soft status"><span id="status" role="status"></span> <span id="progress"></span> <button id="stop" hidden>Stop</button></p>
+)}</div>
+<p class="soft status"><span id="status" role="status"></span> <span id="progress"></span> <button id="stop" hidden>Stop</button></p></div>
 <div class="split" data-trace hidden>
 <div>
 <div class="controls"><button id="play" class="primary">Play</button><button id="back">Back</button><button id="step">Step</button><button id="end">End</button>
@@ -115,27 +135,27 @@ They can agree while fewer than a third are <em>Byzantine</em>, which means that
 )}</div></nav>
 <div class="split panels" data-trace hidden>
 <section><h2>Who holds what</h2><div class="scroll" tabindex="0" role="group" aria-label="Holdings"><table id="holdings"></table></div><p class="hint" id="holdings-note"></p></section>
-<section><h2>Where the bytes go</h2><ul id="kinds"></ul><p class="hint">What has arrived so far, by kind of message.</p></section>
+<section><h2>Where the bytes go</h2><ul id="kinds"></ul><p id="junk">From Byzantine banks, not counted above: <span></span></p><p class="hint">What has arrived from honest banks so far, by kind of message.</p></section>
 </div>
 <section><h2>Make your own</h2>
 <form><div class="fields">
 <fieldset><legend>Banks</legend>${number('banks', 'Banks')}${number('byzantine', 'Byzantine banks')}<p class="hint" id="tolerated"></p>${choice('lead', 'Byzantine banks lead')}</fieldset>
-<fieldset><legend>Attack</legend>${choice('strategy', 'Strategy')}${choice('second', 'Every second Byzantine bank')}${choice('fault', 'In PBFT and Raft')}</fieldset>
+<fieldset><legend>Attack</legend>${choice('strategy', 'Strategy')}${choice('second', 'Every second Byzantine bank')}<p class="hint" id="adjusted" role="status"></p>${choice('fault', 'In PBFT and Raft')}</fieldset>
 <fieldset><legend>Data</legend>${number('records', 'Payments per bank')}${number('errors', '% with one slip')}${number('disputes', '% in dispute')}${choice('statistics', 'Column totals')}${choice('profile', 'Privacy profile')}</fieldset>
 <fieldset><legend>Network</legend>${choice('network', 'Links')}${number('latency', 'Delay in ms')}${number('seed', 'Seed of chance')}</fieldset>
-</div><div class="controls"><button class="primary">Run</button><button type="button" id="share">Copy link</button><span id="shared" class="hint" role="status"></span></div></form>
+</div><div class="controls"><button class="primary">Run</button></div></form>
 </section>
 <section><h2>Against naive broadcast, PBFT and Raft</h2>
-<div class="scroll" tabindex="0" role="group" aria-label="Comparison"><table id="comparison"><thead><tr><th>Protocol</th><th>Outcome</th><th>Bytes sent</th><th>Messages</th><th>Records disclosed</th></tr></thead>
+<div class="scroll" tabindex="0" role="group" aria-label="Comparison"><table id="comparison"><thead><tr><th>Protocol</th>${COLUMNS.map((column) => html`<th>${column}</th>`)}</tr></thead>
 ${rows('Reconciling the same datasets', PROTOCOLS.slice(0, 2))}${rows('Another job: putting transfers in order', PROTOCOLS.slice(2))}</table></div>
 <p class="hint">All four are run here; no figure comes from a formula. Compare within a pair, not across.
-Naive broadcast is not compressed here, which would about halve its bytes. Besides the records disclosed, every bank gets the whole agreed table. PBFT and Raft, in this project’s implementations, order as many small
+A Byzantine bank’s bytes include its share of the ordinary work, which is large for a leader. Naive broadcast is not compressed here, which would about halve its bytes. Besides the records disclosed, every bank gets the whole agreed table. PBFT and Raft, in this project’s implementations, order as many small
 transfers as a dataset has payments, among as many banks, on links of 50 ms of their own, not counting the messages that hand transfers to the leader. They do not meet your Byzantine banks, but a fault of their own: <strong id="fault"></strong>.</p>
 </section>
 <section><h2>What is real here</h2><ul class="notes">
 <li><strong>Real:</strong> the code of a bank, every byte of every message, and all signatures. Nothing stands in for the cryptography; it runs in plain JavaScript, so 31 banks can take minutes.</li>
 <li><strong>Remembered:</strong> when several banks check or add up the very same signatures or commitments, that is computed once. Keys come from a public seed, are kept between runs, and their proofs of possession are not checked.</li>
 <li><strong>Simulated:</strong> payments, network and clock; computing takes no simulated time. A run is computed first and then played back slowly, long waits shortened. A lost or held message is drawn on its last way only, and of more than 2,000 at once a sample.</li>
-<li><strong>Left out:</strong> later days, restarts and zero-knowledge proofs, so strategies aimed at those find nothing to attack. One run shows what can happen, not that nothing else can. Nothing leaves your browser.</li>
+<li><strong>Left out:</strong> later days, restarts and zero-knowledge proofs, so strategies aimed at those find nothing to attack. To see whether an attack happened, the run is repeated with honest banks in the attackers’ places, and their messages are compared. One run shows what can happen, not that nothing else can. Nothing leaves your browser.</li>
 </ul></section>
 </main>`;

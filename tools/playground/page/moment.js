@@ -11,7 +11,7 @@ export function countUpTo(times, time) {
 }
 
 /**
- * Returns the state of a recorded trace at a time: the banks, the bytes by kind of message, the position in
+ * Returns the state of a recorded trace at a time: the banks, the honest banks' bytes by kind of message, the Byzantine banks' bytes, the position in
  * the narration and the network partition.
  */
 export function momentOf(trace, time) {
@@ -35,11 +35,13 @@ export function momentOf(trace, time) {
   const { arrives, from, to, kind, bytes } = trace.flights;
   const arrived = countUpTo(arrives, time);
   const kinds = trace.kinds.map(() => 0);
+  let byzantineBytes = 0;
   for (let i = 0; i < arrived; i++) {
-    kinds[kind[i]] += bytes[i];
+    if (trace.byzantine.includes(from[i])) byzantineBytes += bytes[i];
+    else kinds[kind[i]] += bytes[i];
     banks[from[i]].sent += bytes[i];
     banks[to[i]].received += bytes[i];
   }
   const partition = trace.partitions.find(({ fromMs, untilMs }) => fromMs <= time && time < untilMs);
-  return { chapter, banks, kinds, arrived, partition };
+  return { chapter, banks, kinds, byzantineBytes, arrived, partition };
 }

@@ -1,12 +1,22 @@
 // The panels around the stage. Each `…Panel` function builds its elements for a recorded trace, and returns a
 // function that updates them for a moment.
 import { byteSize, duration, grouped } from '../../../src/report/text/numbers.js';
-import { bankName } from '../play/recorded-trace.js';
+import { bankName, honestBytes } from '../play/recorded-trace.js';
 import { $, element, update } from './dom.js';
 import { momentOf } from './moment.js';
 
-const verdictOf = ({ sound, verdict }) =>
-  element('span', { className: sound ? 'good' : 'bad' }, `${sound ? '✔' : '✘'} ${verdict}`);
+const GRADE_MARKS = { sound: '✔', untested: '○', failed: '✘' };
+
+/** Returns the verdict of a run, with the mark and the colour of its grade. */
+export const verdictOf = ({ grade, verdict }) =>
+  element('span', { className: grade }, `${GRADE_MARKS[grade]} ${verdict}`);
+
+/** Creates a cell that knows its column's title, which a narrow screen shows beside the value. */
+function titledCell(title) {
+  const cell = element('td');
+  cell.dataset.title = title;
+  return cell;
+}
 
 /** Builds the narration, whose sentences are buttons that seek to their time. */
 export function storyPanel(trace, seek) {
@@ -37,7 +47,7 @@ export function storyPanel(trace, seek) {
 export function holdingsPanel(trace) {
   const titles = ['Holds', ...trace.columns, 'Bytes out, in'];
   const rows = trace.own.map(() =>
-    element('tr', {}, element('th', { scope: 'row' }), ...titles.map(() => element('td'))),
+    element('tr', {}, element('th', { scope: 'row' }), ...titles.map(titledCell)),
   );
   $('#holdings').replaceChildren(
     element('thead', {}, element('tr', {}, ...['Bank', ...titles].map((title) => element('th', {}, title)))),
@@ -73,7 +83,7 @@ export function holdingsPanel(trace) {
   };
 }
 
-/** Builds one bar for each kind of message. */
+/** Builds one bar for each kind of message that honest banks send, and a line for the Byzantine banks. */
 export function bytesPanel(trace) {
   const most = Math.max(1, ...momentOf(trace, Infinity).kinds);
   const items = trace.kinds.map(({ name, phase, meaning }) => {
@@ -88,7 +98,9 @@ export function bytesPanel(trace) {
     );
   });
   $('#kinds').replaceChildren(...items);
-  return ({ kinds }) => {
+  $('#junk').hidden = trace.byzantine.length === 0;
+  return ({ kinds, byzantineBytes }) => {
+    update($('#junk span'), { textContent: byteSize(byzantineBytes) });
     for (const [i, { children }] of items.entries()) {
       update(children[1], { textContent: byteSize(kinds[i]) });
       update(children[2].style, { width: `${Math.round((100 * kinds[i]) / most)}%` });
@@ -101,13 +113,19 @@ export function showComparison(traces) {
   for (const body of $('#comparison').tBodies) {
     const rows = [...body.rows].slice(1);
     const pair = rows.map(({ id }) => traces.get(id.replace('row-', '')));
+    const most = Math.max(1, ...pair.filter(Boolean).map(honestBytes));
     for (const [i, trace] of pair.entries()) {
       const gauge = element('span', { className: 'gauge' });
-      if (trace)
-        gauge.style.width = `${(8 * trace.bytes) / Math.max(...pair.map((each) => each?.bytes ?? 0))}rem`;
+      if (trace) gauge.style.width = `${(8 * honestBytes(trace)) / most}rem`;
       const cells = trace
-        ? [[verdictOf(trace)], [byteSize(trace.bytes), gauge], [grouped(trace.messages)], [trace.shown]]
-        : [['not run yet'], [], [], []];
+        ? [
+            [verdictOf(trace)],
+            [byteSize(honestBytes(trace)), gauge],
+            [trace.byzantine.length > 0 ? byteSize(trace.byzantineBytes) : '–'],
+            [grouped(trace.messages)],
+            [trace.shown],
+          ]
+        : [['not run yet'], [], [], [], []];
       for (const [column, content] of cells.entries()) rows[i].cells[column + 1].replaceChildren(...content);
     }
   }

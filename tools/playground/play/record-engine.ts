@@ -68,6 +68,7 @@ export function recordEngine(
   const recorder = new TraceRecorder(LATENCY_MS, (label) => STEPS[label] ?? OTHER);
   const logs = Array.from({ length: banks }, (): string[] => []);
   let now = 0;
+  let byzantineBytes = 0;
   recorder.narrate(
     0,
     `${bankName(leader)} leads, and is handed transfers to put in order. In this run ${description}.`,
@@ -85,6 +86,8 @@ export function recordEngine(
       // The comparison counts submitted batches on their way to the leader apart from the engine's messages.
       if (label === 'forward' || label === 'relay') return;
       const sentAt = event.sentAt - BEGIN_MS;
+      // No message is lost in a run with a Byzantine leader, so those that arrive are all that it sent.
+      if (adversary && event.from === leader) byzantineBytes += event.bytes.length;
       recorder.deliver({ ...event, at: now, sentAt, label });
       if (STEPS[label]) recorder.narrate(sentAt, `“${label}”: ${STEPS[label].meaning}.`);
       if ((label === 'new-view' || label === 'append') && event.from !== leader)
@@ -105,7 +108,7 @@ export function recordEngine(
   const places = Math.min(SAMPLE_SIZE, Math.max(...logs.map(({ length }) => length)));
   return recorder.finish({
     protocol: engine,
-    sound,
+    grade: sound ? 'sound' : 'failed',
     verdict: sound
       ? 'One order at all honest banks'
       : row.agreement
@@ -124,6 +127,7 @@ export function recordEngine(
     ],
     messages: row.messages,
     bytes: row.bytes,
+    byzantineBytes,
     shown: 'every transfer',
     banks,
     byzantine: adversary ? [leader] : [],

@@ -1,34 +1,35 @@
 import { genesisChain, leaderOf } from '../../../src/consortium/manifest/chain.js';
-import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { groupBy } from '../../../src/data/maps.js';
 import type { Output } from '../../../src/protocol/effects/effects.js';
 import { sortedRows } from '../../../src/protocol/model/outcome/result.js';
 import { stepOf } from '../../../src/report/html/phases.js';
 import { counted, grouped, groupedText, percent } from '../../../src/report/text/numbers.js';
-import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import { NAIVE_ATTACKS, runNaive } from '../../../src/sim/baseline/naive.js';
-import type { GeneratedDatasets } from '../../../src/sim/datasets/generate.js';
-import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
+import type { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { accuracyOf, measureEpoch } from '../../../src/sim/metrics/measure.js';
 import type { Consortium } from '../../../src/virtual/consortium.js';
 import { type EpochRecord, wasSilent } from '../../../src/virtual/epoch-record.js';
-import { type NetworkModel, propagationBoundMs } from '../../../src/virtual/network.js';
+import { propagationBoundMs } from '../../../src/virtual/network.js';
 import { Random } from '../../../src/virtual/random.js';
-import { bankName, type RecordedTrace, TraceRecorder } from './recorded-trace.js';
+import type { Traffic } from '../../../src/virtual/traffic.js';
+import { firstDeparture, type Send } from './departure.js';
+import { type PreparedScenario, simulationOf } from './prepare.js';
+import {
+  type Attack,
+  bankName,
+  type RecordedTrace,
+  type RunSummary,
+  TraceRecorder,
+} from './recorded-trace.js';
 import { sampleOf } from './sample.js';
 
-/** The consortium, network and data that were built from a scenario. */
-export interface PreparedScenario {
-  readonly consortium: Consortium;
-  readonly suite: Suite;
-  readonly network: NetworkModel;
-  readonly adversaries: ReadonlyMap<number, Adversary>;
-  readonly honest: readonly number[];
-  readonly data: GeneratedDatasets;
-  readonly seed: number;
-}
+type Judgement = Pick<RunSummary, 'grade' | 'verdict'>;
 
-const TOO_MANY_FAULTS_VERDICT = 'Agreement, but with too many Byzantine banks to trust it';
+const failed = (verdict: string): Judgement => ({ grade: 'failed', verdict });
+const untested = (verdict: string): Judgement => ({ grade: 'untested', verdict });
+
+const TOO_MANY_FAULTS = failed('Agreement, but with too many Byzantine banks to trust it');
 
 /** The sentence that is narrated when the first message of a type is sent. */
 const FIRST_MESSAGE_NARRATION: Readonly<Record<string, string>> = {
@@ -89,34 +90,64 @@ function narrateOutput(recorder: TraceRecorder, at: number, output: Output, { ma
   }
 }
 
+const bytesSentBy = (banks: Iterable<number>, { sent }: Traffic): number =>
+  [...banks].reduce((sum, bank) => sum + sent[bank]!.bytes, 0);
+
+/** Returns what became of each strategy, from the messages that the Byzantine banks sent. */
+function attacksOf(prepared: PreparedScenario, sends: readonly Send[]): Attack[] {
+  const { adversaries } = prepared;
+  const banksByAdversary = groupBy([...adversaries.keys()], (bank) => adversaries.get(bank)!);
+  return [...banksByAdversary].map(([{ name, description = '' }, banks]) => ({
+    strategy: name,
+    description,
+    banks,
+    departure: firstDeparture(prepared, banks, sends),
+  }));
+}
+
+function judgeEpoch(run: {
+  readonly agreement: boolean;
+  readonly isViolated: boolean;
+  readonly isBeyond: boolean;
+  readonly attacks: readonly Attack[];
+}): Judgement {
+  const { agreement, isViolated, isBeyond, attacks } = run;
+  if (!agreement) return failed('No agreement');
+  if (isViolated) {
+    return failed(isBeyond ? 'Too many Byzantine banks: the guarantees fail' : 'A guarantee is broken');
+  }
+  if (isBeyond) return TOO_MANY_FAULTS;
+  const idle = attacks.filter(({ departure }) => !departure);
+  if (idle.length === 0) return { grade: 'sound', verdict: 'All honest banks agree' };
+  return untested(`Agreement, but ${idle.length < attacks.length ? 'one' : 'the'} attack never happened`);
+}
+
 /**
  * Records one epoch of the real protocol under the invariant checker. The narration follows the honest banks.
  */
 export function recordEpoch(
   prepared: PreparedScenario,
-  onDelivered: (count: number) => void,
+  onProgress: (text: string) => void,
 ): { trace: RecordedTrace; record: EpochRecord } {
-  const { data, honest, ...options } = prepared;
-  const { consortium, network, adversaries } = prepared;
+  const { consortium, network, adversaries, data, honest } = prepared;
   const { manifest } = consortium;
   const recorder = new TraceRecorder(propagationBoundMs(network), (label) => ({
     ...stepOf(label),
     ...(PLAIN_MEANINGS[label] && { meaning: PLAIN_MEANINGS[label] }),
   }));
   const outputs: { at: number; bank: number; output: Output }[] = [];
-  const simulation: SimulatedConsortium = new SimulatedConsortium({
-    ...options,
-    startBarrier: true,
-    schema: data.schema,
-    faults: manifest.faults,
-    banks: manifest.banks.map(({ id }, bank) => ({ id, dataset: data.datasets[bank]! })),
+  const sends: Send[] = [];
+  const simulation: SimulatedConsortium = simulationOf(prepared, {
+    onSend: (from, to, bytes) => {
+      if (adversaries.has(from)) sends.push({ at: simulation.now, from, to, bytes });
+    },
     onTrace: (event) => {
       if (event.kind !== 'deliver') return;
       recorder.deliver(event);
       const isNarrated = !adversaries.has(event.from) || event.label === 'draft';
       if (isNarrated && FIRST_MESSAGE_NARRATION[event.label])
         recorder.narrate(event.sentAt, FIRST_MESSAGE_NARRATION[event.label]!);
-      onDelivered(recorder.delivered);
+      onProgress(`Concordat, message ${recorder.delivered}`);
     },
     onOutput: (bank, output) => {
       if (adversaries.has(bank)) return;
@@ -130,6 +161,11 @@ export function recordEpoch(
     },
   });
   const record = simulation.runEpoch();
+
+  onProgress('the same run without the attack');
+  const attacks = attacksOf(prepared, sends);
+  for (const { departure } of attacks) if (departure) recorder.narrate(departure.at, departure.text);
+
   const { valuesIn, ...sample } = sampleOf(data.truth, record.datasets);
   for (const { at, bank, output } of outputs) {
     if (output.type === 'view') recorder.change(at, bank, { state: 'its own data' });
@@ -160,18 +196,11 @@ export function recordEpoch(
   const beganAt = outputs.find(({ output }) => output.type === 'view')?.at ?? 0;
   const { violations } = simulation.checker;
   const isBeyond = adversaries.size > manifest.faults;
-  const broken = isBeyond ? 'Too many Byzantine banks: the guarantees fail' : 'A guarantee is broken';
   const total = statistics?.fields.find(({ field }) => field === 'amount');
   const trace = recorder.finish({
     protocol: 'concordat',
-    sound: agreement && violations.length === 0 && !isBeyond,
-    verdict: !agreement
-      ? 'No agreement'
-      : violations.length > 0
-        ? broken
-        : isBeyond
-          ? TOO_MANY_FAULTS_VERDICT
-          : 'All honest banks agree',
+    ...judgeEpoch({ agreement, isViolated: violations.length > 0, isBeyond, attacks }),
+    attacks,
     findings: [
       isBeyond &&
         `${manifest.size} banks tolerate ${counted(manifest.faults, 'Byzantine bank')}; with ${adversaries.size} nothing is promised.`,
@@ -186,6 +215,7 @@ export function recordEpoch(
         : `The referee raised ${counted(violations.length, 'alarm')}; the first: ${violations[0]}.`,
     ].filter((text) => typeof text === 'string'),
     ...record.traffic.total,
+    byzantineBytes: bytesSentBy(adversaries.keys(), record.traffic),
     shown: `${grouped(disclosed.rawRecords)} of ${grouped(disclosed.ofRecords)}`,
     banks: manifest.size,
     byzantine: [...adversaries.keys()],
@@ -259,17 +289,18 @@ export function recordNaive(
     });
   }
   const isSplit = roots.size > 1;
-  const failure = isSplit ? 'Honest banks disagree' : 'No agreement';
-  const success =
-    unmodelled.size > 0
-      ? 'Agreement, but this attack is not modelled'
-      : 'Agreement, with nothing to prove it';
-  const isBeyond = adversaries.size > consortium.manifest.faults;
+  const isBeforePartition = network.partitions.some(({ untilMs }) => result.timeMs < untilMs);
+  const judge = (): Judgement => {
+    if (!result.agreed) return failed(isSplit ? 'Honest banks disagree' : 'No agreement');
+    if (adversaries.size > consortium.manifest.faults) return TOO_MANY_FAULTS;
+    if (unmodelled.size > 0) return untested('Agreement, but this attack is not modelled');
+    if (isBeforePartition) return untested('Agreement, but before the network tore');
+    return { grade: 'sound', verdict: 'Agreement, with nothing to prove it' };
+  };
   const sizeOf = (some: typeof datasets): string => grouped(some.reduce((sum, { size }) => sum + size, 0));
   return recorder.finish({
     protocol: 'naive',
-    sound: result.agreed && !isBeyond,
-    verdict: !result.agreed ? failure : isBeyond ? TOO_MANY_FAULTS_VERDICT : success,
+    ...judge(),
     findings: [
       ...(isSplit
         ? [
@@ -283,11 +314,9 @@ export function recordNaive(
         (name) => `Naive broadcast does not model “${name}”, so such a bank only sends its dataset.`,
       ),
       ...(result.agreed ? [accuracyInWords(accuracyOf(result.records, data.truth).accuracy)] : []),
-      ...(network.partitions.some(({ untilMs }) => result.timeMs < untilMs)
-        ? ['All was sent before the network tore.']
-        : []),
     ],
     ...result.traffic.total,
+    byzantineBytes: bytesSentBy(adversaries.keys(), result.traffic),
     shown: `${sizeOf(datasets.filter((_, bank) => !silent.includes(bank) && !equivocating.includes(bank)))} of ${sizeOf(datasets)}`,
     banks: datasets.length,
     byzantine: [...adversaries.keys()],

@@ -15,16 +15,30 @@ export interface BankDisplay {
   readonly proven: boolean;
 }
 
+/** The Byzantine banks that follow one strategy, and what they did. */
+export interface Attack {
+  readonly strategy: string;
+  readonly description: string;
+  readonly banks: readonly number[];
+  /** Their first departure from the protocol, or null if they sent just what honest banks would have. */
+  readonly departure: { readonly at: number; readonly text: string } | null;
+}
+
 /** The outcome of a run. */
 export interface RunSummary {
   readonly protocol: string;
-  readonly sound: boolean;
+  /** A run is `untested` if the banks agreed, but a fault that was asked for did not happen. */
+  readonly grade: 'sound' | 'untested' | 'failed';
   readonly verdict: string;
   /** Sentences that explain the verdict. */
   readonly findings: readonly string[];
   /** The number of messages sent, including transmissions that were lost. */
   readonly messages: number;
   readonly bytes: number;
+  /** The part of `bytes` that Byzantine banks sent. */
+  readonly byzantineBytes: number;
+  /** One entry for each strategy. Only Concordat's run has them. */
+  readonly attacks?: readonly Attack[];
   /** The records that other banks could read, as text for the comparison table. */
   readonly shown: string;
   readonly banks: number;
@@ -62,8 +76,17 @@ export interface RecordedTrace extends RunSummary {
 
 const COLUMNS = ['leaves', 'arrives', 'from', 'to', 'kind', 'bytes'] as const;
 
+/** Returns the bytes that the honest banks sent in a run. */
+export const honestBytes = ({ bytes, byzantineBytes }: RunSummary): number => bytes - byzantineBytes;
+
 /** Returns the name that the page gives to a bank. */
 export const bankName = (bank: number): string => `Bank ${bank + 1}`;
+
+/** Names some banks once each, in ascending order: `Banks 1, 2 and 4`. */
+export function bankNames(banks: readonly number[]): string {
+  const numbers = [...new Set(banks)].sort((a, b) => a - b).map((bank) => String(bank + 1));
+  return `${numbers.length === 1 ? 'Bank' : 'Banks'} ${new Intl.ListFormat('en-GB').format(numbers)}`;
+}
 
 /** Collects the deliveries, state changes and narration of a run into a {@link RecordedTrace}. */
 export class TraceRecorder {

@@ -66,8 +66,7 @@ function refuse(reason: string): never {
 export function readScenario(fragment: string, offered: (choice: Choice) => readonly string[]): Scenario {
   if (fragment.length > MAX_FRAGMENT) refuse(`the link has more than ${MAX_FRAGMENT} characters of settings`);
   const given: Record<string, string | number> = {};
-  // Older links name the number of Byzantine banks `liars`.
-  for (const [name, text] of new URLSearchParams(fragment.replace(/(^|&)liars=/, '$1byzantine='))) {
+  for (const [name, text] of new URLSearchParams(fragment)) {
     if (!Object.hasOwn(DEFAULT_SCENARIO, name)) refuse('the link has a setting that this page does not know');
     if (Object.hasOwn(given, name)) refuse(`“${name}” is given twice`);
     if (Object.hasOwn(BOUNDS, name)) {

@@ -1,0 +1,70 @@
+// The summary at the top of a run: who lied, what it did, and the bytes against naive broadcast.
+import { byteSize, comparedWith, duration } from '../../../src/report/text/numbers.js';
+import { NEEDS_LATER_EPOCH, unmetNeeds } from '../play/needs.js';
+import { bankNames, honestBytes } from '../play/recorded-trace.js';
+import { fragmentOf } from '../play/scenario.js';
+import { $, element } from './dom.js';
+import { verdictOf } from './panels.js';
+
+function whoLied({ attacks, changes }) {
+  const active = attacks.filter(({ departure }) => departure);
+  if (active.length === 0) return 'Nobody.';
+  const names = active.map(({ banks, strategy }) => `${bankNames(banks)}, with “${strategy}”.`);
+  const proven = changes.filter((change) => change.proven).map(({ bank }) => bank);
+  const proof = `The others hold ${proven.length > 0 ? `signed proof against ${bankNames(proven)}` : 'no proof'}.`;
+  return [...names, proof].join(' ');
+}
+
+/** @param scene the gallery's words for the attack, which replace the strategy's own description */
+function whatItDid({ strategy, description, banks, departure }, scene) {
+  if (departure) {
+    const plan = scene ?? `“${strategy}”: ${description}.`;
+    return `${plan} It begins at ${duration(departure.at)}: ${departure.text}`;
+  }
+  const fact = `“${strategy}” did nothing: ${bankNames(banks)} sent exactly the same as in an honest run.`;
+  return NEEDS_LATER_EPOCH.has(strategy)
+    ? `${fact} It needs a later day, and this page runs only the first.`
+    : fact;
+}
+
+/** Returns a link to the scenario with the settings that an idle strategy lacks, if there are any. */
+function remedy({ attacks }, scenario) {
+  const unmet = unmetNeeds(scenario);
+  const isIdle = attacks.some(({ strategy, departure }) => !departure && !NEEDS_LATER_EPOCH.has(strategy));
+  if (!isIdle || Object.keys(unmet).length === 0) return '';
+  return element(
+    'a',
+    { href: `#${fragmentOf({ ...scenario, ...unmet })}` },
+    'Run it with the settings that it needs',
+  );
+}
+
+function againstNaive(trace, naive) {
+  const theirs = byteSize(honestBytes(naive));
+  // A run that failed may have stopped early, so its bytes are no saving.
+  const compared =
+    trace.grade !== 'failed' && comparedWith(honestBytes(trace), honestBytes(naive), 'in naive broadcast');
+  return compared ? `, ${compared} (${theirs})` : `, and ${theirs} in naive broadcast`;
+}
+
+function bytesInWords(trace, naive) {
+  const honest = `Honest banks sent ${byteSize(honestBytes(trace))}${naive ? againstNaive(trace, naive) : ''}.`;
+  if (trace.byzantine.length === 0) return honest;
+  return `${honest} ${bankNames(trace.byzantine)} sent ${byteSize(trace.byzantineBytes)}.`;
+}
+
+/**
+ * Summarises Concordat's run, or hides the summary while there is none.
+ * @param scene the gallery's sentence on this scenario, if it has one
+ */
+export function showSummary(traces, scenario, scene) {
+  const trace = traces.get('concordat');
+  $('#summary').hidden = !trace;
+  if (!trace) return;
+
+  const deeds = trace.attacks.map((attack) => whatItDid(attack, scene)).join(' ');
+  $('#summary-verdict').replaceChildren(verdictOf(trace));
+  $('#who').textContent = whoLied(trace);
+  $('#what').replaceChildren(deeds || (scene ?? 'None: all banks are honest.'), ' ', remedy(trace, scenario));
+  $('#bytes').textContent = bytesInWords(trace, traces.get('naive'));
+}
