@@ -214,6 +214,21 @@ test('no example wraps on the screen of a laptop or a wider one', async () => {
   assert.deepEqual(wrapped, []);
 });
 
+test('no page is wider than a phone, so the menu opens on the screen', async () => {
+  const phone = await browser.newPage({ viewport: { width: 360, height: 660 }, javaScriptEnabled: false });
+  const paths = readdirSync(SITE, { recursive: true }).filter((path) => path.endsWith('.html'));
+  // The pages of source files are all alike, and their code scrolls.
+  const sources = paths.filter((path) => path.startsWith('source'));
+  const wide = [];
+  for (const path of [sources[0], ...paths.filter((each) => !sources.includes(each))]) {
+    await phone.goto(pathToFileURL(resolve(SITE, path)).href);
+    const width = await phone.evaluate(() => document.documentElement.scrollWidth);
+    if (width > 360) wide.push(`${path}: ${width} pixels`);
+  }
+  await phone.close();
+  assert.deepEqual(wide, []);
+});
+
 test('the fonts and the colour of links are those of the report', async () => {
   const readStyle = () => {
     const styleOf = (selector) => getComputedStyle(document.querySelector(selector));
