@@ -11,6 +11,7 @@ import { readAuditTables } from './contents.mjs';
 import { QUESTIONS } from './questions.mjs';
 
 const { STYLE } = await importTypeScript(resolve(import.meta.dirname, '../../src/report/html/style.ts'));
+const PHONE_WIDTH = 360;
 const browser = await launchChromium();
 after(() => browser.close());
 const page = await browser.newPage();
@@ -214,19 +215,39 @@ test('no example wraps on the screen of a laptop or a wider one', async () => {
   assert.deepEqual(wrapped, []);
 });
 
-test('no page is wider than a phone, so the menu opens on the screen', async () => {
-  const phone = await browser.newPage({ viewport: { width: 360, height: 660 }, javaScriptEnabled: false });
-  const paths = readdirSync(SITE, { recursive: true }).filter((path) => path.endsWith('.html'));
-  // The pages of source files are all alike, and their code scrolls.
-  const sources = paths.filter((path) => path.startsWith('source'));
+test('no page is wider than a phone', async () => {
+  const phone = await browser.newPage({ viewport: { width: PHONE_WIDTH, height: 660 } });
+  await phone.goto(`${SITE_URL}modules.html`);
+  // The playground has its own tests, and the code of source files scrolls.
+  const paths = readdirSync(SITE, { recursive: true }).filter((path) =>
+    /^(?!playground|source).*\.html$/.test(path),
+  );
+  assert.ok(paths.length > 300);
   const wide = [];
-  for (const path of [sources[0], ...paths.filter((each) => !sources.includes(each))]) {
-    await phone.goto(pathToFileURL(resolve(SITE, path)).href);
-    const width = await phone.evaluate(() => document.documentElement.scrollWidth);
-    if (width > 360) wide.push(`${path}: ${width} pixels`);
+  for (const path of paths) {
+    // All pages have the same style sheets, and replacing the body is several times faster than loading a page.
+    const [, body] = /<body>(.*)<\/body>/s.exec(readFileSync(resolve(SITE, path), 'utf8'));
+    const width = await phone.evaluate((markup) => {
+      document.body.innerHTML = markup;
+      document.body.style.display = '';
+      return document.documentElement.scrollWidth;
+    }, body);
+    if (width > PHONE_WIDTH) wide.push(`${path}: ${width} pixels`);
   }
   await phone.close();
   assert.deepEqual(wide, []);
+});
+
+test('the menu opens on the screen of a phone, also beside long addresses', async () => {
+  // A mobile browser widens its layout to fit the content, and the menu is fixed to the right of that layout.
+  const phone = await browser.newPage({ viewport: { width: PHONE_WIDTH, height: 660 }, isMobile: true });
+  await phone.goto(`${SITE_URL}documents/docs_explanation_compared-with.html`);
+  await phone.press('#tsd-toolbar-menu-trigger', 'Enter');
+  const menu = phone.locator('.has-menu .col-sidebar');
+  await menu.evaluate((element) => Promise.all(element.getAnimations().map(({ finished }) => finished)));
+  const { x, width } = await menu.boundingBox();
+  await phone.close();
+  assert.ok(x >= 0 && x + width <= PHONE_WIDTH, `the menu spans from ${x} to ${x + width} pixels`);
 });
 
 test('the fonts and the colour of links are those of the report', async () => {
