@@ -19,8 +19,8 @@ const PLAYGROUND_MOMENT = 0.5;
 const LINES = [
   { key: 'naiveBytes', name: 'Naive broadcast', light: '#bd2f2f', dark: '#f07c7c' },
   { key: 'naiveChangesBytes', name: 'Changed rows', light: '#965b00', dark: '#e3a743' },
-  { key: 'private', name: 'Concordat, private', light: '#2563b8', dark: '#6ea8f5' },
-  { key: 'guarded', name: 'Concordat, guarded', light: '#2563b8', dark: '#6ea8f5' },
+  { key: 'private', name: 'Concordat, private', light: '#7a49bd', dark: '#b190ee' },
+  { key: 'guarded', name: 'Concordat, guarded', light: '#b8417f', dark: '#ee86b8' },
   { key: 'shared', name: 'Concordat, shared', light: '#2563b8', dark: '#6ea8f5' },
 ];
 
@@ -84,7 +84,8 @@ function sweepSvg(result, command) {
 svg { font: 17px system-ui, "Segoe UI", Roboto, Helvetica, Arial, sans-serif; color: #45443e }
 text, circle { fill: currentColor } rect { fill: #fff } rect, .grid { stroke: #dedcd4 }
 polyline { fill: none; stroke: currentColor; stroke-width: 2 }
-.shared polyline, .guarded polyline, .private polyline { stroke-width: 3.5 } .naiveChangesBytes polyline { stroke-dasharray: 6 5 }
+.shared polyline, .private polyline { stroke-width: 3.5 } .guarded polyline { stroke-width: 11; opacity: .35 } .guarded circle { display: none }
+.naiveBytes polyline, .naiveChangesBytes polyline { stroke-dasharray: 6 5 }
 .name { font-weight: 600; font-size: 16px } .title { font-weight: 600; font-size: 21px }
 ${colours('light')}
 @media (prefers-color-scheme: dark) {

@@ -45,6 +45,29 @@ describe('the page of a sweep', () => {
     await page.close();
   });
 
+  it('rings the point where each profile overtakes a broadcast, and draws the profiles apart', async () => {
+    // Naive broadcast sends 1,200 bytes for each record, and compressed broadcast 480.
+    const bytes = { shared: 24_000, guarded: 24_000, private: 240_000 };
+    const rows = (['shared', 'guarded', 'private'] as const).flatMap((profile) =>
+      [10, 100, 1000].map((records) => sampleRow(4, records, { profile, bytes: bytes[profile] })),
+    );
+    const page = await browser.newPage({ viewport: { width: 360, height: 800 } });
+    await page.setContent(sweepPage(sweepResult(SETTINGS, rows), ''));
+    const datasets = `Chart.getChart(document.querySelector('canvas')).data.datasets`;
+    const rings = await page.evaluate(`${datasets}.at(-1).data.map(({ x }) => Math.round(x))`);
+    expect(rings).toEqual([20, 50, 20, 50, 200, 500]);
+    expect(await page.textContent('.lead-plot')).toMatch(
+      /private, overtakes naive broadcast between 100 records and 1,000/,
+    );
+    for (const look of ['pointBorderColor', 'pointStyle']) {
+      expect(await page.evaluate(`new Set(${datasets}.slice(0, 3).map((line) => line.${look})).size`)).toBe(
+        3,
+      );
+    }
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(360);
+    await page.close();
+  });
+
   it.each([
     [1280, 'light'],
     [320, 'dark'],

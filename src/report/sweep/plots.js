@@ -34,23 +34,58 @@ function settingAxis({ title, values, labels }, positions) {
 
 const countText = (count) => count.toLocaleString('en-US');
 
+/** Returns the dataset of one line. Concordat's are solid and thick, and those of the alternatives are dashed. */
+function lineDataset({ key, name, colour: own, point, amounts, isBand }, positions, describe) {
+  const isOwn = key === 'bytes';
+  return {
+    label: name,
+    data: amounts.flatMap((y, i) => (y > 0 ? [{ x: positions[i], y, text: describe(name, y, i) }] : [])),
+    showLine: true,
+    clip: false,
+    borderColor: isBand ? `${colour(own)}66` : colour(own),
+    borderWidth: isBand ? 9 : isOwn ? 2.5 : 1.5,
+    borderDash: isOwn ? [] : [6, 4],
+    pointStyle: point,
+    pointRadius: isBand ? 9 : point === 'star' ? 7 : 4,
+    pointBorderWidth: 1.5,
+    pointBorderColor: colour(own),
+    pointBackgroundColor: isBand ? 'transparent' : colour(own),
+  };
+}
+
+/** Returns a dataset with a ring wherever one of Concordat's lines crosses that of a broadcast. */
+function crossingsDataset(lines, positions) {
+  const rings = lines
+    .flatMap(({ crossings = [] }) => crossings)
+    .map(({ index, share, bytes, text }) => ({
+      x: positions[index] * (positions[index + 1] / positions[index]) ** share,
+      y: bytes,
+      text,
+    }));
+  return {
+    label: 'Break-even',
+    data: rings,
+    clip: false,
+    order: -1,
+    pointRadius: 9,
+    pointHoverRadius: 11,
+    pointBorderWidth: 2,
+    pointBorderColor: colour('ink'),
+    pointBackgroundColor: 'transparent',
+  };
+}
+
 function plot(figure, canvas) {
   const { title, values, labels, lines, range, measure } = figure;
   const positions = positionsOf(values);
   const text = measure === 'bytes' ? byteText : countText;
-  const datasets = lines.map(({ key, name, colour: own, point, amounts, dash = [] }) => ({
-    label: name,
-    data: amounts.flatMap((y, i) => (y > 0 ? [{ x: positions[i], y, label: labels[i] }] : [])),
-    showLine: true,
-    clip: false,
-    borderColor: colour(own),
-    backgroundColor: colour(own),
-    borderWidth: key === 'bytes' ? 3 : 1.5,
-    borderDash: key === 'lowerBoundBytes' ? [5, 4] : dash,
-    pointStyle: point,
-    pointRadius: 4,
-  }));
-  const label = ({ dataset, raw }) => `${dataset.label}: ${text(raw.y)} (${title}: ${raw.label})`;
+  const describe = (name, amount, i) => `${name}: ${text(amount)} (${title}: ${labels[i]})`;
+  const datasets = [
+    ...lines.map((line) => lineDataset(line, positions, describe)),
+    crossingsDataset(lines, positions),
+  ];
+  // A tooltip does not wrap by itself, and must fit a phone.
+  const label = ({ raw }) => raw.text.match(/\S.{0,38}(?= |$)/g);
   const measureAxis =
     measure === 'rounds'
       ? { ...gridAxis(text, { precision: 0 }), min: 0, suggestedMax: range[1], grace: '5%' }
@@ -60,7 +95,7 @@ function plot(figure, canvas) {
     type: 'scatter',
     data: { datasets },
     options: {
-      layout: { padding: { right: 8 } },
+      layout: { padding: { right: 12 } },
       plugins: { tooltip: { callbacks: { label } } },
       scales: { x: settingAxis(figure, positions), y: measureAxis },
     },
