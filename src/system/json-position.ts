@@ -13,7 +13,7 @@ export interface TextPosition {
 const require = createRequire(import.meta.url);
 
 /** Loads jsonc-parser, which a command that reads no settings never needs. */
-const loadParser = (): typeof import('jsonc-parser') => require('jsonc-parser');
+export const loadParser = (): typeof import('jsonc-parser') => require('jsonc-parser');
 
 /**
  * The deepest nesting that is searched. jsonc-parser is recursive, so a hostile file could otherwise overflow

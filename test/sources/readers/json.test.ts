@@ -1,7 +1,11 @@
+import fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
-import { defineDialect, openSource } from '../../../src/sources/index.js';
+import { defineSchema } from '../../../src/index.js';
+import { defineDialect, openSource, readSource } from '../../../src/sources/index.js';
 import { noticeText } from '../../../src/sources/notice.js';
+import { jsonSource } from '../../../src/sources/readers/json.js';
 import { Folder } from '../../cli/folder.js';
+import { drained } from '../forms.js';
 
 const folder = new Folder();
 afterAll(() => folder.remove());
@@ -39,4 +43,101 @@ it.each([
   [{ 'data.items': items }, 'data.items'],
 ])('records with nothing beside them get no notice: %j', async (json, array) => {
   expect(await noticesOf(json, array)).toEqual([]);
+});
+
+function sourceOf(content: string | Buffer) {
+  const bytes = Buffer.from(content);
+  const read = (from: number, to: number) => bytes.subarray(from, to);
+  return jsonSource({ name: 'a.json', size: bytes.length, read, close() {} }, {});
+}
+
+async function tableOf(content: string | Buffer) {
+  const source = await sourceOf(content);
+  const rows = await drained(source);
+  return {
+    names: source.header.cells,
+    cells: rows.map(({ cells }) => cells),
+    lines: rows.map(({ line }) => line),
+  };
+}
+
+it('reads what JSON.parse reads, whichever members an object has and in whatever order', async () => {
+  const value = fc.oneof(
+    fc.string({ unit: 'binary' }),
+    fc.string(),
+    fc.integer(),
+    fc.constantFrom(true, false, null),
+  );
+  const object = fc.dictionary(fc.constantFrom('a', 'ab', 'é', '"', ''), value);
+  const check = async (objects: Record<string, unknown>[], indent: number) => {
+    const { names, cells } = await tableOf(JSON.stringify(objects, null, indent));
+    expect(names).toEqual([...new Set(objects.flatMap(Object.keys))]);
+    expect(cells).toEqual(objects.map((each) => names.map((name) => String(each[name] ?? ''))));
+  };
+  await fc.assert(fc.asyncProperty(fc.array(object), fc.nat(2), check), { seed: 1 });
+});
+
+const RECORD =
+  '{"id":12345678901234567890.10,\n"é":"\\u00e9\\"ü","n":{"a":[1,{"a":null}],"b":true},"exp":-1.50E-2}';
+
+it('keeps digits, texts and lines wherever a piece of the file ends', async () => {
+  const cells = ['12345678901234567890.10', 'é"ü', 'array', 'true', '-0.0150'];
+  for (let within = 0; within <= RECORD.length + 4; within++) {
+    expect(await tableOf(`${' '.repeat(2 ** 16 - within)}${RECORD}\n${RECORD}`)).toEqual({
+      names: ['id', 'é', 'n.a', 'n.b', 'exp'],
+      cells: [cells, cells],
+      lines: [1, 3],
+    });
+  }
+});
+
+it('refuses an object with one changed character exactly if JSON.parse does', async () => {
+  const isRead = (read: () => unknown) =>
+    (async () => read())().then(
+      () => true,
+      () => false,
+    );
+  for (let at = 0; at < RECORD.length; at++) {
+    for (const char of ['', ...'"\\,:}]0.e-\t/']) {
+      const text = `[${RECORD.slice(0, at)}${char}${RECORD.slice(at + 1)}]`;
+      expect(await isRead(() => sourceOf(text)), text).toBe(await isRead(() => JSON.parse(text)));
+    }
+  }
+});
+
+it('says that a file is cut short wherever it ends within an object', async () => {
+  const bytes = Buffer.from(RECORD);
+  for (let end = 1; end < bytes.length; end++) {
+    await expect(sourceOf(bytes.subarray(0, end))).rejects.toThrow('line 1: the file is cut short');
+  }
+});
+
+const objectOfLength = (bytes: number) => `{"a":"${'x'.repeat(bytes - 8)}"}`;
+const nested = (levels: number) => `{"a":${'['.repeat(levels - 1)}${']'.repeat(levels - 1)}}`;
+
+it('reads an object of 1 MiB, and one of 32 levels', async () => {
+  expect((await tableOf(`{}\n${objectOfLength(2 ** 20)}\n${nested(32)}`)).lines).toEqual([1, 2, 3]);
+});
+
+it.each([
+  ['the object is malformed at its character 10', '{"é":"ü",}'],
+  ['the object is malformed at its character 7', '{"a":01}'],
+  ['the object is malformed at its character 6', '{"a":"\\x"}'],
+  ['the object has a member twice', '{"a":1,"b":2,"a":1}'],
+  ['the object has a member twice', '{"a":null,"\\u0061":1}'],
+  ['the object has a member twice', '{"n":{"a":1},"n.a":1}'],
+  ['the name of a member is longer than 256 characters', `{"${'n'.repeat(257)}":1}`],
+  ['the object exceeds 1 MiB or 32 levels', objectOfLength(2 ** 20 + 1)],
+  ['the object exceeds 1 MiB or 32 levels', nested(33)],
+  ['the object is not UTF-8', Buffer.from('{"a":["\xe9"]}', 'latin1')],
+  ['the object is not UTF-8', Buffer.from('{"a":"\x95\\","b":1}', 'latin1')],
+])('says after a good line that %s', async (reason, object) => {
+  const content = Buffer.concat([Buffer.from('{"a":1,"b":2}\n'), Buffer.from(object)]);
+  await expect(sourceOf(content)).rejects.toThrow(`line 2: ${reason}`);
+});
+
+it('an empty object is a bad row, and not a filler', async () => {
+  const fields = { id: { type: 'string' } } as const;
+  const schema = defineSchema({ name: 't', version: 1, absence: 'vote', key: ['id'], fields });
+  await expect(readSource(schema, await sourceOf('{"id":"a"}\n{}'))).rejects.toThrow('is empty');
 });
