@@ -1,4 +1,4 @@
-import type { Visitor } from './archive.js';
+import type { Visitor } from './visitor.js';
 
 /** The elements whose loss would drop a value, or shift the indexes of the styles or strings after them. */
 const CONTENT = new Set(['sheet', 'numFmt', 'xf', 'si', 'r', 't', 'row', 'c', 'v', 'is']);

@@ -3,21 +3,10 @@ import { expectAtMost } from '../../sandbox/decoder.js';
 import type { SourceBytes } from '../../source-file.js';
 import { listZip, type ZipMember } from '../zip.js';
 import { withFallbacks } from './alternate-content.js';
+import type { Attributes, Visitor } from './visitor.js';
 
 const MAX_DEPTH = 64;
 const MAX_TEXT = 2 ** 18;
-
-/** The attributes of an XML element, by their names as written. */
-export type Attributes = Readonly<Record<string, string | undefined>>;
-
-/**
- * Callbacks for XML elements, whose names are given without a prefix. `text` is the text between the previous
- * tag and the closing tag.
- */
-export interface Visitor {
-  open?(name: string, attributes: Attributes, parent: string | undefined): void;
-  close?(name: string, text: string, parent: string | undefined): void;
-}
 
 /**
  * The ZIP archive of a workbook. Its parts (the XML files in it) are streamed and checked against their

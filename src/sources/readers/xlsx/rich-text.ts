@@ -1,6 +1,8 @@
 /** Decodes an `ST_Xstring`, in which `_x000D_`, for example, is a carriage return. */
 export const unescaped = (text: string): string =>
-  text.replace(/_x([0-9A-Fa-f]{4})_/g, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16)));
+  text.includes('_x')
+    ? text.replace(/_x([0-9A-Fa-f]{4})_/g, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16)))
+    : text;
 
 /**
  * Collects the text of a shared or inline string (ECMA-376 part 1, 18.4) from its XML elements. Runs are
