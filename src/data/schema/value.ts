@@ -103,8 +103,8 @@ function checkText(name: string, value: Value, maxLength: number): void {
   if (typeof value !== 'string') throwValueError(name, 'is not a string');
   if (value === '') throwValueError(name, 'is empty');
   if (!value.isWellFormed()) throwValueError(name, 'has a lone surrogate');
-  // A UTF-16 unit takes at most three bytes, so short texts need no exact count.
-  if (3 * value.length > maxLength && utf8Length(value) > maxLength) {
+  // A UTF-16 unit takes one to three bytes, so neither long nor short texts need an exact count.
+  if (value.length > maxLength || (3 * value.length > maxLength && utf8Length(value) > maxLength)) {
     throwValueError(name, `is longer than ${maxLength} bytes`);
   }
 }

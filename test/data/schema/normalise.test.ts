@@ -1,6 +1,8 @@
-import { describe, expect, it } from 'vitest';
+import fc from 'fast-check';
+import { describe, expect, it, vi } from 'vitest';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
+import { normalised } from '../../../src/data/schema/combining-marks.js';
 import { composed, normaliseText } from '../../../src/data/schema/normalise.js';
 import { schemaCodec } from '../../../src/data/schema/schema.js';
 
@@ -74,4 +76,30 @@ it('refuses steps that keep multiplying the length of a text', () => {
   const steps = Array.from({ length: 9 }, () => ({ replace: 'a', with: 'aaaa' }));
   expect(normaliseText(steps.slice(1), 'a')).toHaveLength(65_536);
   expect(() => normaliseText(steps, 'a')).toThrow('lengthens a text');
+});
+
+describe('long runs of combining marks', () => {
+  // Marks of equal and different classes, of class 0, beyond the basic plane, and some that decompose.
+  const mark = fc.constantFrom(
+    ...'\u0301\u0300\u0308\u0316\u0323\u0334\u0345\u034f\u0344\u0f73\u09be\u3099\uff9e\u{1d165}\u{1d16d}',
+  );
+  const run = fc.array(mark, { minLength: 260, maxLength: 300 }).map((marks) => marks.join(''));
+  const text = fc.array(fc.tuple(fc.constantFrom('', 'a', 'ǖ', 'ᾂ', 'ে', 'ｶ'), run), { maxLength: 3 });
+
+  it.each(['NFC', 'NFKC', 'NFKD'] as const)('get the same %s as from the runtime', (form) => {
+    const isSame = (each: string) => normalised(each, form) === each.normalize(form);
+    fc.assert(
+      fc.property(text, (parts) => isSame(parts.flat().join(''))),
+      { seed: 1, numRuns: 50 },
+    );
+  });
+
+  it('reach the runtime in canonical order, in which it need not move them', () => {
+    const native = vi.spyOn(String.prototype, 'normalize');
+    const result = composed(`x${'\u0301\u0316'.repeat(1000)}`);
+    const long = (native.mock.contexts as string[]).map(String).filter(({ length }) => length > 64);
+    native.mockRestore();
+    expect(result).toBe(`x${'\u0316'.repeat(1000)}${'\u0301'.repeat(1000)}`);
+    expect(long).toEqual([result]);
+  });
 });
