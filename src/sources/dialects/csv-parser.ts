@@ -304,5 +304,11 @@ function throwMalformed(line: number, reason: string): never {
 
 function throwTooLarge(line: number, what: 'row' | 'cell', limit: number): never {
   const detail = { code: 'CSV_TOO_LARGE', line, what, limit } as const;
-  throw new ConcordatError<CsvSyntaxError>(detail, `line ${line}: the ${what} is larger than ${limit}`);
+  throw new ConcordatError<CsvSyntaxError>(detail, `line ${line}: ${limitText(what, limit)}`);
+}
+
+/** Says which limit a table exceeds, in its unit. */
+export function limitText(what: 'file' | 'line' | 'row' | 'cell', limit: number): string {
+  const unit = { file: 'bytes', line: 'bytes', row: 'columns', cell: 'characters' }[what];
+  return `${what === 'file' ? 'the' : 'a'} ${what} has more than ${limit} ${unit}`;
 }

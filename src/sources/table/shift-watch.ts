@@ -1,6 +1,6 @@
 import type { Dialect } from '../dialects/dialect.js';
 import type { SourceRow, TableInfo } from '../source-row.js';
-import { throwTableError } from '../table-error.js';
+import { quoteNames, throwTableError } from '../table-error.js';
 
 /** A column that is read, and has unread columns without a header beside it. */
 interface WatchedColumn {
@@ -62,7 +62,7 @@ export class ShiftWatch {
     for (const { column, hasValue, stray } of this.#watched) {
       if (hasValue || !stray) continue;
       const { name: file, header } = this.info;
-      const name = JSON.stringify(header.cells[column]!.trim());
+      const name = quoteNames([header.cells[column]!.trim()]);
       const reason = [
         `the column ${name} is empty in every row, and column ${stray.column + 1} beside it has values but no header, so they would not be compared.`,
         `If they belong to ${name}, move that header above them.`,
