@@ -24,19 +24,11 @@ import {
   topHeight,
 } from '../../wire/base-messages.js';
 import type { RefusalCode } from '../../wire/refusal-code.js';
+import { answerTimeout } from './answer-timeout.js';
 
 /** The timer that fires when a part is overdue, or when the pause after a failed round ends. */
 export const BASE_FETCH_TIMER = 'base-fetch';
 
-/** The time for an answer, in units of Δ: a round trip, Δ that the server may defer it, and a margin. */
-const TIMEOUT_DELTAS = 4;
-/** The pause after a round in which no peer helped doubles at most this often: from 4Δ to 32Δ. */
-const MAX_DOUBLINGS = 3;
-/**
- * The time for an answer doubles at most this often in one transfer: from 4Δ to 32Δ, which each lost part
- * then costs.
- */
-const MAX_EXTENSIONS = 3;
 /**
  * After this many parts, peers that failed get another chance. Otherwise a slow peer could be left as the
  * only one.
@@ -158,7 +150,7 @@ export class BaseFetcher {
   #parts = 0;
   /** The number of rounds in a row in which no peer helped. */
   #failedRounds = 0;
-  /** The number of times that the time for an answer has doubled in this transfer. */
+  /** The number of times that the time for an answer has proved too short in this transfer. */
   #extensions = 0;
   /** Whether a part has arrived in this transfer. */
   #hasProgress = false;
@@ -203,7 +195,7 @@ export class BaseFetcher {
       // An honest peer is late too, so the link is probably slow, and each further copy of the part would
       // slow it more.
       if (this.#hasProgress && this.#asked.size > this.context.manifest.faults) {
-        this.#extensions = Math.min(this.#extensions + 1, MAX_EXTENSIONS);
+        this.#extensions++;
       }
       this.#unreliable.add(this.#peer);
       this.#onFailure(this.#peer, false);
@@ -284,7 +276,7 @@ export class BaseFetcher {
     this.#peer = peer;
     this.#asked.add(peer);
     sender.send(peer, { type: 'base-request', root: target.root, height: next!.height, subtrees });
-    outbox.timer(BASE_FETCH_TIMER, 2 ** this.#extensions * TIMEOUT_DELTAS * manifest.parameters.delta);
+    outbox.timer(BASE_FETCH_TIMER, answerTimeout(manifest, this.#extensions));
   }
 
   /**
@@ -305,7 +297,6 @@ export class BaseFetcher {
     }
     this.#failed.clear();
     this.#isPaused = true;
-    const doublings = Math.min(this.#failedRounds++, MAX_DOUBLINGS);
-    outbox.timer(BASE_FETCH_TIMER, 2 ** doublings * TIMEOUT_DELTAS * manifest.parameters.delta);
+    outbox.timer(BASE_FETCH_TIMER, answerTimeout(manifest, this.#failedRounds++));
   }
 }
