@@ -159,11 +159,15 @@ export class RowWatch {
     expectEnoughRows(rows, last.rows, minRows);
 
     const next = { rows, hasLineEnd: hasLineEnd ?? last.hasLineEnd };
-    if (isDeepStrictEqual(next, last)) return;
+    // Unless the state file has both facts, every start would search the results for them.
+    const isStored = this.state.get('export-line-end', bool) !== null;
+    if (isStored && isDeepStrictEqual(next, last)) return;
     this.#loaded = next;
     this.#save(() => {
       this.state.set('export-rows', u53, rows);
-      if (next.hasLineEnd !== last.hasLineEnd) this.state.set('export-line-end', bool, next.hasLineEnd);
+      if (!isStored || next.hasLineEnd !== last.hasLineEnd) {
+        this.state.set('export-line-end', bool, next.hasLineEnd);
+      }
     });
   }
 
