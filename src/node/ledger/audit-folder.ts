@@ -13,7 +13,7 @@ import { pathsIn, readInput } from '../../system/input.js';
 import { jsonText, withChecksum } from '../../system/json-file.js';
 import { removeLeftovers, temporaryOfProcess, tryToRemove } from '../../system/leftovers.js';
 import { expectNew, type FileContent, replaceDirectory, syncDirectory } from '../../system/output.js';
-import { epochFolder, folderWithSeal, sealedEpochs } from '../storage/result-folders.js';
+import { bestSealFile, epochFolder, folderWithSeal, sealedEpochs } from '../storage/result-folders.js';
 import { type Ledger, MISSED_IDS_FILE } from './ledger.js';
 import { LineHistory } from './line-history.js';
 import { readMissedDays, writeMissedDays } from './missed-days.js';
@@ -73,7 +73,7 @@ function signedFilesOf(
   return files;
 }
 
-/** Copies the seal, the observations and the missed days of each epoch. */
+/** Copies the best seal, the observations and the missed days of each epoch. */
 function copyEpochs(ledger: Ledger, target: string): void {
   const { results } = ledger.options;
   const history = new LineHistory(observationsFolder(results));
@@ -99,7 +99,7 @@ function copyEpochs(ledger: Ledger, target: string): void {
   try {
     for (const epoch of sealedEpochs(results).filter((each) => each <= ledger.epoch)) {
       const folder = folderWithSeal(results, epoch);
-      const files = new Map<string, FileContent>([['seal.json', [readInput(join(folder, 'seal.json'))]]]);
+      const files = new Map<string, FileContent>([['seal.json', [readInput(bestSealFile(folder))]]]);
       const changedIn = copyObservations(folder, epoch);
       if (changedIn !== null) files.set(OBSERVATIONS_FILE, withChecksum(jsonText({ version: 1, changedIn })));
       replaceDirectory(epochFolder(target, epoch), files);

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import * as v from 'valibot';
 import { type ConcordatError, errorMessage, unlessRefused } from '../../errors/error.js';
 import { readJson } from '../../system/input.js';
-import { epochFolder, lateFolder } from '../storage/result-folders.js';
+import { epochFolder, hasCertifiedSeal, lateFolder } from '../storage/result-folders.js';
 import { type BankError, bankError, type Halt } from './bank-error.js';
 import type { OwnResult } from './job.js';
 import { causeOfFailedRead, messageOrCode } from './read-failure.js';
@@ -21,13 +21,11 @@ export interface NightFailure {
 }
 
 const completeShape = v.object({ state: v.literal('complete') });
-const certifiedShape = v.object({ resolution: v.object({ isCertified: v.literal(true) }) });
 
-const hasFile = (file: string, shape: v.GenericSchema): boolean =>
-  v.is(
-    shape,
-    unlessRefused(() => readJson(file)),
-  );
+function isComplete(folder: string): boolean {
+  const details = unlessRefused(() => readJson(join(folder, 'epoch.json')));
+  return v.is(completeShape, details);
+}
 
 const failure = (detail: BankError, reason: string, options?: ErrorOptions): NightFailure => ({
   error: bankError(detail, reason, options),
@@ -52,17 +50,17 @@ export function judgeSealedNight(own: OwnResult, results: string): NightFailure 
       `Do not run again: read the table with ${command}, or with \`openBank\` and \`result(${epoch})\``,
     ].join(' ');
 
-  if (!hasFile(join(folder, 'epoch.json'), completeShape)) {
+  if (!isComplete(folder)) {
     const lack = [
       `epoch ${epoch} has compared this bank’s records, but the bank lacks the sealed rows.`,
       `From protocol 13, it fetches them when the banks next meet. To have them now, ask another bank to run ${command}`,
     ].join(' ');
-    const reason = hasFile(join(late, 'epoch.json'), completeShape) ? cameLate('the sealed rows') : lack;
+    const reason = isComplete(late) ? cameLate('the sealed rows') : lack;
     return failure({ code: 'RESULT_UNAVAILABLE', epoch }, reason);
   }
   // The certificate may have been fetched before the folder was written.
-  if (!uncertified || hasFile(join(folder, 'seal.json'), certifiedShape)) return null;
-  if (!hasFile(join(late, 'seal.json'), certifiedShape)) return unresolved(epoch, uncertified);
+  if (!uncertified || hasCertifiedSeal(folder)) return null;
+  if (!hasCertifiedSeal(late)) return unresolved(epoch, uncertified);
   return failure(
     { code: 'RESOLUTION_UNCERTIFIED', epoch },
     cameLate('the reconcile function’s certified rows'),

@@ -1,8 +1,11 @@
 // Names and lists the folders in which a node keeps the results of its epochs.
 
-import { basename, join } from 'node:path';
-import { existsSync } from '../../system/files.js';
-import { pathsIn } from '../../system/input.js';
+import { join } from 'node:path';
+import * as v from 'valibot';
+import { unlessRefused } from '../../errors/error.js';
+import { systemReason, throwInputError } from '../../system/errors.js';
+import { existsSync, readdirSync } from '../../system/files.js';
+import { pathsIn, readJson } from '../../system/input.js';
 
 /** Returns the folder for an epoch's results. */
 export const epochFolder = (results: string, epoch: number): string =>
@@ -17,6 +20,23 @@ export function bestFolder(folder: string): string {
   return existsSync(late) ? late : folder;
 }
 
+const certifiedShape = v.object({ resolution: v.object({ isCertified: v.literal(true) }) });
+
+/** Returns whether a folder has a seal with the certificate of the reconcile function's output. */
+export function hasCertifiedSeal(folder: string): boolean {
+  const document = unlessRefused(() => readJson(join(folder, 'seal.json')));
+  return v.is(certifiedShape, document);
+}
+
+/**
+ * Returns the path of the best seal in an epoch's folder. That is the late one only if it has the
+ * certificate, because a peer may have supplied the rows without the certificate that the first seal has.
+ */
+export function bestSealFile(folder: string): string {
+  const late = lateFolder(folder);
+  return join(existsSync(late) && hasCertifiedSeal(late) ? late : folder, 'seal.json');
+}
+
 /** Returns the folder that keeps the seals of pruned epochs, and what the ledger needs of them. */
 export const sealsFolder = (results: string): string => join(results, 'seals');
 
@@ -29,9 +49,27 @@ export function folderWithSeal(results: string, epoch: number): string {
 /** Returns the result folders of all epochs, oldest first. A running node asks its `ResultIndex` instead. */
 export const epochFolders = (results: string): string[] => pathsIn(results, /^\d{6,15}$/);
 
-/** Returns the epochs whose folders {@link epochFolder} finds, in ascending order. */
-export const epochsIn = (results: string): number[] =>
-  pathsIn(results, /^(\d{6}|[1-9]\d{6,14})$/).map((folder) => Number(basename(folder)));
+/**
+ * Lists a folder of results: the epochs that {@link epochFolder} finds, in ascending order, and all other
+ * names.
+ * @throws `INPUT_UNREADABLE`
+ */
+export function listResults(results: string): { epochs: number[]; otherNames: string[] } {
+  const epochs: number[] = [];
+  const otherNames: string[] = [];
+  try {
+    for (const name of existsSync(results) ? readdirSync(results) : []) {
+      if (/^(\d{6}|[1-9]\d{6,14})$/.test(name)) epochs.push(Number(name));
+      else otherNames.push(name);
+    }
+  } catch (cause) {
+    throwInputError(results, systemReason(cause));
+  }
+  return { epochs: epochs.sort((a, b) => a - b), otherNames };
+}
+
+/** Returns the epochs that have a folder, in ascending order. */
+export const epochsIn = (results: string): number[] => listResults(results).epochs;
 
 /** Returns the epochs that have a folder, pruned or not, in ascending order. */
 export function sealedEpochs(results: string): number[] {

@@ -1,5 +1,5 @@
 import { existsSync } from '../../system/files.js';
-import { epochFolder, epochsIn } from './result-folders.js';
+import { epochFolder, listResults } from './result-folders.js';
 
 /**
  * The epochs that have a folder in a node's results, in memory. A node keeps its results without limit, so it
@@ -11,12 +11,21 @@ import { epochFolder, epochsIn } from './result-folders.js';
 export class ResultIndex {
   /** The epochs in ascending order, or null until they are needed. */
   #listed: number[] | null = null;
+  /** The other names of the last listing, until they are taken. */
+  #otherNames: string[] | null = null;
 
   constructor(private readonly results: string) {}
 
   get #epochs(): number[] {
-    this.#listed ??= epochsIn(this.results);
-    return this.#listed;
+    return this.#listed ?? this.#list();
+  }
+
+  /** Returns the names that are no epochs. It lists the folder again if it has given those of the last listing. */
+  takeOtherNames(): string[] {
+    if (!this.#otherNames) this.#list();
+    const names = this.#otherNames!;
+    this.#otherNames = null;
+    return names;
   }
 
   /** Returns the newest epoch, if there is any. */
@@ -59,6 +68,13 @@ export class ResultIndex {
     if (!this.#listed) return;
     const position = this.countBefore(epoch);
     if (this.#listed[position] === epoch) this.#listed.splice(position, 1);
+  }
+
+  #list(): number[] {
+    const { epochs, otherNames } = listResults(this.results);
+    this.#listed = epochs;
+    this.#otherNames = otherNames;
+    return epochs;
   }
 
   #existing(find: () => number | undefined): number | undefined {
