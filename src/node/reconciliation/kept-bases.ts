@@ -4,23 +4,27 @@ import { unlessRefused } from '../../errors/error.js';
 import { bestFolder, epochFolder } from '../storage/result-folders.js';
 import { readListFile } from './stored-result.js';
 
-type OrderedStore = Pick<BaseStore, 'positionOf'>;
+/** The part of a store that tells in which order, and how, it got its bases. */
+export type OrderedStore = Pick<BaseStore, 'positionOf' | 'wasReceived'>;
 
 /** The base to which a result folder refers. */
 interface KeptBase {
   /** The first epoch of its table, which names its store. */
   readonly tableEpoch: number;
   readonly root: Uint8Array;
-  /** The position in that store's order, or null while that is unknown. */
+  /** The position in the order of the store in force, or null while that store lacks it. */
   position: number | null;
+  /** Whether the bank has computed it, and so has stored it before the bases of all later epochs. */
+  isComputed: boolean;
 }
 
 /**
- * The bases that a node's result folders need. A store prunes its bases in the order of storing, and a
- * fetched one may have been stored after those of later epochs. Each folder is read only once.
+ * The oldest bases that a node's result folders need. A store prunes its bases in the order of storing, and a
+ * fetched one may have been stored after those of later epochs. So the folders are read from the oldest up to
+ * the first whose base the bank has computed, each only once.
  */
 export class KeptBases {
-  /** The base of each folder in the order of epochs, or null if that folder has no rows. */
+  /** The base of each of those folders in the order of epochs, or null if that folder has no rows. */
   #baseByEpoch = new Map<number, KeptBase | null>();
   /** The store to which the positions refer. */
   #store: OrderedStore | null = null;
@@ -32,12 +36,29 @@ export class KeptBases {
     this.#baseByEpoch.delete(epoch);
   }
 
-  /** Names the epochs that have a folder, in ascending order. */
-  update(epochs: readonly number[]): void {
+  /**
+   * Names the epochs that have a folder, in ascending order.
+   * @param store the store of the table in force
+   * @param tableEpoch the first epoch of that table
+   */
+  update(epochs: readonly number[], store: OrderedStore, tableEpoch: number): void {
+    if (store !== this.#store) this.#baseByEpoch.clear();
     const known = this.#baseByEpoch;
-    this.#baseByEpoch = new Map(
-      epochs.map((epoch) => [epoch, known.has(epoch) ? known.get(epoch)! : this.#read(epoch)]),
-    );
+    this.#baseByEpoch = new Map();
+    this.#store = store;
+
+    for (const epoch of epochs) {
+      const base = known.has(epoch) ? known.get(epoch)! : this.#read(epoch);
+      this.#baseByEpoch.set(epoch, base);
+      if (!base) continue;
+      // The store in force is not pruned while an earlier table is kept.
+      if (base.tableEpoch < tableEpoch) return;
+      if (base.position === null) {
+        base.position = store.positionOf(base.root);
+        base.isComputed = base.position !== null && !store.wasReceived(base.root);
+      }
+      if (base.isComputed) return;
+    }
   }
 
   /** The first epoch of the oldest table that a folder needs, or infinity. */
@@ -46,16 +67,10 @@ export class KeptBases {
   }
 
   /** Returns the root that was stored first among those of all folders and the given ones. */
-  firstStored(store: OrderedStore, roots: readonly Uint8Array[]): Uint8Array | null {
-    const kept = this.#all;
-    for (const base of kept) {
-      if (store !== this.#store || base.position === null) base.position = store.positionOf(base.root);
-    }
-    this.#store = store;
-
-    const others = roots.map((root) => ({ root, position: store.positionOf(root) }));
+  firstStored(roots: readonly Uint8Array[]): Uint8Array | null {
+    const others = roots.map((root) => ({ root, position: this.#store!.positionOf(root) }));
     let first: { root: Uint8Array | null; position: number } = { root: null, position: Infinity };
-    for (const { root, position } of [...kept, ...others]) {
+    for (const { root, position } of [...this.#all, ...others]) {
       if (position !== null && position < first.position) first = { root, position };
     }
     return first.root;
@@ -67,6 +82,12 @@ export class KeptBases {
 
   #read(epoch: number): KeptBase | null {
     const file = unlessRefused(() => readListFile(bestFolder(epochFolder(this.results, epoch))));
-    return file && { tableEpoch: file.tableEpoch, root: fromHex(file.result.base), position: null };
+    if (!file) return null;
+    return {
+      tableEpoch: file.tableEpoch,
+      root: fromHex(file.result.base),
+      position: null,
+      isComputed: false,
+    };
   }
 }

@@ -2,7 +2,7 @@ import type { StepEffects } from '../../consortium/machine/effects.js';
 import type { ChainState } from '../../consortium/manifest/chain.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Slot } from '../../consortium/signing/slot.js';
-import type { Base, BaseSummary } from '../../data/base/base.js';
+import type { Base, BaseStore, BaseSummary } from '../../data/base/base.js';
 import type { Claims } from '../../data/base/claims.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { ConflictTable } from '../model/conflict/conflict.js';
@@ -115,6 +115,8 @@ export interface WantedResult {
   readonly seal: Seal;
   /** Whether the bank has the rows, so that it can lack only the reconcile function's certified output. */
   readonly hasList: boolean;
+  /** If an earlier manifest has sealed the epoch: that manifest, and the store of its table. */
+  readonly earlier?: { readonly manifest: Manifest; readonly bases: BaseStore };
 }
 
 /** @internal A result from other banks, with the seal against which it was verified. */
@@ -129,8 +131,10 @@ export interface ResultRequest extends ResultRequestMessage {
 
 /** @internal A result that a host keeps: its encoded list, and the seal whose root that list gives. */
 export interface KeptResult {
-  readonly seal: Pick<Seal, 'consortiumId' | 'base' | 'resolution'>;
+  readonly seal: Pick<Seal, 'base' | 'resolution'>;
   readonly list: Uint8Array;
+  /** If an earlier manifest has sealed the epoch: the store from which this peer may fetch the seal's base. */
+  readonly earlierBases?: Pick<BaseStore, 'get'>;
 }
 
 /** The inputs that only `concordat/node` sends. All are internal, so the published interface is empty. */
@@ -159,7 +163,10 @@ interface NodeInputs {
     readonly wanted: WantedResult;
     readonly peers: readonly number[];
   };
-  /** @internal The answer to a `result-request` output. `kept` is null if the host lacks the result. */
+  /**
+   * @internal The answer to a `result-request` output. `kept` is null if the host lacks the result, or if the
+   * peer has joined after that epoch.
+   */
   readonly resultResponse: {
     readonly type: 'result-response';
     readonly request: ResultRequest;

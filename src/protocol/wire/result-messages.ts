@@ -1,9 +1,10 @@
 /**
  * The two messages with which a bank fetches the list of a sealed result. `bank/sync/result-fetcher.ts` has
- * the algorithm. Both are unsigned, because every member is entitled to a result, and the seal verifies it.
+ * the algorithm. Both are unsigned, because the link names the member that asks, and the seal verifies it.
  */
 
-import { bool, bytes, type Codec, nullable, struct, varint } from '../../crypto/encoding/encoding.js';
+import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
+import { bool, bytes, nullable, struct, varint } from '../../crypto/encoding/encoding.js';
 import { type ResolutionCertificate, resolutionCertificateCodec } from '../model/seal/resolution.js';
 import { PART_BYTES } from './base-messages.js';
 
@@ -38,12 +39,11 @@ export const resultRequestCodec = struct<ResultRequestMessage>({
   isCertified: bool,
 });
 
-/** Returns the strict codec of an answer in a consortium of `banks` banks. */
-export const resultPartCodec = (banks: number): Codec<ResultPartMessage> =>
-  struct<ResultPartMessage>({
-    epoch: varint,
-    part: varint,
-    length: varint,
-    resolution: nullable(resolutionCertificateCodec(banks)),
-    bytes: bytes(PART_BYTES, 'list'),
-  });
+/** The strict codec of an answer. Its certificate may be of an earlier manifest, with any number of banks. */
+export const resultPartCodec = struct<ResultPartMessage>({
+  epoch: varint,
+  part: varint,
+  length: varint,
+  resolution: nullable(resolutionCertificateCodec(MAX_BANKS)),
+  bytes: bytes(PART_BYTES, 'list'),
+});

@@ -4,7 +4,6 @@
  */
 
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import { MAX_LIST_BYTES } from '../../../src/protocol/bank/sync/result-fetcher.js';
 import type { KeptResult } from '../../../src/protocol/effects/effects.js';
 import { type ResultList, resultListCodec } from '../../../src/protocol/model/outcome/result.js';
 import { resultRoot } from '../../../src/protocol/model/outcome/result-tree.js';
@@ -91,7 +90,7 @@ const withheldList = defineAdversary({
     }),
 });
 
-/** Offers the longest list that any bank accepts, and sends each part of it just in time. */
+/** Offers a list of 32 parts, and sends each part of it just in time. */
 const endlessList = defineAdversary({
   name: 'endless-list',
   attack: (outgoing, context) =>
@@ -101,7 +100,7 @@ const endlessList = defineAdversary({
       const isOffer = message.part === OFFER;
       const bytes = new Uint8Array(isOffer ? 0 : PART_BYTES);
       const after = isOffer ? 0 : 3 * context.manifest.delta;
-      return { to: send.to, bytes: context.encode({ ...message, length: MAX_LIST_BYTES, bytes }), after };
+      return { to: send.to, bytes: context.encode({ ...message, length: 32 * PART_BYTES, bytes }), after };
     }),
 });
 

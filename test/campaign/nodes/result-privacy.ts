@@ -1,7 +1,6 @@
 /** Checks what honest banks disclose when they serve results. It sees only the messages on the wire. */
 
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
-import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { resultListCodec } from '../../../src/protocol/model/outcome/result.js';
@@ -13,14 +12,14 @@ export type IsSecret = (values: readonly (Value | undefined)[]) => boolean;
 /**
  * Requires three things of every honest answer to a `result-request`:
  * - The manifest has protocol 13 or a later one.
- * - The epoch was decided under the manifest of that link. This excludes undecided epochs, and those from before the
- *   receiver joined. An honest bank's vote for a result shows such a decision.
+ * - The epoch was decided, under a manifest of which the receiver was a member. An honest bank's vote for a result
+ *   shows such a decision.
  * - No row has a secret.
  */
 export class ResultPrivacyChecker {
   /** The number of lists that were sent in one part, and so were read. */
   lists = 0;
-  readonly #decided = new Set<string>();
+  readonly #manifestByDecidedEpoch = new Map<number, Manifest>();
 
   constructor(
     private readonly isSecret: IsSecret,
@@ -31,9 +30,8 @@ export class ResultPrivacyChecker {
   onMessage(manifest: Manifest, from: number, to: number, message: Message): void {
     if (message.type !== 'result' && message.type !== 'result-part') return;
     const { epoch } = message;
-    const id = `${toHex(manifest.consortiumId)}/${epoch}`;
     if (message.type === 'result') {
-      this.#decided.add(id);
+      this.#manifestByDecidedEpoch.set(epoch, manifest);
       return;
     }
 
@@ -41,11 +39,15 @@ export class ResultPrivacyChecker {
     const sends = `privacy: ${manifest.banks[from]!.id} sends ${manifest.banks[to]!.id}`;
     if (manifest.protocol < 13) this.violate(`${sends} a result under protocol ${manifest.protocol}`);
     if (length === 0) return;
-    if (!this.#decided.has(id)) this.violate(`${sends} epoch ${epoch}, which their manifest has not decided`);
+    const sealer = this.#manifestByDecidedEpoch.get(epoch);
+    if (!sealer || sealer.indexOf(manifest.banks[to]!.id) < 0) {
+      this.violate(`${sends} epoch ${epoch}, which was not decided while that bank was a member`);
+      return;
+    }
     if (bytes.length < length) return;
 
     this.lists++;
-    for (const { values } of decode(resultListCodec(manifest.schema), bytes).rows) {
+    for (const { values } of decode(resultListCodec(sealer.schema), bytes).rows) {
       if (this.isSecret(values)) this.violate(`${sends} the secret row ${values} of epoch ${epoch}`);
     }
   }

@@ -1,13 +1,29 @@
 // Attacks on the fetching of results, which run on whole nodes. Each rejects with the rule that it has seen broken.
 
+import { isDeepStrictEqual } from 'node:util';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
+import { readSeal } from '../../../src/protocol/model/seal/documents.js';
+import { STEP_HEIGHT } from '../../../src/protocol/wire/base-messages.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
-import { rewriteMessages } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
+import { count, rewriteMessages, toOthers } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
+import { rmSync } from '../../../src/system/files.js';
 import { RESULT_ADVERSARIES, type ResultStrategy } from '../../campaign/nodes/result-attacks.js';
-import { resolvedValueOf } from '../../campaign/nodes/tables.js';
+import { DISPUTED_KEY, resolvedValueOf } from '../../campaign/nodes/tables.js';
+import { Mirror, trueTableOf } from '../../node/fetching/mirror.js';
+import { ScriptedFetcher } from '../../node/fetching/scripted-fetcher.js';
 import { ScriptedSync } from '../../node/fetching/scripted-sync.js';
-import { FetchingWorld } from '../../node/fetching/world.js';
+import { DELTA, FetchingWorld } from '../../node/fetching/world.js';
 import { attackTitled } from './attack.js';
+
+const ABSTAINING = defineSchema({
+  name: 'accounts',
+  version: 1,
+  key: ['k'],
+  absence: 'abstain',
+  fields: { k: { type: 'integer' }, v: { type: 'integer' } },
+});
 
 function ensure(holds: unknown, violation: string): void {
   if (!holds) throw new Error(violation);
@@ -128,19 +144,136 @@ const begForLists = (): Promise<void> =>
 /** A new member asks for all epochs, including those from before it joined. The privacy invariant judges the answers. */
 const begAsNewcomer = (): Promise<void> =>
   FetchingWorld.run({}, async (world) => {
-    const { cluster } = world;
     await world.start();
     await world.seal(2);
-    const next = cluster.prepareSuccessor({ add: ['e'] });
-    for (const bank of world.banks) world.node(bank).consentTo(next);
-    await world.until('the manifest stays', () => cluster.firstEpochs.length > 1);
-    await world.wait(10);
+    await world.changeManifest('abcd', { add: ['e'] });
     world.node('e').copyReconfigurations(world.node('a'));
     world.node('e').adversary = RESULT_ADVERSARIES['list-beggar'];
     await world.start('e');
     await world.seal(1, 'abcde');
     await world.wait(20);
     ensure(world.privacy.lists > 0, 'the attack has not run');
+  });
+
+/**
+ * Bank d fetches the last table from before e joined, while the others hand it out to d. Then e asks all of them for that
+ * base. The first epoch with e does not inherit it, because absence is an abstention.
+ */
+const begForEarlierBase = (): Promise<void> =>
+  FetchingWorld.run({ schema: ABSTAINING }, async (world) => {
+    await world.start();
+    await world.seal(1);
+    world.crash('d');
+    await world.seal(1, 'abc');
+    await world.changeManifest('abc', { add: ['e'] });
+    world.node('e').copyReconfigurations(world.node('a'));
+    const { manifest } = world.cluster.generations[0]!;
+    const { root } = readSeal((await world.result('a', 1)).seal, manifest).base;
+    const request: Message = { type: 'base-request', root, height: STEP_HEIGHT, subtrees: [0] };
+    world.node('e').adversary = defineAdversary({
+      name: 'earlier-base',
+      attack(outgoing, context) {
+        const requests = count(context, 'asked') > 0 ? [] : toOthers(request, context);
+        return [...outgoing, ...requests.map((send) => ({ ...send, after: 40 * DELTA }))];
+      },
+    });
+    world.sent.length = 0;
+    await world.start('ed');
+    await world.wait(50);
+
+    const toNewcomer = world.sent.flatMap(({ from, to, message }) =>
+      to === 'e' && 'root' in message && toHex(message.root) === toHex(root) ? { from, message } : [],
+    );
+    for (const { from, message } of toNewcomer) {
+      const isEmpty = message.type === 'base-part' && message.children.length === 0;
+      ensure(isEmpty, `privacy: ${from} sends e a ${message.type} of the table from before it joined`);
+    }
+    ensure(toNewcomer.length === 4, 'the attack has not run');
+    await ensureEveryTable(world, 'abcd');
+  });
+
+/** All peers lack the rows of six epochs when they are first asked. They may fetch or restore them at any time. */
+async function gainRowsAfterAnswering(): Promise<void> {
+  const epochs = 6;
+  const sync = new ScriptedSync(Array(epochs).fill('rows'));
+  const askAll = async (): Promise<number[]> => {
+    const asked = [];
+    for (let round = await sync.nextRound(); round; round = await sync.nextRound()) {
+      asked.push(round.epoch);
+      sync.end(round);
+    }
+    return asked;
+  };
+  await askAll();
+
+  const askedAgain = new Set<number>();
+  for (const epoch of [epochs, epochs + 1]) {
+    sync.seal(epoch);
+    const asked = await askAll();
+    ensure(asked.length < epochs, 'amplification: every seal costs a round for each missing epoch');
+    for (const each of asked) askedAgain.add(each);
+  }
+  ensure(askedAgain.size === epochs, 'every table: a peer that lacked the rows is never asked again');
+}
+
+/** The seal's 10,000 keys and the schema allow 640 MB, but three inputs and a table of short rows give only 53 MB. */
+async function offerImpossibleLength(): Promise<void> {
+  const script = new ScriptedFetcher(10_000);
+  script.offer(100e6);
+  script.storeBase(100);
+  ensure(script.requests.length === 1, 'exhaustion: the bank takes a list that the epoch cannot have made');
+}
+
+/** Bank d has found all its results complete, and then loses one file of its state between two nights. */
+const loseStore = (file: string): Promise<void> =>
+  FetchingWorld.run({}, async (world) => {
+    for (let night = 0; night < 3; night++) await world.night();
+    const d = world.node('d');
+    d.computer.operate(() => rmSync(d.path(file)));
+    await world.night();
+    await ensureEveryTable(world, 'abcd');
+  });
+
+/** Bank d fetches three missed tables from the newest down, and then prunes its results one by one. */
+const pruneAfterFetching = (): Promise<void> =>
+  FetchingWorld.run({ config: { keepResults: 4 } }, async (world) => {
+    await world.start();
+    await world.seal(2);
+    world.crash('d');
+    await world.seal(3, 'abc');
+    await world.start('d');
+    await world.wait(20);
+    for (let last = 5; last < 9; last++) {
+      await world.seal(1);
+      await world.wait(4);
+      const difference = await world.difference('ad', [last - 3, last - 2, last - 1, last]);
+      ensure(!difference, `every table: ${difference}`);
+    }
+  });
+
+/**
+ * Bank d misses a certificate, and its program reads the result only once that has come late, as the embedding
+ * tutorial's recipe after a crash does. On the next night the function fails, so the same key is unresolved again.
+ */
+const mirrorLateCertificate = (): Promise<void> =>
+  FetchingWorld.run({}, async (world) => {
+    const mirror = new Mirror();
+    const latest = () => world.node('d').handle!.result();
+    await mirror.apply((await world.night()).d);
+    await world.nightWithCut('d');
+    await world.start();
+    await world.until('d gets no certificate', () => world.hasFile('d', 1, 'late/seal.json'));
+    await mirror.apply(await latest());
+    const isExact = isDeepStrictEqual([mirror.table, mirror.doubtful], [trueTableOf(1), new Set()]);
+    ensure(isExact, `validity: after the late result, the mirror doubts ${[...mirror.doubtful]}`);
+
+    world.resolve = () => {
+      throw new Error('the function fails');
+    };
+    await world.seal(1);
+    await mirror.apply(await latest());
+    const doubted = [...mirror.doubtful];
+    ensure(`${doubted}` === `${DISPUTED_KEY}`, `validity: on the next night, the mirror doubts [${doubted}]`);
   });
 
 /** Two of four banks hold a key, so that only the outage of one of them votes it out. */
@@ -176,7 +309,14 @@ export const FETCHING_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
   'a bank announces certificates without end': announceWithoutEnd,
   'a bank asks for lists without end': begForLists,
   'a new bank asks for earlier results': begAsNewcomer,
+  'a new bank asks for a base that others have fetched': begForEarlierBase,
+  'a peer offers more than the epoch can have made': offerImpossibleLength,
+  'the peers get the rows after they have answered': gainRowsAfterAnswering,
+  'a bank loses its stored table between two nights': () => loseStore('state/from-0/bases'),
+  'a bank loses its stored breaks between two nights': () => loseStore('state/breaks/node.sqlite'),
+  'a bank prunes results that it has fetched out of order': pruneAfterFetching,
   'an outage votes out a tied key': loseTiedKey,
+  'a program mirrors a late certificate': mirrorLateCertificate,
 };
 
 export const attack = (title: string): Promise<void> => attackTitled(FETCHING_ATTACKS, title)();

@@ -11,7 +11,14 @@ type Counts = Record<string, number>;
 
 /** Counts what all simulated nodes ask of their disks and databases. */
 function countWork(): Counts {
-  const counts = { listedNames: 0, filesOpened: 0, pathsProbed: 0, databaseKeys: 0, databaseReads: 0 };
+  const counts = {
+    listedNames: 0,
+    filesOpened: 0,
+    fileReads: 0,
+    pathsProbed: 0,
+    databaseKeys: 0,
+    databaseReads: 0,
+  };
   const count = (
     prototype: object,
     method: string,
@@ -30,6 +37,7 @@ function countWork(): Counts {
   count(FileCalls.prototype, 'readdirSync', 'listedNames', (names) => names.length);
   count(FileCalls.prototype, 'openSync', 'filesOpened');
   count(FileCalls.prototype, 'readFileSync', 'filesOpened');
+  count(FileCalls.prototype, 'readSync', 'fileReads');
   count(FileCalls.prototype, 'existsSync', 'pathsProbed');
   count(SqliteFile.prototype, 'keys', 'databaseKeys', (keys) => keys.length);
   count(SqliteFile.prototype, 'get', 'databaseReads');
@@ -78,6 +86,46 @@ it.each([
   for (const [name, count] of Object.entries(many)) expect(count - few[name]!, name).toBeLessThan(12);
   expect(Math.min(few.filesOpened!, few.databaseReads!)).toBeGreaterThan(0);
   expect(cluster.events.includes('results pruned')).toBe(lowLimit !== undefined);
+});
+
+/** Runs the nodes as nightly jobs up to an epoch, and returns the work of the last night, from start to end. */
+async function workOfNight(cluster: TableCluster, counts: Counts, epoch: number, keepResults?: number) {
+  for (const bank of BANKS)
+    cluster.node(bank).write('node.json', { ...cluster.json(bank, 'node.json'), keepResults });
+  for (const until of [epoch - 1, epoch]) {
+    for (const name of Object.keys(counts)) counts[name] = 0;
+    const handles = [];
+    for (const bank of BANKS) handles.push(await cluster.node(bank).start({ until }));
+    await Promise.all(handles.map(({ closed }) => closed));
+  }
+  return { ...counts };
+}
+
+it.each([
+  ['without a limit', undefined, undefined],
+  ['while it prunes', 3, 33],
+])('a start and its first epoch only list the kept results once, %s', async (_, lowLimit, highLimit) => {
+  const records = (bank: string, { epoch }: { epoch: number }) => [{ k: 1, v: `${bank}${epoch}` }];
+  const cluster = new TableCluster({ banks: BANKS, records });
+  const counts = countWork();
+  const {
+    listedNames: fewNames,
+    databaseKeys: fewKeys,
+    ...few
+  } = await workOfNight(cluster, counts, 9, lowLimit);
+  const {
+    listedNames: manyNames,
+    databaseKeys: manyKeys,
+    ...many
+  } = await workOfNight(cluster, counts, 39, highLimit);
+
+  expect(manyNames! - fewNames!).toBeLessThanOrEqual(30 * BANKS.length);
+  // Pruning also lists the versions of the breaks in one query. Each has two keys here.
+  expect(manyKeys! - fewKeys!).toBeLessThanOrEqual(lowLimit ? 2 * 30 * BANKS.length : 0);
+  // One more operation for each kept epoch, at even one of the banks, would add 30.
+  for (const [name, count] of Object.entries(many)) expect(count - few[name]!, name).toBeLessThan(15);
+  expect(cluster.about('a', 39).state).toBe('complete');
+  expect(cluster.has('a', 'results/seals/000006')).toBe(lowLimit !== undefined);
 });
 
 it('a node has no limit on results or disclosure records unless its configuration sets one', () => {

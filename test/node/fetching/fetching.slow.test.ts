@@ -14,41 +14,15 @@ import {
   toOthers,
 } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 import { rmSync } from '../../../src/system/files.js';
-import { DISPUTED_KEY, resolvedValueOf, tableOf } from '../../campaign/nodes/tables.js';
+import { DISPUTED_KEY, resolvedValueOf } from '../../campaign/nodes/tables.js';
+import { Mirror, trueTableOf } from './mirror.js';
 import { DELTA, FetchingWorld } from './world.js';
 
 const { run } = FetchingWorld;
 
-/** Keeps a copy of the table as the embedding tutorial does. */
-class Mirror {
-  readonly table = new Map<number, number>();
-  readonly doubtful = new Set<number>();
-  #lastSeen: number | undefined;
-
-  async apply(result: EpochResult | Error | undefined): Promise<void> {
-    if (!result || result instanceof Error || result.state !== 'complete') return;
-    if (result.changesSince !== this.#lastSeen) {
-      for (const key of this.table.keys()) this.doubtful.add(key);
-      for await (const { k, v } of result.rows) {
-        this.table.set(Number(k), Number(v));
-        this.doubtful.delete(Number(k));
-      }
-    }
-    this.#lastSeen = result.epoch;
-    for await (const { type, before, after } of result.changes) {
-      const key = Number((after ?? before).k);
-      this.doubtful.delete(key);
-      if (type === 'complete') this.table.set(key, Number(after.v));
-      else if (type === 'removed') this.table.delete(key);
-      else this.doubtful.add(key);
-    }
-  }
-
-  /** Checks the copy against the banks' own records of a day. */
-  expectDay(day: number): void {
-    const rows = [...tableOf(day, 40), { k: DISPUTED_KEY, v: resolvedValueOf(day) }];
-    expect([this.table, this.doubtful]).toEqual([new Map(rows.map(({ k, v }) => [k, v])), new Set()]);
-  }
+/** Checks a mirror against the banks' own records of a day. */
+function expectDay({ table, doubtful }: Mirror, day: number): void {
+  expect([table, doubtful]).toEqual([trueTableOf(day), new Set()]);
 }
 
 /** Returns what `results()` yields for the epochs so far. */
@@ -92,7 +66,7 @@ describe('nightly programs', () => {
 
         world.failing = '';
         await mirror.apply((await world.night()).d);
-        mirror.expectDay(2);
+        expectDay(mirror, 2);
       }),
   );
 
@@ -106,18 +80,15 @@ describe('nightly programs', () => {
       expect(d).toMatchObject({ epoch: 3, changesSince: 0, notCompared: [], isFetched: false });
       expect(await world.difference()).toBeNull();
       await mirror.apply(d);
-      mirror.expectDay(3);
+      expectDay(mirror, 3);
     }));
 
   it('give the certified output to a bank that was cut off, and leave its folder as it was', () =>
     run({}, async (world) => {
-      world.onLog = (bank, event) => bank === 'd' && event === 'reconcile function called' && world.cut('d');
-      await world.night();
+      await world.nightWithCut('d');
       const firstSeal = world.node('d').read('results/000000/seal.json')!;
       expect(JSON.parse(firstSeal).resolution.isCertified).toBe(false);
 
-      world.onLog = () => {};
-      world.cluster.network.heal();
       await world.night();
       expect(await world.difference()).toBeNull();
       expect(world.node('d').read('results/000000/seal.json')).toBe(firstSeal);
@@ -140,6 +111,17 @@ describe('nightly programs', () => {
       world.sent.length = 0;
       await world.night();
       expect(requestsIn(world)).toEqual([]);
+    }));
+
+  it('give a bank the last night before a change of manifest, for which it was down', () =>
+    run({}, async (world) => {
+      await world.night();
+      await world.night('abc');
+      await world.start('abc');
+      await world.changeManifest('abc', { rotate: ['a'] }, { emptyStart: true });
+      world.crash('abc');
+      await world.night();
+      expect(await world.difference()).toBeNull();
     }));
 
   it('stay no longer than before for a bank that only says that it fetches', () =>
@@ -185,7 +167,7 @@ describe('a service', () => {
       expect(results.map(({ changesSince }) => changesSince)).toEqual([null, 0, 1, 2, 3]);
       const mirror = new Mirror();
       for (const result of results) await mirror.apply(result);
-      mirror.expectDay(4);
+      expectDay(mirror, 4);
     }));
 
   it('never changes what it has yielded, although a result comes late', () =>
@@ -208,7 +190,7 @@ describe('a service', () => {
       await world.seal(1);
       const mirror = new Mirror();
       for (const result of await streamOf(world, 'd')) await mirror.apply(result);
-      mirror.expectDay(3);
+      expectDay(mirror, 3);
     }));
 
   it.each(['its whole disk', 'its state folder'])('gets every table back after losing %s', (lost) =>
@@ -224,21 +206,6 @@ describe('a service', () => {
     }),
   );
 
-  it('prunes no base of a kept result, although it has fetched the oldest one last', () =>
-    run({ config: { keepResults: 4 } }, async (world) => {
-      await world.start();
-      await world.seal(2);
-      world.crash('d');
-      await world.seal(3, 'abc');
-      await world.start('d');
-      await world.wait(20);
-      for (let last = 5; last < 9; last++) {
-        await world.seal(1);
-        await world.wait(4);
-        expect(await world.difference('ad', [last - 3, last - 2, last - 1, last])).toBeNull();
-      }
-    }));
-
   it('gets the last table of a manifest before the banks change it', () =>
     run({}, async (world) => {
       await world.start();
@@ -250,6 +217,30 @@ describe('a service', () => {
       await world.until('the manifest stays', () => world.node('d').reconfigurations.length > 0);
       expect(await world.difference()).toBeNull();
     }));
+
+  it.each([
+    ['keeps the table', {}],
+    ['starts an empty table', { emptyStart: true }],
+  ])('gets the table and the certificate of the last night before a successor that %s', (_, renewal) =>
+    run({ banks: 'abcde' }, async (world) => {
+      await world.start();
+      await world.seal(1);
+      world.crash('d');
+      await world.seal(1, 'abce');
+      // The certificate names the signers by their numbers among five banks.
+      await world.changeManifest('abce', { remove: ['a'] }, renewal);
+      await world.seal(1, 'bce');
+
+      await world.start('d');
+      await world.until('d writes no folder', () => world.hasFile('d', 2));
+      await world.wait(20);
+      expect(await world.difference('bcde')).toBeNull();
+      expect(await world.result('d', 1)).toMatchObject({ isFetched: true, changesSince: 0 });
+      const mirror = new Mirror();
+      for (const result of await streamOf(world, 'd')) await mirror.apply(result);
+      expect(mirror.table.get(DISPUTED_KEY)).toBe(resolvedValueOf(2));
+    }),
+  );
 
   it('fetches a list of several parts', () => {
     const fields = {

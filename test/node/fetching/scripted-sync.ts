@@ -1,12 +1,13 @@
 /** One bank's `ResultSync` among four banks, for orders of events that whole nodes reach only by chance. */
 
+import { memoryBases } from '../../../src/data/base/base-store.js';
 import { ResultSync } from '../../../src/node/reconciliation/fetching/result-sync.js';
 import type { ResultList } from '../../../src/protocol/model/outcome/result.js';
 import { SCHEMA } from '../../campaign/nodes/tables.js';
 
 const PEERS = [1, 2, 3];
 
-const EMPTY_LIST: ResultList = {
+export const EMPTY_LIST: ResultList = {
   rows: [],
   undecidedIds: [],
   undecidedRows: [],
@@ -24,23 +25,29 @@ interface Round {
 /** The test stands in for the bank and its peers. Nothing is stored. */
 export class ScriptedSync {
   readonly #sync: ResultSync;
+  readonly #bases = memoryBases({ schema: SCHEMA, oprf: null });
 
   /** @param lacks what the bank lacks of each epoch */
-  constructor(lacks: readonly ('rows' | 'certificate')[]) {
+  constructor(private readonly lacks: readonly ('rows' | 'certificate')[]) {
     const manifest = {
       size: 4,
       faults: 1,
+      banks: [...'abcd'].map((id) => ({ id })),
+      indexOf: (id: string) => 'abcd'.indexOf(id),
+      rules: { fetchesResults: true },
       schema: SCHEMA,
       parameters: { delta: 200, reconcileFunction: {} },
     };
     const results = {
-      index: { allFrom: () => [...lacks.keys()] },
+      index: { allFrom: () => [...lacks.keys()], firstFrom: () => 0 },
+      progress: { published: lacks.length },
+      pending: [],
       unwrittenAt: (epoch: number) => ({
-        seal: { header: { epoch }, totals: { disputed: 1 } },
+        seal: this.#sealOf(epoch),
         list: lacks[epoch] === 'rows' ? null : EMPTY_LIST,
       }),
     };
-    const config = { directory: 'no-such-state', results: 'no-such-results' };
+    const config = { bank: 'a', directory: 'no-such-state', results: 'no-such-results' };
     this.#sync = new ResultSync(
       { manifest, chain: { epoch: 0 } } as never,
       { config, results, wake: () => {}, attempt: async () => {} } as never,
@@ -55,8 +62,13 @@ export class ScriptedSync {
       if (input.type === 'fetch-result')
         round = { epoch: input.wanted.seal.header.epoch, peers: input.peers };
     };
-    await this.#sync.tick({ add } as never, PEERS, true);
+    await this.#sync.tick({ add, bases: this.#bases } as never, PEERS, true);
     return round;
+  }
+
+  /** Reports the seal of a later epoch, whose result the bank has computed. */
+  seal(epoch: number): void {
+    this.#sync.onSealed({ epoch, seal: this.#sealOf(epoch), outcome: {}, inputs: [] } as never, true);
   }
 
   /** Lets a peer say that it has an epoch's certificate. */
@@ -68,5 +80,9 @@ export class ScriptedSync {
   end({ epoch, peers }: Round): void {
     const answers = peers.map((peer) => ({ peer, isCertified: false }));
     this.#sync.onOutput({ type: 'result-round', epoch, result: null, answers, failed: [] });
+  }
+
+  #sealOf(epoch: number) {
+    return { header: { epoch }, totals: { disputed: Number(epoch < this.lacks.length) } };
   }
 }

@@ -175,6 +175,23 @@ export class FetchingWorld {
     return Object.fromEntries(ends);
   }
 
+  /** Runs a night in which a bank's links are cut from the call of its function until all banks have ended. */
+  async nightWithCut(cutBank: string): Promise<void> {
+    this.onLog = (bank, event) => bank === cutBank && event === 'reconcile function called' && this.cut(bank);
+    await this.night();
+    this.onLog = () => {};
+    this.cluster.network.heal();
+  }
+
+  /** Lets these services consent to a successor, and waits until they have switched to it. */
+  async changeManifest(banks: string, ...successor: Parameters<Cluster['prepareSuccessor']>): Promise<void> {
+    const { length } = this.cluster.firstEpochs;
+    const next = this.cluster.prepareSuccessor(...successor);
+    for (const bank of banks) this.node(bank).consentTo(next);
+    await this.until('the manifest stays', () => this.cluster.firstEpochs.length > length);
+    await this.wait(10);
+  }
+
   /** Returns the first way in which these banks' tables differ, or null. By default it looks at all epochs. */
   difference(banks = this.banks, epochs = [...Array(this.day).keys()]): Promise<string | null> {
     return differenceInTables(

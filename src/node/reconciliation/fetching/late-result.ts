@@ -1,8 +1,9 @@
 /**
  * Writes a result that has come after its epoch's folder. Readers may have acted on that folder, so its files
- * stay as they are. The late result has no changes, and no later changes start from it.
+ * stay as they are. The late result has no `changes.csv`, and no later changes start from it.
  */
 
+import { crc32 } from 'node:zlib';
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import { encode } from '../../../crypto/encoding/encoding.js';
@@ -15,11 +16,17 @@ import { asOutput } from '../../../system/errors.js';
 import { existsSync, renameSync, rmSync } from '../../../system/files.js';
 import { pathsIn } from '../../../system/input.js';
 import { jsonText } from '../../../system/json-file.js';
-import { replaceDirectoryInSteps, syncDirectory, temporaryBeside } from '../../../system/output.js';
+import {
+  type FileContent,
+  type OutputFiles,
+  replaceDirectoryInSteps,
+  syncDirectory,
+  temporaryBeside,
+} from '../../../system/output.js';
 import { wallTime } from '../../../system/time.js';
 import type { NodeConfig } from '../../service/config.js';
 import { epochFolder, lateFolder } from '../../storage/result-folders.js';
-import { LIST_FILE, listJson, type ResultReference } from '../stored-result.js';
+import { LIST_FILE, listJson, type ResultReference, WHOLE_LIST_FILE } from '../stored-result.js';
 
 /** A verified result whose base is in the node's store. */
 export interface LateResult {
@@ -58,18 +65,19 @@ function filesOf(
   { manifest, bank, tableEpoch, seal, list }: LateResult,
   folder: string,
   directory: string,
-): Map<string, string> {
+): OutputFiles {
   const { epoch } = seal.header;
+  const bytes = encode(resultListCodec(manifest.schema), list);
   const result: ResultReference = {
     epoch,
     base: toHex(seal.base.root),
-    list: Buffer.from(encode(resultListCodec(manifest.schema), list)).toString('base64'),
+    list: '',
     changedIn: epoch,
     ids: null,
     sketchKey: null,
     silent: [],
     isFetched: true,
-    isWhole: true,
+    wholeList: crc32(bytes),
   };
   const about = {
     version: 1,
@@ -82,7 +90,8 @@ function filesOf(
     written: new Date(wallTime()),
     changesSince: null,
   };
-  return new Map([
+  return new Map<string, FileContent>([
+    [WHOLE_LIST_FILE, [bytes]],
     ['seal.json', jsonText(sealDocument(manifest, seal))],
     ['epoch.json', jsonText(about)],
     [LIST_FILE, listJson(folder, { directory, tableEpoch, result, previous: null })],

@@ -1,68 +1,143 @@
 /** Finds out what a node holds of an epoch, in its folders or among the results that wait to be written. */
 
 import { join } from 'node:path';
-import { fromHex } from '../../../crypto/encoding/bytes.js';
+import { fromHex, toHex } from '../../../crypto/encoding/bytes.js';
 import { encode } from '../../../crypto/encoding/encoding.js';
 import type { BaseStore } from '../../../data/base/base.js';
 import { unlessRefused } from '../../../errors/error.js';
 import type { KeptResult, WantedResult } from '../../../protocol/effects/effects.js';
 import { type ResultList, resultListCodec } from '../../../protocol/model/outcome/result.js';
 import { readSeal } from '../../../protocol/model/seal/documents.js';
+import { configurationAt, isSkipped } from '../../../protocol/model/seal/reconfiguration-document.js';
 import type { Seal } from '../../../protocol/model/seal/seal.js';
 import { existsSync } from '../../../system/files.js';
 import { readJson } from '../../../system/input.js';
 import { LineHistory } from '../../ledger/line-history.js';
 import type { NodeConfig } from '../../service/config.js';
-import type { ConsortiumConfiguration } from '../../service/reconfiguration.js';
+import { type ConsortiumConfiguration, tableEpochOf } from '../../service/reconfiguration.js';
 import { bestFolder, epochFolder } from '../../storage/result-folders.js';
 import type { ResultWriter } from '../result-writer.js';
 import { breaksFolder, readListFile, StoredResults } from '../stored-result.js';
+import { EarlierTables } from './earlier-tables.js';
+import type { StoreMark } from './gaps.js';
 
-/** A node's results under the manifest in force. A folder that cannot be read counts as missing. */
+/**
+ * Returns the first epoch since which a bank has been a member without a break. A name that has left and
+ * returned may be another institution's.
+ */
+function memberSince({ chain, previous }: ConsortiumConfiguration, bank: string): number {
+  return previous && previous.manifest.indexOf(bank) >= 0 ? memberSince(previous, bank) : chain.epoch;
+}
+
+/**
+ * A node's results since it joined. A folder that cannot be read counts as missing. Each parameter `bases` is
+ * the store of the table in force.
+ */
 export class OwnResults {
+  readonly #earlierTables: EarlierTables;
+  /** The first epoch to which each bank of the manifest in force is entitled. */
+  readonly #firstEpochByBank: readonly number[];
+  readonly #self: number;
+
   constructor(
     private readonly consortium: ConsortiumConfiguration,
-    private readonly config: Pick<NodeConfig, 'results' | 'directory'>,
-    private readonly writer: Pick<ResultWriter, 'unwrittenAt'>,
-  ) {}
+    private readonly config: Pick<NodeConfig, 'bank' | 'results' | 'directory'>,
+    private readonly writer: Pick<ResultWriter, 'unwrittenAt' | 'progress'>,
+  ) {
+    const { manifest } = consortium;
+    this.#earlierTables = new EarlierTables(config.directory);
+    this.#firstEpochByBank = manifest.banks.map(({ id }) => memberSince(consortium, id));
+    this.#self = manifest.indexOf(config.bank);
+  }
+
+  /**
+   * Returns the peers with which this bank may exchange an epoch's result: those that have been members since
+   * then, if this bank has. An epoch that a recovery has skipped has none.
+   */
+  peersOf(epoch: number): number[] {
+    const entitled = this.#firstEpochByBank.flatMap((first, bank) => (first <= epoch ? bank : []));
+    if (!entitled.includes(this.#self) || isSkipped(this.consortium, epoch)) return [];
+    return entitled.filter((bank) => bank !== this.#self);
+  }
 
   /**
    * Returns an epoch's seal and whether the bank has its rows, without reading them. Returns null unless the
    * bank keeps that epoch.
    */
   stateOf(epoch: number, bases: BaseStore): WantedResult | null {
-    if (!this.#isInForce(epoch)) return null;
     const unwritten = this.writer.unwrittenAt(epoch);
     if (unwritten) return { seal: unwritten.seal, hasList: unwritten.list !== null };
 
     const stored = this.#read(epoch);
     if (!stored) return null;
     const reference = stored.file?.result;
-    const hasBase = reference !== undefined && bases.get(fromHex(reference.base)) !== null;
+    const hasBase = reference !== undefined && this.#findBase(epoch, fromHex(reference.base), bases) !== null;
     return {
       seal: stored.seal,
-      hasList: hasBase && (reference.isWhole || this.#hasLines(reference.changedIn)),
+      hasList: hasBase && (reference.wholeList !== undefined || this.#hasLines(reference.changedIn)),
     };
   }
 
-  /** Returns an epoch's result for a peer, or null if the bank lacks it. */
-  forPeer(epoch: number): KeptResult | null {
-    if (!this.#isInForce(epoch)) return null;
-    const found = this.writer.unwrittenAt(epoch) ?? this.#readList(epoch);
-    if (!found?.list) return null;
-    return { seal: found.seal, list: encode(resultListCodec(this.consortium.manifest.schema), found.list) };
+  /** Returns the store into which an epoch's base is fetched, or null if it cannot be opened. */
+  storeFor(epoch: number, bases: BaseStore): BaseStore | null {
+    if (epoch >= tableEpochOf(this.consortium)) return bases;
+    return this.#earlierTables.open(configurationAt(this.consortium, epoch));
   }
 
-  /** A bank that has joined is not entitled to the results of earlier manifests. */
-  #isInForce(epoch: number): boolean {
-    return epoch >= this.consortium.chain.epoch;
+  /** Returns an epoch's result for one of {@link peersOf}, or null if the bank lacks it. */
+  forPeer(epoch: number, bases: BaseStore): KeptResult | null {
+    const found = this.writer.unwrittenAt(epoch) ?? this.#readList(epoch);
+    if (!found?.list) return null;
+    const { schema } = configurationAt(this.consortium, epoch).manifest;
+    const kept = { seal: found.seal, list: encode(resultListCodec(schema), found.list) };
+    if (epoch >= this.consortium.chain.epoch) return kept;
+    return { ...kept, earlierBases: { get: (root) => this.#findBase(epoch, root, bases) } };
+  }
+
+  /**
+   * Names the newest contents of the stores of rows and of breaks.
+   * @param last an earlier mark that the stores still have
+   */
+  markStores(bases: BaseStore, last: StoreMark | null): StoreMark {
+    const { root } = bases.latest.summary;
+    const folder = epochFolder(this.config.results, this.writer.progress.published - 1);
+    const newest = unlessRefused(() => readListFile(folder))?.result.changedIn;
+    const isNew = newest !== undefined && newest !== last?.breaks && this.#hasLines(newest);
+    return {
+      base: toHex(root),
+      position: bases.positionOf(root),
+      breaks: isNew ? newest : (last?.breaks ?? null),
+    };
+  }
+
+  /**
+   * Returns whether the stores still have what a mark names. A store that was lost may have fetched that base
+   * again, but then has it in another position.
+   */
+  hasMark({ base, position, breaks }: StoreMark, bases: BaseStore): boolean {
+    return bases.positionOf(fromHex(base)) === position && (breaks === null || this.#hasLines(breaks));
+  }
+
+  /** Closes the stores of earlier tables that have been pruned. */
+  closeRemovedStores(): void {
+    this.#earlierTables.closeRemoved();
+  }
+
+  close(): void {
+    this.#earlierTables.close();
+  }
+
+  #findBase(epoch: number, root: Uint8Array, bases: BaseStore) {
+    if (epoch >= tableEpochOf(this.consortium)) return bases.get(root);
+    return this.#earlierTables.find(configurationAt(this.consortium, epoch))?.get(root) ?? null;
   }
 
   #read(epoch: number) {
     const folder = bestFolder(epochFolder(this.config.results, epoch));
     if (!existsSync(folder)) return null;
+    const { manifest } = configurationAt(this.consortium, epoch);
     return unlessRefused(() => ({
-      seal: readSeal(readJson(join(folder, 'seal.json')), this.consortium.manifest),
+      seal: readSeal(readJson(join(folder, 'seal.json')), manifest),
       file: unlessRefused(() => readListFile(folder)),
     }));
   }
@@ -70,8 +145,9 @@ export class OwnResults {
   #readList(epoch: number): { seal: Seal; list: ResultList | null } | null {
     const { seal, file } = this.#read(epoch) ?? {};
     if (!seal || !file) return null;
+    const { manifest } = configurationAt(this.consortium, epoch);
     return unlessRefused(() => {
-      const stored = new StoredResults(this.consortium.manifest, this.config.directory, file.tableEpoch);
+      const stored = new StoredResults(manifest, this.config.directory, file.tableEpoch);
       try {
         return { seal, list: stored.find(file.result)?.list ?? null };
       } finally {

@@ -1,3 +1,4 @@
+import type { BaseStore } from '../../../data/base/base.js';
 import type { KeptResult, ResultRequest } from '../../../protocol/effects/effects.js';
 import { monotonicTime } from '../../../system/time.js';
 import type { OwnResults } from './own-results.js';
@@ -19,7 +20,7 @@ export class ResultSupplier {
 
   /** @param banks the number of banks */
   constructor(
-    private readonly results: Pick<OwnResults, 'forPeer'>,
+    private readonly results: Pick<OwnResults, 'forPeer' | 'peersOf'>,
     private readonly banks: number,
   ) {}
 
@@ -32,22 +33,26 @@ export class ResultSupplier {
     if (this.#cached?.epoch === epoch) this.#cached = null;
   }
 
-  /** Answers the requests that need not wait. */
-  serve(respond: (request: ResultRequest, kept: KeptResult | null) => void): void {
+  /**
+   * Answers the requests that need not wait.
+   * @param bases the store of the table in force
+   */
+  serve(bases: BaseStore, respond: (request: ResultRequest, kept: KeptResult | null) => void): void {
     if (this.#cached && monotonicTime() - this.#cached.usedAt > CACHE_MS) this.#cached = null;
     const waiting: ResultRequest[] = [];
     for (const request of this.#requests) {
       const isCached = this.#cached?.epoch === request.epoch;
       const mustWait = !isCached && monotonicTime() < (this.#nextReadAt.get(request.to) ?? 0);
       if (mustWait) waiting.push(request);
-      else respond(request, this.#find(request));
+      else respond(request, this.#find(request, bases));
     }
     this.#requests = waiting;
   }
 
-  #find({ to, epoch }: ResultRequest): KeptResult | null {
+  #find({ to, epoch }: ResultRequest, bases: BaseStore): KeptResult | null {
+    if (!this.results.peersOf(epoch).includes(to)) return null;
     const start = monotonicTime();
-    const kept = this.#cached?.epoch === epoch ? this.#cached.kept : this.results.forPeer(epoch);
+    const kept = this.#cached?.epoch === epoch ? this.#cached.kept : this.results.forPeer(epoch, bases);
     const end = monotonicTime();
     this.#nextReadAt.set(to, Math.max(this.#nextReadAt.get(to) ?? 0, end + this.banks * (end - start)));
     if (kept) this.#cached = { epoch, kept, usedAt: end };

@@ -1,5 +1,5 @@
 /**
- * Gives a node every result of the manifest in force, from protocol 13 on. docs/reference/protocol.md,
+ * Gives a node every result since it joined, from protocol 13 on. docs/reference/protocol.md,
  * "Fetching results", specifies it.
  *
  * This folder decides which result to fetch and when, stores it, and answers the requests of other banks. The
@@ -18,12 +18,14 @@ import type {
   SealedOutput,
   WantedResult,
 } from '../../../protocol/effects/effects.js';
+import { configurationAt } from '../../../protocol/model/seal/reconfiguration-document.js';
 import { needsResolution } from '../../../protocol/model/seal/seal.js';
 import { monotonicTime } from '../../../system/time.js';
 import type { Node } from '../../epochs/node.js';
 import { storeFolder } from '../../service/config.js';
 import { type ConsortiumConfiguration, tableEpochOf } from '../../service/reconfiguration.js';
 import type { SessionDependencies } from '../connected-bank.js';
+import { GapSearch } from './gap-search.js';
 import { GAPS_FILE, Gaps, type Need } from './gaps.js';
 import { OwnResults } from './own-results.js';
 import { ResultSupplier } from './result-supplier.js';
@@ -32,6 +34,10 @@ import { ResultSupplier } from './result-supplier.js';
 const EXAMINED_PER_TICK = 32;
 /** The most gaps that are worked on. Older epochs are examined once some of these have closed. */
 const MAX_GAPS = 10_000;
+/** The number of examined or sealed epochs after which the search is stored, which a crash would repeat. */
+const EPOCHS_PER_SAVE = 256;
+/** The number of epochs without rows about which all peers are asked again after a seal. */
+const REOPENED_PER_SEAL = 4;
 /** The first pause for a peer that has failed, in Δ. Each further failure doubles it. */
 const PAUSE_DELTAS = 4;
 /** The pause doubles at most this often. */
@@ -50,8 +56,11 @@ export class ResultSync {
   readonly #own: OwnResults;
   readonly #supplier: ResultSupplier;
   readonly #gaps: Gaps;
-  /** The epochs that have yet to be examined for a gap, in ascending order. */
-  readonly #unexamined: number[];
+  readonly #search: GapSearch;
+  /** The number of epochs that have been examined or sealed since the last save. */
+  #unsavedEpochs = 0;
+  /** Whether an epoch has been sealed since the last tick. */
+  #hasNewSeal = false;
   /** The end of the wait, on the monotonic clock, of each epoch whose folder waits for its rows. */
   readonly #deadlineByHeldEpoch = new Map<number, number>();
   readonly #pauseByPeer = new Map<number, Pause>();
@@ -75,8 +84,7 @@ export class ResultSync {
     this.#own = new OwnResults(consortium, config, results);
     this.#supplier = new ResultSupplier(this.#own, manifest.size);
     this.#gaps = new Gaps(join(storeFolder(config.directory, chain.epoch), GAPS_FILE));
-    const written = unlessRefused(() => results.index.allFrom(chain.epoch)) ?? [];
-    this.#unexamined = [...new Set([...written, ...this.#gaps.epochs])].sort((a, b) => a - b);
+    this.#search = new GapSearch(this.#own, results, this.#gaps.searched, this.#gaps.epochs);
   }
 
   /** Whether a linked bank is being asked or is about to be, so that the banks should stay for this one. */
@@ -105,9 +113,11 @@ export class ResultSync {
    * @param hasBegun whether this session has begun the epoch
    */
   onSealed({ epoch, seal, outcome, inputs }: SealedOutput, hasBegun: boolean): void {
-    const { manifest, chain } = this.consortium;
+    const { manifest } = this.consortium;
     const { results, config, isBatchRun } = this.dependencies;
-    if (epoch < chain.epoch) return;
+    this.#hasNewSeal = true;
+    this.#unsavedEpochs++;
+    if (this.#own.peersOf(epoch).length === 0) return;
     // A seal renews the allowances of the peers that have stopped answering.
     this.#pauseByPeer.clear();
     // A crash would lose the bank's own breaks, so they never wait for an earlier epoch.
@@ -115,7 +125,7 @@ export class ResultSync {
 
     const unwritten = results.unwrittenAt(epoch);
     if (!unwritten) {
-      this.#unexamined.push(epoch);
+      this.#search.add(epoch);
       return;
     }
     this.#note(epoch, { seal, hasList: unwritten.list !== null });
@@ -145,28 +155,43 @@ export class ResultSync {
   async tick(node: Node, linked: readonly number[], mayBegin: boolean): Promise<void> {
     for (const peer of linked) if (!this.#linked.includes(peer)) this.#pauseByPeer.delete(peer);
     this.#linked = linked;
+    this.#search.checkStores(node.bases);
+    if (this.#hasNewSeal) {
+      // Rule 2: a peer that lacked the rows may have fetched or restored them since.
+      this.#gaps.reopen(REOPENED_PER_SEAL);
+      this.#own.closeRemovedStores();
+      this.#hasNewSeal = false;
+    }
 
     // A certificate must not be forgotten in a crash once it has been stored, or its sender has an answer.
     const isNews = this.#announcements.length > 0;
     for (const request of this.#announcements.splice(0)) this.#askAgain(request, node);
     const ended = this.#round === 'running' ? null : this.#round;
     if (ended) this.#endRound(ended, node);
-    if (isNews || ended?.result?.seal.resolution || !this.isFetching) await this.#save();
+    const isUrgent = isNews || Boolean(ended?.result?.seal.resolution);
+    const isSaveDue = this.#gaps.isChanged && (isUrgent || !this.isFetching);
+    if (isSaveDue || this.#unsavedEpochs >= EPOCHS_PER_SAVE) {
+      await this.dependencies.attempt('answers of peers not stored', () => this.#save());
+    }
 
-    this.#supplier.serve((request, kept) => node.add({ type: 'result-response', request, kept }));
+    this.#supplier.serve(node.bases, (request, kept) => node.add({ type: 'result-response', request, kept }));
     this.#examineSome(node);
     this.#releaseHolds();
     if (mayBegin && !this.#round) this.#beginRound(node);
   }
 
-  /** Stores which peers have answered. Failing that, they are asked again in the next session. */
+  /** Stores the search and the answers. Failing that, the next session repeats some of that work. */
   close(): void {
     this.#deadlineByHeldEpoch.clear();
-    unlessRefused(() => this.#gaps.save());
+    unlessRefused(() => this.#save());
+    this.#own.close();
   }
 
-  async #save(): Promise<void> {
-    await this.dependencies.attempt('answers of peers not stored', () => this.#gaps.save());
+  /** @throws `OUTPUT_FAILED` */
+  #save(): void {
+    const { state } = this.#search;
+    this.#unsavedEpochs = 0;
+    if (state) this.#gaps.save(state);
   }
 
   /** Examines the newest of the epochs that have not been examined, and forgets gaps beyond the limit. */
@@ -175,19 +200,19 @@ export class ResultSync {
       const oldest = this.#gaps.epochs.sort((a, b) => a - b).slice(0, -MAX_GAPS);
       for (const epoch of oldest) {
         this.#gaps.delete(epoch);
-        this.#unexamined.push(epoch);
+        this.#search.add(epoch);
       }
     }
 
-    const count = Math.min(EXAMINED_PER_TICK, MAX_GAPS - this.#gaps.size, this.#unexamined.length);
-    if (count === 0) return;
-    for (const epoch of this.#unexamined.splice(-count)) this.#examine(epoch, node);
-    if (this.#unexamined.length > 0) this.dependencies.wake();
+    const epochs = this.#search.take(Math.min(EXAMINED_PER_TICK, MAX_GAPS - this.#gaps.size));
+    for (const epoch of epochs) this.#examine(epoch, node);
+    this.#unsavedEpochs += epochs.length;
+    if (epochs.length > 0 && this.#search.size > 0) this.dependencies.wake();
   }
 
   /** Brings an epoch's gap up to date with what the bank holds, and returns that. */
   #examine(epoch: number, node: Node): WantedResult | null {
-    const own = this.#own.stateOf(epoch, node.bases);
+    const own = this.#own.peersOf(epoch).length > 0 ? this.#own.stateOf(epoch, node.bases) : null;
     this.#note(epoch, own);
     return own;
   }
@@ -202,7 +227,9 @@ export class ResultSync {
   #needOf({ seal, hasList }: WantedResult, known: Need | undefined): Need | null {
     if (!hasList) return 'rows';
     if (seal.resolution) return known === 'announcement' ? known : null;
-    return needsResolution(this.consortium.manifest, seal) ? 'certificate' : null;
+    const { manifest } = configurationAt(this.consortium, seal.header.epoch);
+    // The changes after an epoch of protocol 12 do not allow for a late certificate.
+    return manifest.rules.fetchesResults && needsResolution(manifest, seal) ? 'certificate' : null;
   }
 
   /** Rule 6 of "Fetching results" in protocol.md: a peer that has got a certificate is asked once more. */
@@ -220,14 +247,17 @@ export class ResultSync {
     const gap = this.#gaps.get(epoch);
     if (!gap) return [];
     const isPaused = (peer: number): boolean => monotonicTime() < (this.#pauseByPeer.get(peer)?.until ?? 0);
-    return this.#linked.filter((peer) => !gap.answered.has(peer) && !isPaused(peer));
+    const unasked = this.#linked.filter((peer) => !gap.answered.has(peer) && !isPaused(peer));
+    if (unasked.length === 0) return [];
+    const entitled = new Set(this.#own.peersOf(epoch));
+    return unasked.filter((peer) => entitled.has(peer));
   }
 
   /** Lets the folders be written for which nothing more can be expected. */
   #releaseHolds(): void {
     for (const epoch of this.#deadlineByHeldEpoch.keys()) {
       const gap = this.#gaps.get(epoch);
-      const hasUnaskedPeer = gap?.need === 'rows' && gap.answered.size < this.consortium.manifest.size - 1;
+      const hasUnaskedPeer = gap?.need === 'rows' && gap.answered.size < this.#own.peersOf(epoch).length;
       const mayBeCertified = gap?.need === 'certificate' && this.#peersToAsk(epoch).length > 0;
       if (hasUnaskedPeer || mayBeCertified) continue;
       this.#deadlineByHeldEpoch.delete(epoch);
@@ -255,13 +285,22 @@ export class ResultSync {
       this.dependencies.wake();
       return;
     }
+    const bases = this.#own.storeFor(epoch, node.bases);
+    if (!bases) {
+      // The pause keeps the node from trying the store at every tick.
+      for (const peer of peers) this.#pause(peer);
+      return;
+    }
+
+    const sealer = configurationAt(this.consortium, epoch);
+    const earlier = sealer !== this.consortium && { earlier: { manifest: sealer.manifest, bases } };
     this.#round = 'running';
     this.#asked = { epoch, announcers: new Set() };
-    node.add({ type: 'fetch-result', wanted, peers });
+    node.add({ type: 'fetch-result', wanted: { ...wanted, ...earlier }, peers });
   }
 
   #endRound({ epoch, result, answers, failed }: RoundEnd, node: Node): void {
-    const { size, faults } = this.consortium.manifest;
+    const { faults } = this.consortium.manifest;
     this.#round = null;
     for (const peer of failed) this.#pause(peer);
     const gap = this.#gaps.get(epoch);
@@ -279,7 +318,7 @@ export class ResultSync {
         gap.need !== 'announcement' && this.#asked!.announcers.has(peer);
       const answered = [...gap.answered, ...answers.flatMap(({ peer }) => (isOutdated(peer) ? [] : peer))];
       const need = result ? this.#needOf({ seal: result.seal, hasList: true }, undefined) : gap.need;
-      const isAnnounced = need === 'announcement' && answered.length === size - 1;
+      const isAnnounced = need === 'announcement' && answered.length === this.#own.peersOf(epoch).length;
       if (need && !isAnnounced) this.#gaps.set(epoch, need, answered);
       else this.#gaps.delete(epoch);
     }
@@ -292,9 +331,10 @@ export class ResultSync {
     const { epoch } = seal.header;
     const own = this.#own.stateOf(epoch, node.bases);
     const isBetter = own && (!own.hasList || (seal.resolution && !own.seal.resolution));
-    const { manifest } = this.consortium;
-    const tableEpoch = tableEpochOf(this.consortium);
-    if (isBetter) results.addFetched({ manifest, bank: config.bank, tableEpoch }, result);
+    const sealer = configurationAt(this.consortium, epoch);
+    const context = { manifest: sealer.manifest, bank: config.bank, tableEpoch: tableEpochOf(sealer) };
+    if (isBetter) results.addFetched(context, result);
+    this.#search.onFetched();
     this.#supplier.forget(epoch);
     log.write('info', 'result fetched', { epoch });
     wake();

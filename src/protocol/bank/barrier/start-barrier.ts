@@ -186,7 +186,7 @@ export class StartBarrier {
   /** Returns whether the bank may close its links under this manifest, if it has stored a reconfiguration. */
   mayLeave(now: Instant): boolean {
     if (this.forwarder.hasSuccessor) return true;
-    // The successor serves no result of this manifest.
+    // A bank that leaves may be the only one that has a result, or that lacks it.
     return !this.handshake?.isLingering(now.elapsed) && !this.#awaitsFetch(now);
   }
 

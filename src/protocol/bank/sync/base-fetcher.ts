@@ -35,6 +35,14 @@ export const BASE_FETCH_TIMER = 'base-fetch';
  */
 const PARTS_PER_ROUND = 64;
 
+/** The way to a base that an earlier manifest has sealed. */
+export interface EarlierSource {
+  /** The store of that manifest's table. */
+  readonly bases: BaseStore;
+  /** The peers to ask. A request shows where two tables differ, which a newer member must not learn. */
+  readonly peers: readonly number[];
+}
+
 /** A subtree that differs from the local base, with its verified hash. */
 interface Subtree {
   readonly index: number;
@@ -58,10 +66,12 @@ class Descent {
 
   constructor(
     readonly target: BaseSummary,
-    bases: BaseStore,
+    inForce: BaseStore,
+    readonly earlier: EarlierSource | undefined,
   ) {
+    const bases = earlier?.bases ?? inForce;
     this.#local = bases.latest;
-    this.#receiver = bases.receive(target, this.#local);
+    this.#receiver = bases.receive(target, this.#local, earlier !== undefined);
     this.#levels = [{ height: topHeight(target.leaves), subtrees: [{ index: 0, hash: target.root }] }];
   }
 
@@ -180,11 +190,14 @@ export class BaseFetcher {
     return this.#descent !== null && this.#failedRounds > 1;
   }
 
-  /** Names the base that the bank needs and lacks, or null if it lacks none, which ends any transfer. */
-  want(base: BaseSummary | null): void {
+  /**
+   * Names the base that the bank needs and lacks, or null if it lacks none, which ends any transfer.
+   * @param earlier set for a base of an earlier manifest. End its transfer before you name another base.
+   */
+  want(base: BaseSummary | null, earlier?: EarlierSource): void {
     this.#wanted = base;
     if (!base) this.#end();
-    else if (!this.#descent) this.#begin(base);
+    else if (!this.#descent) this.#begin(base, earlier);
   }
 
   /** Turns to the next peer, or begins another round after a pause. */
@@ -239,8 +252,8 @@ export class BaseFetcher {
     return null;
   }
 
-  #begin(target: BaseSummary): void {
-    this.#descent = new Descent(target, this.bases);
+  #begin(target: BaseSummary, earlier?: EarlierSource): void {
+    this.#descent = new Descent(target, this.bases, earlier);
     this.#extensions = 0;
     this.#hasProgress = false;
     this.#asked.clear();
@@ -264,13 +277,14 @@ export class BaseFetcher {
   #request(): void {
     const { manifest, self, sender, outbox } = this.context;
     const inTurn = manifest.banks.map((_, i) => (this.#peer + 1 + i) % manifest.size);
-    const candidates = inTurn.filter((bank) => bank !== self && !this.#failed.has(bank));
+    const { target, next, earlier } = this.#descent!;
+    const mayAsk = (bank: number): boolean => (earlier ? earlier.peers.includes(bank) : bank !== self);
+    const candidates = inTurn.filter((bank) => mayAsk(bank) && !this.#failed.has(bank));
     const peer = candidates.find((bank) => !this.#unreliable.has(bank)) ?? candidates[0];
     if (peer === undefined) {
       this.#endRound();
       return;
     }
-    const { target, next } = this.#descent!;
     const subtrees = next!.subtrees.map(({ index }) => index);
     this.#isPaused = false;
     this.#peer = peer;

@@ -1,4 +1,3 @@
-import { equalBytes } from '../../../crypto/encoding/bytes.js';
 import type { BaseStore } from '../../../data/base/base.js';
 import type { KeptResult, ResultRequest } from '../../effects/effects.js';
 import type { BankContext } from '../../steps/shared/context.js';
@@ -20,7 +19,8 @@ const NO_LIST = new Uint8Array(0);
  * of each peer at a time.
  *
  * Every member is entitled to a sealed result, but not to one from before it joined, nor to one that the
- * banks may yet discard. So the server answers only for epochs that this manifest has sealed.
+ * banks may yet discard. So the server answers only for sealed epochs, and the host, which knows the earlier
+ * manifests, checks since when the peer has been a member.
  *
  * Between two seals, a peer may draw {@link OFFER_ALLOWANCE} bytes and {@link LISTS_PER_EPOCH} times the list
  * that it requests. Anything more is charged to its allowance at the `BaseServer`.
@@ -36,9 +36,9 @@ export class ResultServer {
   readonly #serving = new Map<number, ResultRequestMessage | null>();
 
   constructor(
-    private readonly context: Pick<BankContext, 'manifest' | 'sender' | 'outbox'>,
+    private readonly context: Pick<BankContext, 'sender' | 'outbox'>,
     private readonly bases: BaseStore,
-    private readonly baseServer: Pick<BaseServer, 'charge'>,
+    private readonly baseServer: Pick<BaseServer, 'charge' | 'grant'>,
   ) {}
 
   /** Names the first unsealed epoch. A new one renews the allowances. */
@@ -66,8 +66,8 @@ export class ResultServer {
     const { to } = request;
     const next = this.#serving.get(to);
     this.#serving.delete(to);
-    const isOfThisManifest = kept && equalBytes(kept.seal.consortiumId, this.context.manifest.consortiumId);
-    this.#send(request, isOfThisManifest ? kept : null);
+    if (kept?.earlierBases) this.baseServer.grant(to, kept.seal.base.root, kept.earlierBases);
+    this.#send(request, kept);
     if (next) this.onRequest(to, next);
   }
 
@@ -87,7 +87,8 @@ export class ResultServer {
   #charge(peer: number, bytes: number, kept: KeptResult | null): boolean {
     const total = (this.#charged.get(peer) ?? 0) + bytes;
     if (total > OFFER_ALLOWANCE + LISTS_PER_EPOCH * (kept?.list.length ?? 0)) {
-      const base = (kept && this.bases.get(kept.seal.base.root)) ?? this.bases.latest;
+      const store = kept?.earlierBases ?? this.bases;
+      const base = (kept && store.get(kept.seal.base.root)) ?? this.bases.latest;
       return this.baseServer.charge(peer, bytes, base);
     }
     this.#charged.set(peer, total);

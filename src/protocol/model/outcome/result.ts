@@ -98,6 +98,11 @@ export interface EarlierResult extends Result {
    * The last rows of the keys that earlier changes have called undecided, and that the base does not hold.
    */
   readonly forgotten?: readonly OutcomeRow[];
+  /**
+   * True if the reconcile function's output may come late, and give values to the partial rows. A copy of the
+   * table may have taken those values, so the changes repeat each such row.
+   */
+  readonly isUncertified?: boolean | undefined;
 }
 
 /** The ways in which the silence of banks can make a result lose a key. */
@@ -125,6 +130,8 @@ export interface ResultChange<Row> {
   readonly after: Row | null;
   /** True if the key has no later row, but may still exist. */
   readonly isUndecided?: boolean;
+  /** True if both rows are the same, and are given because of {@link EarlierResult.isUncertified}. */
+  readonly isRepeated?: boolean;
 }
 
 /** Returns the number of rows, including the partial ones. */
@@ -219,8 +226,7 @@ function* differingRows(earlier: EarlierResult, later: Result): Generator<Result
   const { schema } = later.base.format;
   for (const { values } of listed.values()) {
     const key = plainKeyDigestOf(schema, values);
-    const change = { before: findRow(earlier, key), after: findRow(later, key) };
-    if (isChange(change)) yield change;
+    yield* unlessUnchanged(earlier, { before: findRow(earlier, key), after: findRow(later, key) });
   }
   const visible = (row: BaseRow | null) => (row && !row.isSuspended ? row : null);
   for (const difference of later.base.differencesFrom(earlier.base)) {
@@ -292,20 +298,29 @@ function converterBetween(earlier: Result, later: Result): (row: OutcomeRow) => 
 }
 
 /** Compares two tables whose digests have nothing in common, row by row. */
-function* changesAcrossTables(earlier: Result, later: Result): Generator<ResultChange<OutcomeRow>> {
+function* changesAcrossTables(earlier: EarlierResult, later: Result): Generator<ResultChange<OutcomeRow>> {
   const from = earlier.base.format.schema;
   const to = later.base.format.schema;
   const convert = converterBetween(earlier, later);
   for (const row of resultRows(earlier)) {
     const before = convert(row);
-    const change = { before, after: findRow(later, before.keyDigest) };
-    if (isChange(change)) yield change;
+    yield* unlessUnchanged(earlier, { before, after: findRow(later, before.keyDigest) });
   }
   const positions = from.fields.map((old) => to.fields.findIndex(({ name }) => name === old.name));
   for (const after of resultRows(later)) {
     const values = positions.map((i) => after.values[i]);
     if (!findRow(earlier, plainKeyDigestOf(from, values))) yield { before: null, after };
   }
+}
+
+/** Returns the change of a key, or nothing if every copy of the earlier result has its later row. */
+function unlessUnchanged(
+  earlier: EarlierResult,
+  change: ResultChange<OutcomeRow>,
+): ResultChange<OutcomeRow>[] {
+  if (isChange(change)) return [change];
+  const mayDifferInCopy = earlier.isUncertified && change.before?.values.includes(undefined);
+  return mayDifferInCopy ? [{ ...change, isRepeated: true }] : [];
 }
 
 function isChange({ before, after }: ResultChange<OutcomeRow>): boolean {

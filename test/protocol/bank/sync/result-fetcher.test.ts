@@ -1,32 +1,28 @@
 import { expect, it } from 'vitest';
-import { MAX_LIST_BYTES, ResultFetcher } from '../../../../src/protocol/bank/sync/result-fetcher.js';
-import { OFFER } from '../../../../src/protocol/wire/result-messages.js';
+import { listOf, NOTE_BYTES, ScriptedFetcher } from '../../../node/fetching/scripted-fetcher.js';
 
-/** Lets the only peer offer a list just above the limit, and returns the refusal and the outputs. */
-function offerLongList(disputed: number) {
-  const outputs: unknown[] = [];
-  const context = {
-    manifest: { size: 4, faults: 1, parameters: { delta: 200 } },
-    sender: { send: () => {} },
-    outbox: { timer: () => {}, output: (output: unknown) => outputs.push(output) },
-  };
-  const fetcher = new ResultFetcher(context as never, null as never, () => 1);
-  const seal = { header: { epoch: 0, inputs: [0, 1, 2] }, totals: { settled: 0, disputed, unvouched: 0 } };
-  fetcher.begin({ seal: seal as never, hasList: false }, [1]);
-  const offer = { epoch: 0, part: OFFER, length: MAX_LIST_BYTES + 1, resolution: null };
-  return { refusal: fetcher.onPart(1, { ...offer, bytes: new Uint8Array(0) }), outputs };
-}
+const MIB = 2 ** 20;
 
-it('counts the offer of a list that is too long to fetch as an answer', () => {
-  expect(offerLongList(200_000)).toMatchObject({
-    refusal: null,
-    outputs: [{ result: null, answers: [{ peer: 1 }], failed: [] }],
-  });
+it('fetches a list above 32 MiB from a single peer', () => {
+  const count = 2100;
+  const script = new ScriptedFetcher(count, listOf(count));
+  expect(script.serve()).toBeGreaterThan(32 * MIB);
+  script.storeBase(0);
+  const [end] = script.outputs;
+  expect(end?.type === 'result-round' && end.result?.list.rows.length).toBe(count);
 });
 
-it('refuses a length that the seal rules out', () => {
-  expect(offerLongList(1)).toMatchObject({
-    refusal: 'result-part-invalid',
-    outputs: [{ result: null, answers: [], failed: [1] }],
-  });
+it('refuses a length that the seal and the schema rule out', () => {
+  const script = new ScriptedFetcher(1);
+  expect(script.offer(5 * NOTE_BYTES)).toBe('result-part-invalid');
+  expect(script.outputs).toMatchObject([{ result: null, answers: [], failed: [1] }]);
+});
+
+it('fetches the base first if only its rows can explain a length', () => {
+  // Three inputs can have opened 48 MiB.
+  const script = new ScriptedFetcher(10_000);
+  expect(script.offer(100 * MIB)).toBeNull();
+  expect([script.requests.length, script.fetcher.awaitedBase !== null]).toEqual([1, true]);
+  script.storeBase(NOTE_BYTES);
+  expect(script.requests).toMatchObject([{ part: 0 }, { part: 1 }]);
 });
