@@ -42,9 +42,7 @@ export async function withDialectOf<T>(
   }
 }
 
-/**
- * Adds the delimiter that a source was found to have, because exports in a declared one are compared faster.
- */
+/** Adds the delimiter that a source was found to have, so that its backslashes get only a notice. */
 export const withDelimiterOf = ({ delimiter = ',' }: Source, dialect: DialectJson): DialectJson =>
   delimiter === ',' ? dialect : { ...dialect, delimiter };
 

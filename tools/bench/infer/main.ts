@@ -35,9 +35,9 @@ const SHAPES: Readonly<Record<string, Shape>> = {
   tall: { files: 4, rows: 200_000, columns: 6, cell: mixed },
   wide: { files: 4, rows: 3000, columns: 248, cell: mixed },
   'wide-amounts': { files: 4, rows: 10_000, columns: 248, cell: amount },
+  'repeated-id': { files: 4, rows: 5000, columns: 248, cell: name, repeatsId: true },
   'long-cells': { files: 4, rows: 2000, columns: 3, cell: (seed) => name(seed).repeat(500) },
   'many-files': { files: 40, rows: 10_000, columns: 6, cell: mixed },
-  'repeated-id': { files: 4, rows: 2000, columns: 98, cell: name, repeatsId: true },
 };
 
 /** A module that writes the processor time and peak memory of its process to the file `usage`. */
