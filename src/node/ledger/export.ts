@@ -27,9 +27,17 @@ const SCALAR_COLUMNS = [
   'approver',
 ] as const;
 
-/** Describes each side of a break: a value and the banks that hold it. */
-export const sideTexts = ({ sides }: BreakRow, quote: (value: string) => string = JSON.stringify): string[] =>
-  sides.map(({ banks, holds, value }) => `${value === null ? holds : quote(value)}: ${joinedNames(banks)}`);
+/**
+ * Describes each side of a break: a value and the banks that hold it. The holders of a row that others lack
+ * agree only that it exists, and their records may be wrong, so they are called `present`.
+ */
+export function sideTexts({ field, sides }: BreakRow): string[] {
+  const isMissingRow = field === '(existence)' && sides.some(({ holds }) => holds === 'none');
+  return sides.map(({ banks, holds, value }) => {
+    const word = isMissingRow && holds === 'agreed' ? 'present' : holds;
+    return `${value === null ? word : JSON.stringify(value)}: ${joinedNames(banks)}`;
+  });
+}
 
 /**
  * Encodes breaks as a file. No cell can run as a spreadsheet formula.
