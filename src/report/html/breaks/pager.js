@@ -25,12 +25,16 @@ export function pageBreaks(table) {
   let order = urgentFirst;
   let found = order;
   let page = 1;
+  let shown = null;
 
   function showRows(first, count) {
-    const breaks = found.slice(first, first + count).map(breakAt);
+    const indexes = found.slice(first, first + count);
+    byId('breaks-range').textContent = rangeInWords(first, indexes.length, found.length);
+    // Laying out rows takes longer than searching, and many keystrokes leave the first page as it is.
+    if (shown === indexes.join()) return;
+    shown = indexes.join();
     // The template has escaped every text.
-    table.tBodies[0].innerHTML = html`${[...breakRows(breaks, layout)]}`.markup;
-    byId('breaks-range').textContent = rangeInWords(first, breaks.length, found.length);
+    table.tBodies[0].innerHTML = html`${[...breakRows(indexes.map(breakAt), layout)]}`.markup;
   }
 
   function showPage(wanted) {
@@ -74,7 +78,10 @@ export function pageBreaks(table) {
     showRows(0, MAX_PRINTED);
     for (const text of table.querySelectorAll('details')) text.open = true;
   });
-  addEventListener('afterprint', () => showPage(page));
+  addEventListener('afterprint', () => {
+    shown = null;
+    showPage(page);
+  });
 
   form.hidden = false;
   showPage(1);
