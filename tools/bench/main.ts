@@ -12,6 +12,7 @@
 // `npm run bench -- sweep-estimate` compares the processor time that a sweep estimates with the time that it takes.
 // `npm run bench -- protocols` compares the rounds, bytes and processor time of protocols 13 and 12.
 // `npm run bench -- camt [COMMIT]` compares the processor time of reading a camt.053 file with that of an earlier build.
+// `npm run bench -- report [COMMIT]` compares opening and searching a report of 100,000 breaks with an earlier build.
 // `npm run bench -- infer [TABLE…]` compares the processor time and memory of `schema infer` with those of `reconcile`.
 const hasOptions = process.argv.slice(2).some((word) => word.startsWith('-'));
 if (process.argv[2] === 'operations') await import('./operations/main.js');
@@ -20,6 +21,7 @@ else if (process.argv[2] === 'sweep') await import('./sweep/main.js');
 else if (process.argv[2] === 'sweep-estimate') await import('./sweep/estimate.js');
 else if (process.argv[2] === 'protocols') await import('./protocols/main.js');
 else if (process.argv[2] === 'camt') await import('./camt/main.js');
+else if (process.argv[2] === 'report') await import('./report/main.js');
 else if (process.argv[2] === 'infer') await import('./infer/main.js');
 else if (process.argv[2] === 'kept-epochs') await import('./kept-epochs/main.js');
 else if (process.argv[2] === 'nodes') await import('./nodes/main.js');
