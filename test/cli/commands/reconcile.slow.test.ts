@@ -230,7 +230,7 @@ describe('reconcile', () => {
     put('schema.json', JSON.stringify({ ...SCHEMA, absence: 'vote' }));
     expect((await run()).code).toBe(0);
     // Nobody else holds record 41, and where absence is a claim they settle that it is not there.
-    const text = read('out/report.html').replace(/<[^>]+>/g, '');
+    const text = read('out/report.html').replace(/<script.*?<\/script>|<[^>]+>/gs, '');
     expect(text).toContain('Banque d’Été &lt;b&gt;: owner “New”, balance “1.00”');
     expect(text.match(/no record, as agreed/g)).toHaveLength(3);
     expect(read('out/report.html')).toContain('Banque d’Été &lt;b&gt;');
