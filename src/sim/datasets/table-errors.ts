@@ -1,8 +1,8 @@
 /**
  * Makes the errors in the banks' copies of a real table. Broadcast is compared after compression, so an error
  * must not change how well its column compresses. A misspelt country would add a word that the table lacks,
- * and an identifier copied from another row would add a repetition. Therefore a text that occurs only once
- * has two characters swapped, and every other value is replaced by that of another row.
+ * and an identifier copied from another row would add a repetition. Therefore a value is replaced by that of
+ * another row, but a text that occurs only once takes just one character from that row.
  */
 
 import { toHex } from '../../crypto/encoding/bytes.js';
@@ -89,12 +89,12 @@ export class TableErrors implements ErrorModel {
     const column = this.#columns[field]!;
     const first = partitionPoint(column, (other) => compare(other, value) < 0);
     const occurrences = partitionPoint(column, (other) => compare(other, value) <= 0) - first;
-    const mistyped = occurrences <= 1 ? swapCharacters(this.#schema.fields[field]!, value, random) : null;
-    if (mistyped !== null) return mistyped;
-
     if (occurrences === column.length) return undefined;
+
     const drawn = random.int(column.length - occurrences);
-    return column[drawn < first ? drawn : drawn + occurrences];
+    const other = column[drawn < first ? drawn : drawn + occurrences]!;
+    if (occurrences > 1 || typeof value !== 'string' || typeof other !== 'string') return other;
+    return takeCharacter(this.#schema.fields[field]!, value, other, random) ?? other;
   }
 
   /** Returns false for a record that is too long, or whose key is invalid or outside the partition. */
@@ -112,15 +112,16 @@ function compare(a: Value, b: Value): number {
 }
 
 /**
- * Swaps two neighbouring characters of a string. Returns null for any other value, if all characters are
- * equal, or if a reader would normalise the new text.
+ * Replaces one character of a text with the one that `other` has in its place, so that a pattern which both
+ * texts follow is kept. Returns null if one text begins with the other, or if a reader would refuse or
+ * normalise the new text.
  */
-function swapCharacters(field: Field, value: Value, random: Random): string | null {
-  if (field.type !== 'string' || typeof value !== 'string') return null;
-  const characters = [...value];
-  const places = [...characters.keys()].filter((i) => i > 0 && characters[i - 1] !== characters[i]);
+function takeCharacter(field: Field, text: string, other: string, random: Random): string | null {
+  const own = [...text];
+  const others = [...other];
+  const places = [...own.keys()].filter((i) => i < others.length && own[i] !== others[i]);
   if (places.length === 0) return null;
   const at = random.pick(places);
-  const text = characters.toSpliced(at - 1, 2, characters[at]!, characters[at - 1]!).join('');
-  return unlessRefused(() => readValue(field, text)) === text ? text : null;
+  const changed = own.with(at, others[at]!).join('');
+  return unlessRefused(() => readValue(field, changed)) === changed ? changed : null;
 }
