@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { partition } from '../../../src/data/schema/partition.js';
@@ -80,5 +80,29 @@ describe.each([
       const reading = readSource(part, { ...sourceOf(['id', 'leg', 'amount', 'debit'], rows), dialect });
       await expect(reading).rejects.toMatchObject({ code: 'CSV_SIGNS_MIXED' });
     }
+  });
+});
+
+describe('a long cell', () => {
+  async function readLong(cell: string, normalise: string[] = []) {
+    const fields = { id: { type: 'string', maxLength: 2000, normalise } };
+    const texts = parseSchema({ name: 'texts', version: 1, absence: 'vote', key: ['id'], fields });
+    return readSource(texts, sourceOf(['id'], [[cell]]), { skipBadRows: true });
+  }
+
+  it('is refused without being normalised if it is far too long', async () => {
+    const native = vi.spyOn(String.prototype, 'normalize');
+    const { badRows } = await readLong(`a${'\u0301\u0316'.repeat(5000)}`).finally(() => {
+      expect(native.mock.contexts.filter((text) => String(text).length > 1000)).toEqual([]);
+      native.mockRestore();
+    });
+    expect(badRows).toMatchObject([{ reason: 'is longer than 2000 bytes' }]);
+  });
+
+  it('is read if composing or a step makes it fit', async () => {
+    const composed = await readLong('u\u0308\u0304'.repeat(1000));
+    expect(composed.dataset.toObjects()).toEqual([{ id: 'ǖ'.repeat(1000) }]);
+    const collapsed = await readLong(`a${' '.repeat(9000)}b`, ['collapse-spaces']);
+    expect(collapsed.dataset.toObjects()).toEqual([{ id: 'a b' }]);
   });
 });

@@ -292,3 +292,22 @@ describe('times', () => {
     expect(cells).toEqual(['2027-03-01T23:59:59.999']);
   });
 });
+
+it('a number has one text, however it is stored', async () => {
+  const stored = [
+    '0',
+    '-0',
+    '0.0',
+    '0.5',
+    '-0.05',
+    '.5',
+    '010',
+    '10',
+    '1.50',
+    '+7',
+    '1e2',
+    '999999999999999',
+  ];
+  const { cells } = await rowOf(stored.map((text) => `<c><v>${text}</v></c>`));
+  expect(cells).toEqual(stored.map((text) => String(Number(text))));
+});
