@@ -245,9 +245,9 @@ test('the menu opens on the screen of a phone, also beside long addresses', asyn
   await phone.press('#tsd-toolbar-menu-trigger', 'Enter');
   const menu = phone.locator('.has-menu .col-sidebar');
   await menu.evaluate((element) => Promise.all(element.getAnimations().map(({ finished }) => finished)));
-  const { x, width } = await menu.boundingBox();
+  const right = await menu.evaluate((element) => element.getBoundingClientRect().right);
   await phone.close();
-  assert.ok(x >= 0 && x + width <= PHONE_WIDTH, `the menu spans from ${x} to ${x + width} pixels`);
+  assert.equal(right, PHONE_WIDTH);
 });
 
 test('the fonts and the colour of links are those of the report', async () => {
