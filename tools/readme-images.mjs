@@ -172,8 +172,10 @@ function writePlayground() {
   return writeScreenshot('playground', pathToFileURL('dist/playground/index.html').href, async (page) => {
     await page.setViewportSize({ width: 1000, height: 1200 });
     await page.locator('#status', { hasText: 'All four' }).waitFor();
-    // The status gives the time that this machine took, which is no fact about the attack.
-    await page.locator('#status').evaluate((status) => status.remove());
+    // The time that this machine took is no fact about the attack, and neither are the controls beside it.
+    await page.locator('.bar:has(#status), #share').evaluateAll((parts) => {
+      for (const part of parts) part.remove();
+    });
     const end = Number(await page.getAttribute('#position', 'max'));
     await page.fill('#position', String(Math.round(PLAYGROUND_MOMENT * end)));
     await page.locator('#position').blur();
