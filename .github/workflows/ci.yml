@@ -44,7 +44,7 @@ jobs:
       fail-fast: false
       matrix:
         node: [20, 22, 24, 26]
-    # In this image .ci/run is root, so it installs PostgreSQL, SoftHSM and Chromium itself.
+    # In this image .ci/run is root, so it installs PostgreSQL, SoftHSM, Chromium and Firefox itself.
     # Each job compares its Node.js with the same Deno and Bun, and skips the versions that the other jobs test.
     container:
       image: node:${{ matrix.node }}-bookworm
