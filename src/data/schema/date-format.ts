@@ -1,4 +1,4 @@
-import { ConcordatError } from '../../errors/error.js';
+import { ConcordatError, refusalOf } from '../../errors/error.js';
 import { daysFromCivil, parseDay } from './date.js';
 
 /** The reason why a date format is invalid. */
@@ -29,6 +29,32 @@ const TOKENS: Record<string, { part: 'year' | 'month' | 'day'; pattern: string }
   dd: { part: 'day', pattern: '[0-9]{2}' },
   d: { part: 'day', pattern: '[0-9]{1,2}' },
 };
+
+/** The tokens of strftime, and Oracle's for the name of a month. */
+const FOREIGN_TOKENS: Readonly<Record<string, string>> = {
+  '%Y': 'yyyy',
+  '%y': 'yy',
+  '%b': 'MMM',
+  '%m': 'MM',
+  '%M': 'MM',
+  '%-m': 'M',
+  '%d': 'dd',
+  '%-d': 'd',
+  MON: 'MMM',
+};
+
+/**
+ * Returns a date format in the notation of {@link compileDateFormat}, which is the only one that a schema
+ * stores. It accepts any case, as in `DD.MM.YYYY`, and the tokens of strftime and Oracle. A format has no time
+ * of day, so `mm` is a month.
+ */
+export function respellDateFormat(format: string): string {
+  if (!refusalOf(() => compileDateFormat(format))) return format;
+  return format.replace(/%-?[a-z]|mon|[dmy]/gi, (token) => {
+    if (token.length === 1) return /m/i.test(token) ? 'M' : token.toLowerCase();
+    return FOREIGN_TOKENS[token.startsWith('%') ? token : 'MON'] ?? token;
+  });
+}
 
 const isDigits = (token: string): boolean => token !== 'MMM';
 const isoReading = parseDay('2001-02-03');

@@ -1,6 +1,7 @@
 import * as v from 'valibot';
 import { isObject } from '../../errors/argument.js';
 import { NAMED_STEPS, type NormaliseStep } from './field.js';
+import { didYouMean, spellerOf } from './spelling.js';
 
 /** Returns whether a value is an object other than null or an array. */
 export const isPlainObject = (input: unknown): input is Record<string, unknown> =>
@@ -20,6 +21,9 @@ const textMap = v.pipe(
   ),
 );
 
+/** Gives a named step its canonical spelling. */
+export const spellStep = spellerOf(NAMED_STEPS, { uppercase: 'upper', lowercase: 'lower' });
+
 /** The JSON form of a list of normalisation steps. */
 export const stepsShape = v.array(
   v.union(
@@ -30,7 +34,8 @@ export const stepsShape = v.array(
       v.strictObject({ replace: v.string(), with: v.string() }),
       v.strictObject({ pad: v.number(), with: v.string() }),
     ],
-    `is none of ${NAMED_STEPS.join(', ')}, { map: texts to texts }, { dropPrefix: text }, { replace: text, with: text }, { pad: length, with: character }`,
+    ({ input }) =>
+      `is none of ${NAMED_STEPS.join(', ')}, { map: texts to texts }, { dropPrefix: text }, { replace: text, with: text }, { pad: length, with: character }${didYouMean(input, NAMED_STEPS)}`,
   ),
 );
 
@@ -50,7 +55,8 @@ export function defineStep(step: v.InferOutput<typeof stepsShape>[number]): Norm
  */
 export function defineSteps(json: unknown): NormaliseStep[] | string {
   if (!Array.isArray(json)) return 'is not a list of steps';
-  const result = v.safeParse(stepsShape, json, { abortEarly: true });
+  const steps = json.map((step) => (typeof step === 'string' ? spellStep(step) : step));
+  const result = v.safeParse(stepsShape, steps, { abortEarly: true });
   if (result.success) return result.output.map(defineStep);
   const at = result.issues[0].path?.[0]?.key;
   return `has a step, number ${Number(at ?? 0) + 1}, that ${result.issues[0].message}`;

@@ -1,3 +1,5 @@
+import { looseForm, spellerOf } from '../../data/schema/spelling.js';
+
 const DOS_PAGES = [437, 737, 775, 850, 852, 855, 857, 858, 860, 861, 863, 865, 866] as const;
 
 /**
@@ -48,14 +50,22 @@ export type Encoding =
 export const isUtf16 = (encoding: Encoding | null): encoding is `utf-16${'' | 'le' | 'be'}` =>
   encoding?.startsWith('utf-16') ?? false;
 
+const spellEncoding = spellerOf(ENCODINGS, {
+  utf8sig: 'utf-8',
+  utf8bom: 'utf-8',
+  latin1: 'iso-8859-1',
+  latin2: 'iso-8859-2',
+  latin9: 'iso-8859-15',
+  sjis: 'shift_jis',
+});
+
 /**
- * Returns the encoding that a name stands for, in upper or lower case, or null if there is none. A code page
+ * Returns the encoding that a name stands for, as in `UTF8` or `Latin-1`, or null if there is none. A code page
  * may also be named by its number, as in `cp852`, `IBM-852`, `IBM00858` or `1250`.
  */
 export function encodingNamed(name: string): Encoding | null {
-  const lower = name.toLowerCase();
-  const page = /^(?:cp|ibm|dos|oem|windows)?[-_ ]?0*(\d{3,4})$/.exec(lower)?.[1];
-  const names = page === undefined ? [lower] : [`ibm${page}`, `windows-${page}`];
+  const page = /^(?:cp|ibm|dos|oem|win|windows)?0*(\d{3,4})$/.exec(looseForm(name))?.[1];
+  const names = page === undefined ? [spellEncoding(name)] : [`ibm${page}`, `windows-${page}`];
   return ENCODINGS.find((encoding) => names.includes(encoding)) ?? null;
 }
 

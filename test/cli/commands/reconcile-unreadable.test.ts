@@ -96,7 +96,7 @@ describe('an input that cannot be read ends with 2, one line, and no output', ()
     [schemaWith({ key: 'id' }), '1:52: schema at key: is not a list'],
     [schemaWith({ fields: { id: [] } }), /schema at fields\.id: is not an object$/],
     [schemaWith({ fields: { id: { type: 'number' } } }), /schema at fields\.id\.type: is none of "integer"/],
-    [schemaWith({ fields: { id: { type: 'integer', colour: 1 } } }), /at fields\.id\.colour: is unknown$/],
+    [schemaWith({ fields: { id: { type: 'integer', hue: 1 } } }), /at fields\.id\.hue: is unknown$/],
   ])('a schema that is %s, in words and with the place', async (text, reason) => {
     put('schema.json', text);
     const line = await refused();

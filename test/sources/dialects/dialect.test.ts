@@ -258,7 +258,7 @@ describe('a dialect', () => {
     ['thousands', { thousands: '.' }],
     ['negative', { negative: ['minus'] }],
     ['negative', { negative: 'trailing' }],
-    ['encoding', { encoding: 'latin1' }],
+    ['encoding', { encoding: 'ansi' }],
     ['skipLines', { skipLines: -1 }],
     ['skipLines', { skipLines: 1e9 }],
     ['footerRows', { footerRows: 0.5 }],
