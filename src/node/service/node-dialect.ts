@@ -15,7 +15,7 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { unlessRefused } from '../../errors/error.js';
-import { dialectFileOf, parseDialect } from '../../sources/bank-tables.js';
+import { dialectFileOf, findDialectFile, parseDialect } from '../../sources/bank-tables.js';
 import { type Dialect, withFixedLayout } from '../../sources/dialects/dialect.js';
 import { stemOf } from '../../sources/locate.js';
 import type { SchemaFile } from '../../sources/schema-file.js';
@@ -71,8 +71,8 @@ export const declaredIn = (file: string | undefined): DeclaredDialect =>
   file ? { file, json: readJson(file) as DeclaredDialect['json'] } : { file: null, json: {} };
 
 /** Returns the dialect files beside an epoch's export and beside its pattern. */
-const filesBeside = (source: string, epoch: number): string[] =>
-  [source.replaceAll('{epoch}', String(epoch)), source].flatMap((name) => dialectFileOf(name) ?? []);
+const filesBeside = (source: string, epoch: number, find = findDialectFile): string[] =>
+  [source.replaceAll('{epoch}', String(epoch)), source].flatMap((name) => find(name) ?? []);
 
 /** Returns the numbers that existing files have in the place of `{epoch}`, highest first. */
 function epochsOnDisk(source: string): number[] {
@@ -140,7 +140,7 @@ function readStoredDialect(stored: string, others: readonly DeclaredDialect[], s
  */
 export function dialectInForce(data: DataSettings, schema: Schema, epoch: number) {
   const { source, dialect: setting, storedDialect, earlierDialect } = data;
-  const files = filesBeside(source, epoch);
+  const files = filesBeside(source, epoch, dialectFileOf);
   if (storedDialect) {
     const others = files.map(declaredIn);
     if (earlierDialect && existsSync(earlierDialect)) others.push(declaredIn(earlierDialect));
