@@ -28,7 +28,7 @@ async function restoreWithoutState(cluster: TableCluster, bank: string): Promise
 it.each([
   [1, [0, 1]],
   [3, [0, 3]],
-])('a bank that is down up to epoch %i and during a change gets the last seal', async (last, epochs) => {
+])('a bank that is down up to epoch %i and during a change gets the last result', async (last, epochs) => {
   const cluster = await withoutD();
   for (let epoch = 1; epoch <= last; epoch++) await cluster.seal(epoch, 'abc');
   await cluster.change('abc', { rotate: ['a'] });
@@ -38,7 +38,8 @@ it.each([
   await cluster.until('d', () => cluster.about('d', last));
   expect(epochsAt(cluster, 'd')).toEqual(epochs);
   expect(cluster.about('d', last)).toMatchObject({
-    state: 'seal-only',
+    state: 'complete',
+    isFetched: true,
     notCompared: [{ bank: 'd', cause: 'left-out' }],
   });
   const seal = `results/00000${last}/seal.json`;
