@@ -26,6 +26,7 @@ export function directionSuffix(text: string): 'CR' | 'DR' | null {
  * separator is never ignored.
  */
 export function plainNumber(dialect: Dialect, text: string): string | null {
+  if (dialect.decimal === '.' && /^-?[0-9]+(?:\.[0-9]+)?$/.test(text)) return text;
   let digits = text;
   let sign = '';
   const negative = dialect.negative.length > 0 ? dialect.negative : CERTAIN_SIGNS;
