@@ -5,7 +5,7 @@ import { isConcordatError } from '../../errors/error.js';
 import { throwInputError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { dialectFileOf } from '../bank-tables.js';
-import { defineDialect } from '../dialects/dialect.js';
+import { defineDialect, respellDialect } from '../dialects/dialect.js';
 import { encodingSetting } from '../encoding-option.js';
 import type { Encoding } from '../encodings/encodings.js';
 import { isUrl } from '../locate.js';
@@ -31,7 +31,7 @@ export async function withDialectOf<T>(
 ): Promise<T> {
   const declaredIn = dialectFileOf(file);
   const path = declaredIn ?? (isUrl(file) ? null : `${file}.dialect.json`);
-  const declared = declaredIn ? (readJson(declaredIn) as DialectJson) : null;
+  const declared = declaredIn ? respellDialect(readJson(declaredIn) as DialectJson) : null;
   try {
     const setting = await encodingSetting(file, defineDialect(declared ?? {}), encoding);
     return await read({ ...declared, ...setting }, { path, declared });
