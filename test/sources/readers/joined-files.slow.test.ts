@@ -332,7 +332,7 @@ describe('MT940', () => {
     const path = folder.write('a.sta', `${mt940(1)}-\n${'x'.repeat(2 ** 22)}`);
     const program = `
       import { openSource } from 'concordat/sources';
-      console.log((await openSource(${JSON.stringify(path)})).statementFormat);`;
+      console.log((await openSource(${JSON.stringify(path)})).statements.format);`;
     const args = ['--max-old-space-size=96', '--input-type=module', '--eval', program];
     expect(execFileSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' })).toBe('mt940\n');
   });
