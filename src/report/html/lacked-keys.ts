@@ -9,19 +9,11 @@ const MAX_MARKUP = 8_000_000;
 /** The longest list that is not folded away. */
 const MAX_UNFOLDED = 20;
 
-/** The extent of the lists, and the place of the keys that they leave out. */
-export interface LackedKeysContext {
-  /** True if the lists have only the keys that also have a break. */
-  readonly isOfBreaksOnly: boolean;
-  /** True if explain.jsonl is written beside the page. */
-  readonly hasFiles: boolean;
-}
-
-/** Renders the keys that each bank lacks, one to a line. */
-export function lackedKeysLists(
-  lacked: readonly LackedKeys[],
-  { isOfBreaksOnly, hasFiles }: LackedKeysContext,
-): Html {
+/**
+ * Renders the keys that each bank lacks, one to a line.
+ * @param hasFiles whether explain.jsonl is written beside the page
+ */
+export function lackedKeysLists(lacked: readonly LackedKeys[], hasFiles: boolean): Html {
   const lists = lacked.map(({ bank, keys }) => {
     const lines = rowsWithin(
       MAX_MARKUP / lacked.length,
@@ -29,12 +21,11 @@ export function lackedKeysLists(
     );
     const rest = keys.length - lines.length;
     return html`<details class="keys"${keys.length <= MAX_UNFOLDED ? html` open` : ''}>\
-<summary>${bank} lacks ${counted(keys.length, 'key')}${isOfBreaksOnly ? ' with a break' : ''}</summary>\
+<summary>${bank} lacks ${counted(keys.length, 'key')}</summary>\
 <pre>${lines}</pre>${rest > 0 ? html`<p>This page has no room for ${grouped(rest)} more.</p>` : ''}</details>`;
   });
   const sentences = [
     'A missing row is no break under “abstain”.',
-    isOfBreaksOnly && 'This report names only the keys that also have a break.',
     hasFiles && 'In explain.jsonl, the supporters of a key field are the banks that hold that row.',
   ];
   return html`<p>${sentences.filter(Boolean).join(' ')}</p>${lists}`;

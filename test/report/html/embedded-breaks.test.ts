@@ -68,7 +68,7 @@ describe('a report', () => {
     ['vote', 'shared'],
     ['vote', 'guarded'],
     ['abstain', 'private'],
-  ])('for one bank embeds only what breaks.csv holds, under %s and %s', async (absence, profile) => {
+  ])('for one bank embeds only what its other files hold, under %s and %s', async (absence, profile) => {
     const { markup, breaks } = await reconcileRows(
       folder,
       ROWS,
@@ -89,7 +89,8 @@ describe('a report', () => {
       });
     }
     expect(markup).not.toMatch(/secret-(note|key|row)/);
-    expect(markup.includes('lacked\n')).toBe(false);
+    // The row is in the agreed table, and the bank's explain.jsonl names its holders.
+    expect(markup.includes('lacked\n')).toBe(absence === 'abstain');
   });
 
   it('names the keys that each bank lacks under abstain', async () => {
