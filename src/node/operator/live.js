@@ -38,6 +38,8 @@ function update(old, next) {
     old.data = next.data;
     return;
   }
+  // The reader decides what is unfolded.
+  if (old.nodeName === 'DETAILS') next.open = old.open;
   for (const name of old.getAttributeNames()) if (!next.hasAttribute(name)) old.removeAttribute(name);
   for (const { name, value } of next.attributes) {
     if (old.getAttribute(name) !== value) old.setAttribute(name, value);

@@ -104,6 +104,8 @@ export interface PageContent {
   readonly kind: string;
   readonly sections: readonly Section[];
   readonly tiles: readonly Html[];
+  /** The work that the last result leaves for this bank, in a few words. It stands beside the verdict. */
+  readonly finding?: string | undefined;
   /** The sentences for the top of the page, each without its full stop. */
   readonly callouts?: readonly string[];
   /** The current epoch in a sentence. */

@@ -34,12 +34,13 @@ dialog { max-width: min(28rem, 90vw); padding: 1.4rem; background: var(--card); 
 #working { width: 40rem; max-width: 94vw; overflow-wrap: anywhere; } #work-signed, #work-said { margin-top: .8rem; font-weight: 600; } #work-title { outline: none; }
 #working ul, #ledger ul { margin: .3rem 0; padding-left: 1.2rem; font-size: .9rem; } #working h3, #ledger h3 { margin: 1rem 0 0; }
 #working select { font: inherit; padding: .25rem; }
+#breaks h3 { margin: 1.2rem 0 .4rem; } .cause { margin: .8rem 0 0; }
 label.wide { display: block; margin-top: .8rem; font-size: .9rem; } label.wide input { display: block; width: 100%; }
 .filters { margin-bottom: .8rem; } .filters [aria-pressed="true"] { background: var(--blue); border-color: var(--blue); color: var(--card); }
 dialog::backdrop { background: rgb(0 0 0 / .55); }
 @media screen and (max-width: 40rem) {
   header b { letter-spacing: 0; text-transform: none; } header button { padding-inline: .4rem; font-size: .8rem; }
-  time { white-space: normal; } .stacks td[data-title] { grid-template-columns: 5.5rem 1fr; } .tile:last-child { grid-column: span 2; max-width: none; }
+  time { white-space: normal; } .stacks td[data-title] { grid-template-columns: 5.5rem 1fr; }
   #epochs .scroll { max-height: 34rem; }
   .steps { grid-auto-flow: row; } .steps li { border-width: 0 0 0 .35rem; padding: 0 0 0 .7rem; }
   .stacks thead { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); }

@@ -91,7 +91,8 @@ export async function operatorView(
     tile(warnings, warnings === 1 ? 'notice to look at' : 'notices to look at', warnings > 0 && 'odd'),
   ];
   const { markup } =
-    html`<div class="title"><h1>${bank}</h1><span class="verdict ${notReadyReasons.length > 0 ? 'bad' : 'good'}">${verdict}</span></div>
+    html`<div class="title"><h1>${bank}</h1><span class="verdict ${notReadyReasons.length > 0 ? 'bad' : 'good'}">${verdict}</span>\
+${content.finding ? html`<span class="verdict odd">${content.finding}</span>` : ''}</div>
 <p class="soft">${manifest.body.name}${manifest.dryRun ? ' (a dry run)' : ''} · \
 ${toleranceInWords(manifest.size, manifest.faults)} · ${content.kind} · \
 manifest <code>${toHex(manifest.consortiumId).slice(0, 16)}</code> · times in UTC</p>
@@ -102,8 +103,8 @@ manifest <code>${toHex(manifest.consortiumId).slice(0, 16)}</code> · times in U
 ${sections.map(section)}`;
   const proven = content.faulty > 0 ? ` ${counted(content.faulty, 'bank')} proven faulty.` : '';
   return {
-    title: `${verdict} · ${printable(bank)} · Concordat`,
-    spoken: `${content.progress} ${verdict}, ${peers} peers linked.${proven}`,
+    title: [verdict, content.finding, printable(bank), 'Concordat'].filter(Boolean).join(' · '),
+    spoken: `${content.progress} ${verdict}, ${peers} peers linked.${content.finding ? ` ${content.finding}.` : ''}${proven}`,
     markup,
   };
 }

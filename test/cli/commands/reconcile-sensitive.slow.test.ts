@@ -148,9 +148,7 @@ describe('canary values', () => {
       monitor,
       panels,
       results: world.at('a/results'),
-      async *render(epoch, name) {
-        yield world.report('a', epoch, name);
-      },
+      store: world.storeOf('a'),
       requestEpoch: () => ({ epoch: 1 }),
     });
     for (const path of [

@@ -9,8 +9,8 @@ import { TableCluster } from './table-cluster.js';
 /** The setting `http` of a simulated node. {@link serveOnLoopback} replaces its port. */
 export const HTTP = { listen: '127.0.0.1:1', tokenFile: 'token' };
 
-/** Gives each server of this test a free port, and lets it answer with the clock and the disk of its simulated process. */
-export function serveOnLoopback(): void {
+/** Gives each server of this test a free port, and lets it answer with the clock and the disk of its simulated process. Returns the list that collects them. */
+export function serveOnLoopback(): Server[] {
   const servers: Server[] = [];
   const { listen } = Server.prototype;
   const listening = vi.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server) {
@@ -22,6 +22,7 @@ export function serveOnLoopback(): void {
     listening.mockRestore();
     for (const server of servers) server.close().closeAllConnections();
   });
+  return servers;
 }
 
 export class ServedCluster extends TableCluster {

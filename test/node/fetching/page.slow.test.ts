@@ -22,6 +22,7 @@ it.each(['in order', 'late'])(
       expect((await cluster.get('d', `/epochs/0/${name}`)).status).toBe(404);
     const { body } = await cluster.get('d', '/view');
     expect(body).toContain('lacks the breaks');
-    expect(body).not.toContain('seal only');
+    expect(body).not.toMatch(/seal only|No breaks/);
+    expect(JSON.parse(body).markup).toMatch(/breaks of this bank<\/dt><dd[^>]*>–/);
   },
 );

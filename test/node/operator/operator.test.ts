@@ -11,6 +11,7 @@ import { serveOperator } from '../../../src/node/operator/server.js';
 import { replicationRoutes } from '../../../src/node/replication/replication-api.js';
 import { describePendingChange } from '../../../src/node/service/pending-change.js';
 import { writeEvidenceFile } from '../../../src/node/storage/evidence-file.js';
+import { throwInputError } from '../../../src/system/errors.js';
 import { expectMode, LACKS_MODES } from '../../platform.js';
 import { HOSTILE, served, TOKEN } from './served.js';
 
@@ -244,18 +245,26 @@ describe('a node over HTTP', () => {
 
 describe('the view', () => {
   it.each([
-    ['breaks.csv', `key,state\n${`x${HOSTILE},divergent\n`.repeat(51)}`, 'The first 50 of'],
-    ['breaks.csv', `key\na\n"${'x\n'.repeat(2 ** 17)}"\n`, 'The first 1 of'],
-    ['breaks.csv', '', 'cannot be shown'],
     ['seal.json', '{}', 'unreadable'],
     ['epoch.json', '{"state":"differs"}', 'a different result from the sealed one'],
-  ])('flags a long, damaged or differing %s (%#)', async (name, text, expected) => {
+  ])('flags a damaged or differing %s (%#)', async (name, text, expected) => {
     cpSync(bank.folder.at('000000'), bank.folder.at('000001'), { recursive: true });
     bank.folder.write(`000001/${name}`, text);
     // The page caches an epoch by the time of its seal, which a copy keeps on Windows.
     utimesSync(bank.folder.at('000001/seal.json'), new Date(), new Date());
     expect(await view()).toContain(expected);
     expect(await view()).not.toContain('<img');
+  });
+
+  it('says why the store has no breaks, and counts none', async () => {
+    vi.spyOn(bank.options.store, 'breakExcerpt').mockImplementation(() =>
+      throwInputError('bases', 'it is damaged'),
+    );
+    cpSync(bank.folder.at('000000'), bank.folder.at('000001'), { recursive: true });
+    utimesSync(bank.folder.at('000001/seal.json'), new Date(), new Date());
+    const markup = await view();
+    expect(markup).toMatch(/The breaks cannot be shown: .*it is damaged/);
+    expect(markup).toMatch(/breaks of this bank<\/dt><dd[^>]*>–/);
   });
 
   it('stays bounded under a flood, which pushes no error out', () => {

@@ -1,5 +1,6 @@
 import { type IncomingHttpHeaders, request } from 'node:http';
 import { text } from 'node:stream/consumers';
+import { breakExcerpt } from '../../../src/node/operator/break-excerpt.js';
 import { Monitor, type NodeStatus } from '../../../src/node/operator/monitor.js';
 import type { Panel } from '../../../src/node/operator/panel.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
@@ -63,6 +64,11 @@ export async function served(...others: Panel[]) {
     monitor,
     panels,
     results: folder.path,
+    // Every epoch's folder is a copy of the first, and has the files that a store would render.
+    store: {
+      async *render() {},
+      breakExcerpt: () => breakExcerpt(manifest, 'bank-3', sealed.outcome!),
+    },
     requestEpoch,
   };
   const server = await serveOperator(options);

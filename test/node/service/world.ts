@@ -1,4 +1,5 @@
 import { chmodSync, existsSync, mkdirSync } from 'node:fs';
+import { Readable } from 'node:stream';
 import { pino } from 'pino';
 import { vi } from 'vitest';
 import { manifestDocument, readManifest } from '../../../src/consortium/manifest/documents.js';
@@ -19,8 +20,9 @@ import { createBankKeystore } from '../../../src/crypto/keys/bank-keystore.js';
 import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
+import { breakExcerpt } from '../../../src/node/operator/break-excerpt.js';
 import { metricsRenderer } from '../../../src/node/operator/metrics.js';
-import { ResultReader } from '../../../src/node/operator/result-reader.js';
+import { ResultReader, type ResultSource } from '../../../src/node/operator/result-reader.js';
 import { operatorView } from '../../../src/node/operator/view.js';
 import { openResultFolder } from '../../../src/node/reconciliation/stored-result.js';
 import { formatProblem } from '../../../src/node/service/config.js';
@@ -211,14 +213,25 @@ export class World extends Folder {
 
   /** Renders one of a bank's reports of an epoch, from its store. */
   report(bank: string, epoch: number, name: string): string {
+    return this.#withResult(bank, epoch, (result) => [...outcomeFiles(result).get(name)!].join(''));
+  }
+
+  /** Returns the store from which a bank's page takes its reports and breaks. */
+  storeOf(bank: string): ResultSource {
+    return {
+      render: (epoch, name) => Readable.from([this.report(bank, epoch, name)]),
+      breakExcerpt: (epoch) =>
+        this.#withResult(bank, epoch, ({ manifest, outcome }) => breakExcerpt(manifest, bank, outcome)),
+    };
+  }
+
+  #withResult<T>(bank: string, epoch: number, use: (result: Parameters<typeof outcomeFiles>[0]) => T): T {
     const manifest = readManifest(this.json(`${bank}/manifest.json`), suite);
     const folder = epochFolder(`${bank}/results`, epoch);
     const seal = readSeal(this.json(`${folder}/seal.json`), manifest);
     const { file, results } = openResultFolder(this.at(folder), manifest);
     try {
-      return [
-        ...outcomeFiles({ manifest, bank, seal, outcome: results.outcome(file.result) }).get(name)!,
-      ].join('');
+      return use({ manifest, bank, seal, outcome: results.outcome(file.result) });
     } finally {
       results.close();
     }
