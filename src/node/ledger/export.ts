@@ -30,12 +30,16 @@ const SCALAR_COLUMNS = [
 /**
  * Describes each side of a break: a value and the banks that hold it. The holders of a row that others lack
  * agree only that it exists, and their records may be wrong, so they are called `present`.
+ * @param quote writes a value
  */
-export function sideTexts({ field, sides }: BreakRow): string[] {
+export function sideTexts(
+  { field, sides }: BreakRow,
+  quote: (value: string) => string = JSON.stringify,
+): string[] {
   const isMissingRow = field === '(existence)' && sides.some(({ holds }) => holds === 'none');
   return sides.map(({ banks, holds, value }) => {
     const word = isMissingRow && holds === 'agreed' ? 'present' : holds;
-    return `${value === null ? word : JSON.stringify(value)}: ${joinedNames(banks)}`;
+    return `${value === null ? word : quote(value)}: ${joinedNames(banks)}`;
   });
 }
 
