@@ -14,7 +14,15 @@ const PREFERENCES = {
   'dom.push.connection.enabled': false,
   'extensions.systemAddon.update.enabled': false,
   'services.settings.server': 'data:,#remote-settings-dummy/v1',
-  // Spare processes would only cost time in a short run.
+  // Further processes, preloaded tabs and an orderly shutdown would only cost time in a short run.
+  'fission.autostart': false,
+  'dom.ipc.processCount': 1,
+  'dom.ipc.keepProcessesAlive.web': 1,
+  'extensions.webextensions.remote': false,
+  'network.process.enabled': false,
+  'browser.newtab.preload': false,
+  'browser.tabs.remote.separatePrivilegedContentProcess': false,
+  'toolkit.shutdown.fastShutdownStage': 3,
   'dom.ipc.processPrelaunch.enabled': false,
 };
 

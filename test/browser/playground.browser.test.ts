@@ -128,6 +128,14 @@ describe('the playground, in one visit by keyboard', () => {
     }
   });
 
+  it('makes a strategy attack that is chosen while all banks are honest', async () => {
+    await page.fill('[name=byzantine]', '0');
+    await page.selectOption('[name=strategy]', 'corrupt-slices');
+    await page.press('form button', 'Enter');
+    await shows('#what', /corrupt-slices.*altered “slices”/);
+    await shows('#summary .sound', '✔');
+  });
+
   it('has fetched nothing, and nothing has failed', () => expect(troubles).toEqual([]));
 });
 
@@ -144,9 +152,7 @@ describe.each(BROWSERS)('an attack that needs other settings, in $name', ({ laun
 
     await visit.selectOption('[name=strategy]', 'garbage-sketch');
     expect(await visit.textContent('#adjusted')).toContain('Byzantine banks lead: last');
-    await visit.click('form button');
-    await visit.locator('#summary .sound').waitFor();
-    expect(await visit.textContent('#what')).toContain('altered “commitment”');
+    expect(await visit.inputValue('[name=lead]')).toBe('last');
     expect(await visit.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(360);
   });
 });
