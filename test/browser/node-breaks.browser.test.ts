@@ -76,6 +76,10 @@ it.each(BROWSERS)(
     expect([...(await valuesOf(68))].map((text) => /[AB]/.exec(text)?.[0]).sort()).toEqual(['A', 'B']);
     await screenshots(page, `values-${name}`);
 
+    await page.click('#ledger button:text-is("67")');
+    await cluster.during(page.locator('#working', { hasText: 'Acme␣␣Ltd' }).waitFor());
+    await page.click('#done');
+
     // An unfolded value stays so while the page updates itself.
     await ownRow(68).locator('mark summary').press('Enter');
     cluster.kill('d');
