@@ -126,7 +126,7 @@ describe('reconcile --key', () => {
     ['b.csv', 'id,v,V\n1,a,b\n', 'several columns are called "v"'],
     ['b.csv', 'id,v,w\n1,a,b\n', 'a.csv: it lacks the column "w" of b.csv'],
     ['b.csv', 'id\n1\n', 'b.csv: it lacks the column "v" of a.csv'],
-    ['b.csv', 'no,v\n1,a\n', '--key "id" is not among ["no","v"]'],
+    ['b.csv', 'no,v\n1,a\n', '--key "id" is not among "no", "v"'],
     ['b.csv', '2,b\nid,v\n1,a\n', '"skipLines": 1 in a dialect. Those lines are then not compared'],
     [
       'b.json',
