@@ -50,8 +50,8 @@ export function evaluate(coefficients: readonly bigint[], x: number): bigint {
 }
 
 /**
- * Returns an integer that equals Π (x − xs[j]) modulo {@link ORDER}, over all j except `skipped`. The factors
- * are small, so they are multiplied as numbers for as long as that is exact.
+ * Returns an integer that equals Π (x − xs[j]) modulo {@link ORDER}, over all j except `skipped`. The
+ * factors are small, so they are multiplied as numbers for as long as that is exact.
  */
 function productOfDistances(x: number, xs: readonly number[], skipped = -1): bigint {
   let product = 1n;

@@ -58,7 +58,7 @@ interface ReadPiece extends Piece {
   readonly content: Uint8Array;
 }
 
-/** @param first the first piece of the list. A piece of the same split gets the same object as its `split`. */
+/** @param first the first piece of the list. Pieces of its split share its `split` object. */
 function readPiece(bytes: Uint8Array, kind: Split['kind'], position: number, first?: ReadPiece): ReadPiece {
   const argument = `${kind}s[${position}]`;
   const content = expectAnyBytes(bytes, argument).subarray(0, -CHECKSUM_LENGTH);

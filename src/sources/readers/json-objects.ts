@@ -84,7 +84,7 @@ export class JsonObjects {
   #at = 0;
   #lineAt = 1;
   #attempt = 0;
-  /** The members of the last object in their order. Most objects repeat it, which saves decoding the names. */
+  /** The members of the last object in their order. Most objects repeat it, which saves decoding names. */
   readonly #order: Member[] = [];
   #place = 0;
 
