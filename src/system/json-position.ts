@@ -1,5 +1,5 @@
-// Finds errors and members in JSON text, with their lines and columns. Files are parsed by `JSON.parse`, which
-// gives no positions and drops a repeated member, so jsonc-parser does the search.
+// Finds errors and members in JSON text, with their lines and columns. Files are parsed by `JSON.parse`,
+// which gives no positions and drops a repeated member, so jsonc-parser does the search.
 import { createRequire } from 'node:module';
 import type { JSONPath, JSONVisitor } from 'jsonc-parser';
 import { formatJsonPath } from '../errors/error.js';

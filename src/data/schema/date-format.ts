@@ -45,8 +45,8 @@ const FOREIGN_TOKENS: Readonly<Record<string, string>> = {
 
 /**
  * Returns a date format in the notation of {@link compileDateFormat}, which is the only one that a schema
- * stores. It accepts any case, as in `DD.MM.YYYY`, and the tokens of strftime and Oracle. A format has no time
- * of day, so `mm` is a month.
+ * stores. It accepts any case, as in `DD.MM.YYYY`, and the tokens of strftime and Oracle. A format has no
+ * time of day, so `mm` is a month.
  */
 export function respellDateFormat(format: string): string {
   if (!refusalOf(() => compileDateFormat(format))) return format;

@@ -60,8 +60,8 @@ const spellEncoding = spellerOf(ENCODINGS, {
 });
 
 /**
- * Returns the encoding that a name stands for, as in `UTF8` or `Latin-1`, or null if there is none. A code page
- * may also be named by its number, as in `cp852`, `IBM-852`, `IBM00858` or `1250`.
+ * Returns the encoding that a name stands for, as in `UTF8` or `Latin-1`, or null if there is none. A code
+ * page may also be named by its number, as in `cp852`, `IBM-852`, `IBM00858` or `1250`.
  */
 export function encodingNamed(name: string): Encoding | null {
   const page = /^(?:cp|ibm|dos|oem|win|windows)?0*(\d{3,4})$/.exec(looseForm(name))?.[1];

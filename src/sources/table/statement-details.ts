@@ -84,7 +84,7 @@ export class DetailWatch {
     }
 
     const sumsByScope = new Map([[format, this.#sumByEntry]]);
-    // Against other formats, a file without any value dates abstains. So does BAI2, where few entries have one.
+    // Against other formats, a file without any value dates abstains. So does BAI2, which needs none.
     if (this.#hasDates && format !== 'bai2') sumsByScope.set('value dates', this.#undatedByEntry);
     return { format, sumsByScope, sumByName: new Map([...sumByName, ...this.#sumByName]) };
   }

@@ -6,7 +6,7 @@ import type { Notice } from '../../notice.js';
 const MAX_NAMES = 100;
 const OTHERS = 'others';
 
-/** Sums up the texts of entries and statements that reach no column, so that copies can be compared in them. */
+/** Sums up the texts of entries and statements that reach no column, so that copies can be compared. */
 export class UnreadElements {
   /** The sum of each name's texts in the whole source, which tells in which names two copies differ. */
   readonly sumByName = new Map<string, number>();
