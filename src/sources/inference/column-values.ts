@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { Checksum } from '../checksum.js';
-import { isMissingValue, MAX_PARSED_LENGTH } from './column.js';
+import { isMissingValue, MAX_PARSED_LENGTH } from './notation.js';
 
 /**
  * Returns a number that stands for a cell. It is 0 for an empty one, and negative for a word such as `NULL`.

@@ -4,15 +4,14 @@ import { DEFAULT_STRING_BYTES } from '../../data/schema/field.js';
 import { plainUnits } from '../../data/schema/plain-forms.js';
 import { spelledDay } from '../dialects/spelled-day.js';
 import { CONTROL } from '../table/cell.js';
+import { flagPairOf, floatScale, TELLING_FORMS, writtenOut } from './column.js';
 import {
-  flagPairOf,
-  floatScale,
+  isCurrencyCode,
   isMissingValue,
   MAX_PARSED_LENGTH,
-  TELLING_FORMS,
-  writtenOut,
-} from './column.js';
-import { isCurrencyCode, type Notations, splitCurrency } from './notation.js';
+  type Notations,
+  splitCurrency,
+} from './notation.js';
 import { kindOfTime } from './times.js';
 
 /** The most texts or shapes that are remembered in order to save work. */
