@@ -23,7 +23,9 @@ describe.skipIf(LACKS_POSIX_SHELL)('the nightly run', () => {
   it('has a part for the fast tests without their cache', () => {
     // The workflow makes a job of each listed part.
     expect(nightly('--list')).toContain('uncached-tests');
-    expect(nightly('uncached-tests')).toContain('npm test uncached=1');
+    expect(nightly('uncached-tests')).toEqual(
+      expect.arrayContaining(['npm test uncached=1', 'npm run test:slow uncached=1']),
+    );
   });
 
   it('repeats for a release the seeds that CONTRIBUTING.md names', () => {

@@ -119,7 +119,7 @@ describe('a node over HTTP', () => {
   it('does not present a failed download as complete, and prints nothing', async () => {
     const printed = vi.spyOn(console, 'error');
     const download = fetch(`${bank.url}/broken`, { headers: bearer }).then((response) => response.text());
-    await expect(download).rejects.toThrow();
+    await expect(download).rejects.toThrow('terminated');
     expect(await status('/throws', bearer)).toBe(500);
     expect(await bank.ask(SEAL, bearer, 'HEAD')).toMatchObject({ status: 200, body: '' });
     expect(printed).not.toHaveBeenCalled();
