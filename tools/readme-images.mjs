@@ -8,7 +8,7 @@ import { cumulative, runsOf } from '../dist/report/model/sweep.js';
 import { byteSize, grouped } from '../dist/report/text/numbers.js';
 import { launchChromium } from './chromium.mjs';
 
-const TUTORIAL = 'docs/tutorials/message-sizes.md';
+const TUTORIAL = 'docs/guides/simulator.md';
 /** Matches the tutorial's block of sweeps, and the table that follows it. */
 const SWEEPS_AND_TABLE = /```sh\n((?:npx concordat sweep .+\n)+)```\n\n((?:\|.+\n)+)/;
 const MAX_SCREENSHOT_BYTES = 120_000;

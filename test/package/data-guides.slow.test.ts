@@ -13,7 +13,7 @@ const run = promisify(execFile);
 beforeAll(() => build());
 
 const codeOf = (guide: string, language: string): string =>
-  blocksOf(textOf(`docs/guides/${guide}.md`))
+  blocksOf(textOf(guide))
     .filter((block) => block.language === language)
     .map(({ code }) => code)
     .join('');
@@ -30,12 +30,12 @@ async function follow(guide: string): Promise<{ folder: Folder; stdout: string }
 
 describe('the commands of the guide', () => {
   it('to reading files infer a schema that has open questions', async () => {
-    const { folder } = await follow('read-files');
+    const { folder } = await follow('docs/guides/data-sources.md#read-files-and-databases');
     expect(JSON.parse(folder.text('schema.json')).questions).not.toEqual([]);
   });
 
   it("to bank statements find five identical entries, and then exactly the ledger's breaks in its table", async () => {
-    const { folder, stdout } = await follow('bank-statements');
+    const { folder, stdout } = await follow('docs/guides/data-sources.md#reconcile-bank-statements');
     expect(stdout).toMatch(/5 identical.*3 identical/s);
     const breaks = folder.text('out/breaks.csv').trimEnd().split('\n').slice(1);
     const rows = breaks.map((line) => {
@@ -43,12 +43,14 @@ describe('the commands of the guide', () => {
       const amountOf = (side: string) => new RegExp(`(none|-?[\\d.]+)["}]*: ${side}`).exec(line)?.[1];
       return `| \`${reference}\` | ${amountOf('ledger')} | ${amountOf('correspondent')} |`;
     });
-    expect(rows).toEqual(textOf('docs/guides/bank-statements.md').match(/^\| `[A-Z].*/gm));
+    expect(rows).toEqual(
+      textOf('docs/guides/data-sources.md#reconcile-bank-statements').match(/^\| `[A-Z].*/gm),
+    );
   });
 
   it('to receipts write documents that its program verifies', async () => {
-    const { folder } = await follow('receipts');
-    const program = folder.write('verify.mjs', transpiled(codeOf('receipts', 'ts')));
+    const { folder } = await follow('docs/guides/verify.md');
+    const program = folder.write('verify.mjs', transpiled(codeOf('docs/guides/verify.md', 'ts')));
     const { stdout } = await run(process.execPath, [program], { cwd: folder.path });
     expect(stdout).toMatch(/^0 true \{.*'1E5'.*\} present\n$/s);
   });

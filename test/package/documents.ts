@@ -11,8 +11,27 @@ export function markdownFiles(): string[] {
   return ['README.md', 'CONTRIBUTING.md', ...under('docs'), ...under('examples')].sort();
 }
 
-/** The text of a file of the project. */
-export const textOf = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
+/** Returns the anchor of a heading, as GitHub makes it. */
+export const anchorOf = (heading: string): string =>
+  heading
+    .replaceAll(/\[([^\]]*)\]\([^)]*\)/g, '$1')
+    .toLowerCase()
+    .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
+    .replaceAll(' ', '-');
+
+/**
+ * Returns the text of a file of the project. For `page.md#anchor`, it returns that second-level section as a page of
+ * its own, with every heading one level higher. Throws if the page has no such section.
+ */
+export function textOf(place: string): string {
+  const [file, anchor] = place.split('#');
+  const text = readFileSync(join(ROOT, file!), 'utf8');
+  if (anchor === undefined) return text;
+
+  const section = text.split(/^(?=## )/m).find((each) => anchorOf(each.split('\n')[0]!.slice(3)) === anchor);
+  if (section === undefined) throw new Error(`${file} has no section #${anchor}`);
+  return section.replaceAll(/^#(?=#+ )/gm, '');
+}
 
 /** Returns the numbers in a text as they are written, such as `6,999` and `8.6`, so that a test need not quote a sentence. */
 export const figuresIn = (text: string): string[] => text.match(/\d+(?:[.,]\d+)*/g) ?? [];

@@ -56,7 +56,7 @@ async function follow(page: string): Promise<string[]> {
 }
 
 it('the first tutorial gives the files that it shows', async () => {
-  const page = 'docs/tutorials/first-reconciliation.md';
+  const page = 'docs/tutorials/getting-started.md#your-first-reconciliation';
   const [, verified] = await follow(page);
   expect(verified).toMatch(/dry run/i);
   expect(folder.text('out/breaks.csv')).toMatch(/^2,balance,.*7\.00.*9000\.00/m);
@@ -69,9 +69,7 @@ it('the first tutorial gives the files that it shows', async () => {
 
 describe('the programs of the guides', () => {
   /** A program is a `ts` block that a `text` block follows: what it prints. */
-  const pages = markdownFiles().filter((file) =>
-    /^docs\/(tutorials\/|guides\/|reference\/|evaluation)/.test(file),
-  );
+  const pages = markdownFiles().filter((file) => /^docs\/(tutorials|guides|reference)\//.test(file));
   const programs = pages.flatMap((file) => {
     const blocks = blocksOf(textOf(file));
     return blocks.flatMap((block, i): { name: string; code: string; printed: string }[] => {

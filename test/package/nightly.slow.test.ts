@@ -74,7 +74,9 @@ const schema = defineSchema({
 
 /** Returns the block of the tutorial on embedding that has this text. */
 const tutorialCodeWith = (text: string): string =>
-  blocksOf(textOf('docs/tutorials/embedding.md')).find(({ code }) => code.includes(text))!.code;
+  blocksOf(textOf('docs/tutorials/embedding.md#embed-a-bank-in-your-service')).find(({ code }) =>
+    code.includes(text),
+  )!.code;
 
 it('the tutorial’s test of a nightly program has a clean night, and one that leaves the bank out', async () => {
   const banks = ['north', 'south', 'east', 'west'] as const;

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { ROUTES } from '../../src/protocol/wire/routing.js';
 import { blocksOf, textOf } from './documents.js';
 
-const page = textOf('docs/explanation/one-epoch.md');
+const page = textOf('docs/explanation/architecture.md#one-epoch-in-the-code');
 const OMISSION = '// …\n';
 
 /** Returns a text's lines without their indentation, each between two line ends. Blank lines are left out. */
@@ -11,7 +11,7 @@ function plainLines(text: string): string {
   return `\n${lines.filter((line) => line !== '').join('\n')}\n`;
 }
 
-describe('docs/explanation/one-epoch.md', () => {
+describe('docs/explanation/architecture.md', () => {
   it.each(blocksOf(page))('quotes its source at line $line, and marks every omission', ({ code }) => {
     const [heading, ...quoted] = code.split('\n');
     const source = plainLines(textOf(heading!.slice('// '.length)));

@@ -6,7 +6,7 @@ import { runConsortium } from '../../src/sim/simulate/measured-consortium.js';
 import { simulationResult } from '../../src/sim/simulate/simulation-result.js';
 import { textOf } from './documents.js';
 
-const page = textOf('docs/explanation/overview.md');
+const page = textOf('docs/explanation/how-it-works.md#one-epoch-by-example');
 
 /** Returns the cells of the table whose first column has this heading, without the two rows of its head. */
 function tableOf(heading: string): string[][] {

@@ -46,8 +46,8 @@ describe('the packed package', () => {
     ).toEqual([]);
   });
 
-  it('is not larger than docs/reference/dependencies.md says', () => {
-    const [, opening] = paragraphsOf(textOf('docs/reference/dependencies.md'));
+  it('is not larger than docs/reference/compatibility.md says', () => {
+    const [, opening] = paragraphsOf(textOf('docs/reference/compatibility.md#dependencies'));
     expect(figuresIn(opening!)).toContain('10');
     expect(project.unpackedSize).toBeLessThan(10_000_000);
   });

@@ -69,10 +69,12 @@ it('the evaluators’ table has the rounds, bytes and verifications of each phas
     const span = [...new Set([Math.min(...rounds), Math.max(...rounds)])].join('–');
     return `| ${step} | ${part} | ${span} | ${sentAt.length} | ${grouped(bytes)} | ${verified} |\n`;
   });
-  expect(textOf('docs/evaluation.md')).toContain(rows.join(''));
+  expect(textOf('docs/guides/simulator.md#simulate-an-epoch')).toContain(rows.join(''));
 
   // The page that follows the code must give each message a round in which its phase really sends.
-  const numbered = [...textOf('docs/explanation/one-epoch.md').matchAll(/\| (\d+) \| `([a-z-]+)`/g)];
+  const numbered = [
+    ...textOf('docs/explanation/architecture.md#one-epoch-in-the-code').matchAll(/\| (\d+) \| `([a-z-]+)`/g),
+  ];
   for (const [, , type] of numbered) {
     const onPage = numbered.filter(([, , other]) => other === type).map(([, round]) => Number(round));
     const { sentAt } = phases.find(({ types }) => types.includes(type!))!;

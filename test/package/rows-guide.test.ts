@@ -6,7 +6,9 @@ it('the guide to rows shows how to write a copy of a row as JSON', () => {
   const fields = { id: { type: 'integer' }, seen: { type: 'timestamp' } } as const;
   const schema = defineSchema({ name: 'visits', version: 1, absence: 'vote', key: ['id'], fields });
   const [row] = Dataset.fromObjects(schema, [{ id: 2n ** 60n, seen: new Date(0) }]).toObjects();
-  const [recipe] = /JSON\.stringify\(copy, [^`\n]*\)/.exec(textOf('docs/guides/rows.md'))!;
+  const [recipe] = /JSON\.stringify\(copy, [^`\n]*\)/.exec(
+    textOf('docs/guides/library.md#reconcile-rows-in-a-program'),
+  )!;
 
   expect(() => JSON.stringify({ ...row })).toThrow(TypeError);
   expect(new Function('copy', `return ${recipe}`)({ ...row })).toBe(JSON.stringify(row));

@@ -7,7 +7,7 @@ beforeAll(() => build());
 
 /** Returns the names in the item of the page's list that has this label. */
 function listed(label: string): string[] {
-  const [, item] = textOf('docs/reference/library.md').split(`- **${label}:**`);
+  const [, item] = textOf('docs/reference/compatibility.md').split(`- **${label}:**`);
   return item!.split('\n')[0]!.match(/(?<=`)[a-z-]+(?=`)/g)!;
 }
 

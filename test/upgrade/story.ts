@@ -42,7 +42,7 @@ setInterval(() => (offset = read()), 20).unref();
 Date.now = () => now() + offset;`;
 
 export const guideLines = (language: string): string[] =>
-  blocksOf(textOf('docs/guides/upgrade.md'))
+  blocksOf(textOf('docs/reference/compatibility.md#upgrade-concordat'))
     .filter((block) => block.language === language)
     .flatMap(({ code }) => code.trim().replaceAll('npx concordat ', '').split('\n'));
 const [, startLine] = guideLines('sh');

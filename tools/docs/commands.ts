@@ -32,7 +32,7 @@ export async function commandsPage(): Promise<string> {
   const blocks = [
     '# Commands',
     'Run a command as `npx concordat COMMAND`. This page has the same text as `--help`. ' +
-      'The files that commands write are described in [Result files](../reference/files.md).',
+      'The files that commands write are described in [Result files](../reference/results.md).',
     commandTable(program),
     '## Exit codes',
     textBlock(EXIT_CODES.replace('Exit codes:', '')),

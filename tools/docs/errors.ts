@@ -15,13 +15,13 @@ This page lists every error code with its cause and remedy. Search it for the co
 - **With \`--json\`**, the commands \`verify\`, \`manifest\`, \`reveal\`, \`sign\`, \`ceremony\`, \`breaks\` and \`partitions\` also print an error with exit code 1
   as \`{ "valid": false, "code": …, "reason": … }\`. For \`verify\`, \`code\` is that of the underlying error.
 - **In a node's log**, the code is the field \`code\`, and the message is \`reason\`. Lower-case values of \`code\` are not errors of this page. They say why
-  [a link was refused](../guides/links.md#find-out-why-a-link-is-refused), or which rule of the protocol a peer broke.
+  [a link was refused](../guides/deploy.md#find-out-why-a-link-is-refused), or which rule of the protocol a peer broke.
 - **Over HTTP**, a refused request under \`/log\` or \`/decisions\` has the body \`{ "code": …, "error": … }\`.
 
 If the event \`message refused\` or \`log message refused\` has a code and names another bank as \`peer\`, your node has dropped that bank's message and carries on.
 Whatever the remedy below says, act only if it repeats: check that both banks run the same version and manifest, and then suspect that bank.
 
-Only the following codes are [stable](../reference/library.md#api-stability), so that a program can branch on them. **All others are experimental.**
+Only the following codes are [stable](../reference/compatibility.md#api-stability), so that a program can branch on them. **All others are experimental.**
 
 ${stableCodeList().join('\n')}
 `;

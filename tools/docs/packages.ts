@@ -36,7 +36,7 @@ export function packagesPage(): string {
   return [
     '# Installed packages',
     '',
-    'These are [the dependencies](../reference/dependencies.md) and all that they need. Only one binary of blst is installed on a machine.',
+    'These are [the dependencies](../reference/compatibility.md#dependencies) and all that they need. Only one binary of blst is installed on a machine.',
     '',
     '| Package | Version | Licence | Needed by |',
     '|---|---|---|---|',

@@ -69,7 +69,7 @@ const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
   'slow-links': {
     title: 'Slow links',
     legend:
-      'Whole nodes run on simulated computers, and each bank sends and receives at the given rate. The first epoch runs at a Δ of one second, and the other tasks at [the advised one](../guides/links.md#choose-the-delay-for-a-slow-link). Each is compared with unlimited links at one second. The new bank joins after one epoch and fetches the table. In the disputes, half of the banks have another value for every key. Every message between two banks counts when it is queued, until 20 s after the task; framing and TLS do not. The warnings are those that fast links do not cause.',
+      'Whole nodes run on simulated computers, and each bank sends and receives at the given rate. The first epoch runs at a Δ of one second, and the other tasks at [the advised one](../guides/deploy.md#choose-the-delay-for-a-slow-link). Each is compared with unlimited links at one second. The new bank joins after one epoch and fetches the table. In the disputes, half of the banks have another value for every key. Every message between two banks counts when it is queued, until 20 s after the task; framing and TLS do not. The warnings are those that fast links do not cause.',
     program: 'tools/run.mjs tools/measurements/slow-links.ts',
   },
   formulas: {

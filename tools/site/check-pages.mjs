@@ -140,7 +140,7 @@ test('the search finds technologies and names of the API, also while they are ty
 test('the first result for "getting started" is the first tutorial', async () => {
   await openSearch();
   for (const query of ['getting started', 'Getting Started', 'get started']) {
-    assert.equal((await search(query))[0], 'documents/docs_tutorials_first-reconciliation.html', query);
+    assert.equal((await search(query))[0], 'documents/docs_tutorials_getting-started.html', query);
   }
 });
 
@@ -241,7 +241,7 @@ test('no page is wider than a phone', async () => {
 test('the menu opens on the screen of a phone, also beside long addresses', async () => {
   // A mobile browser widens its layout to fit the content, and the menu is fixed to the right of that layout.
   const phone = await browser.newPage({ viewport: { width: PHONE_WIDTH, height: 660 }, isMobile: true });
-  await phone.goto(`${SITE_URL}documents/docs_explanation_compared-with.html`);
+  await phone.goto(`${SITE_URL}documents/docs_explanation_how-it-works.html`);
   await phone.press('#tsd-toolbar-menu-trigger', 'Enter');
   const menu = phone.locator('.has-menu .col-sidebar');
   await menu.evaluate((element) => Promise.all(element.getAnimations().map(({ finished }) => finished)));

@@ -58,5 +58,5 @@ export const upgradeLines = ({ protocol, repairs, command }: ProtocolUpgrade): s
   `Protocol ${protocol} repairs these faults, and keeps the table:`,
   ...repairs.map((repair) => `  ${repair}`),
   `Once all banks have this release, each runs \`${command}\` while its node runs.`,
-  `A program passes terms: { protocol: ${protocol} } to changeConsortium instead. See docs/guides/upgrade.md.`,
+  `A program passes terms: { protocol: ${protocol} } to changeConsortium instead. See docs/reference/compatibility.md.`,
 ];

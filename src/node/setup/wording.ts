@@ -42,7 +42,7 @@ const FOR_OPERATORS: Wording = {
   spell: asOption,
   startAgain: 'all banks must start again in empty folders',
   startChangeAgain:
-    'all banks must delete the files of this change and start again, as docs/guides/members.md says',
+    'all banks must delete the files of this change and start again, as docs/guides/changes.md says',
   changeAgain: 'with an empty --exchange',
   consentAgain: 'run the same command again',
   replace: REPLACE_ADVICE,

@@ -1,6 +1,6 @@
 /**
  * An epoch has four steps, and each has a folder: `compare/`, `escrow/`, `agree/` and `resolve/`, in this
- * order. A step imports only earlier ones, and `shared/`. docs/explanation/one-epoch.md follows an epoch
+ * order. A step imports only earlier ones, and `shared/`. docs/explanation/architecture.md follows an epoch
  * through them.
  *
  * This file passes each message to its step. The current `View` runs Compare and Escrow, and the voting

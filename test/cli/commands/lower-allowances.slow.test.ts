@@ -7,10 +7,10 @@ import { build } from '../built.js';
 import { addFingerprints } from '../fingerprints.js';
 import { openShell, outputOf, type Run, said } from '../shell.js';
 
-const advice = textOf('docs/guides/private-profile.md')
+const advice = textOf('docs/guides/privacy.md#operate-under-the-private-profile')
   .split(/^## /m)
   .find((section) => section.startsWith('Lower the allowances'))!;
-const members = textOf('docs/guides/members.md');
+const members = textOf('docs/guides/changes.md#change-the-members-or-the-schema');
 
 /** Returns the first command in a text that begins with these words. */
 const commandIn = (text: string, words: string): string =>

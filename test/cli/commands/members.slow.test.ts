@@ -33,7 +33,9 @@ async function seal(banks: readonly string[], epoch: number): Promise<string[]> 
   return lines.findLast(({ msg }) => msg === 'epoch sealed').inputs.sort();
 }
 
-const [keygenLine, addLine, joinLine, , removeLine, , changeLine] = blocksOf(textOf('docs/guides/members.md'))
+const [keygenLine, addLine, joinLine, , removeLine, , changeLine] = blocksOf(
+  textOf('docs/guides/changes.md#change-the-members-or-the-schema'),
+)
   .filter(({ language }) => language === 'sh')
   .map(({ code }) => code.trim().replace('npx concordat ', '')) as [
   string,

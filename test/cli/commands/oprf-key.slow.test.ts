@@ -15,7 +15,7 @@ import { Folder } from '../folder.js';
 import { banks, password, schema } from './setup-fixture.js';
 
 const suite = defaultSuite(await loadBls());
-const guide = textOf('docs/guides/private-profile.md');
+const guide = textOf('docs/guides/privacy.md#operate-under-the-private-profile');
 /** The steps of `concordat keygen --help`, under the private profile. */
 const SETUP = [
   'keygen --id $BANK --profile private',

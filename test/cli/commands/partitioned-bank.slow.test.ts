@@ -21,7 +21,7 @@ const atSecond = (line: string) => run(`${line} --config ${configOf('north', 1)}
 
 /** Runs the shell block of a guide that has this title. */
 function follow(guide: string, title: string, cwd = world.path): string {
-  const { code } = blocksOf(textOf(`docs/guides/${guide}`)).find((each) => each.title === title)!;
+  const { code } = blocksOf(textOf(guide)).find((each) => each.title === title)!;
   const script = code.replaceAll(
     'npx concordat',
     `"${process.execPath}" "${join(ROOT, 'dist/cli/main.js')}"`,
@@ -99,7 +99,9 @@ it.each(['breaks list', 'node check'])(
 );
 
 it('the guide to breaks lists those of every partition', () => {
-  expect(follow('breaks.md', 'partitions')).toMatch(/ 0 listed.*partition 0\..* 1 listed.*partition 1\./s);
+  expect(follow('docs/guides/breaks.md', 'partitions')).toMatch(
+    / 0 listed.*partition 0\..* 1 listed.*partition 1\./s,
+  );
 });
 
 it('the guide to a missed epoch finds a wrong amount in the table of another bank', async () => {
@@ -108,15 +110,18 @@ it('the guide to a missed epoch finds a wrong amount in the table of another ban
   for (const file of ['sent/seal.json', 'sent/tree.bin', 'sent/reconciled.csv', 'schema.json'])
     copyFileSync(world.at(file), world.at(`${home}/${basename(file)}`));
   world.write(`${home}/export.csv`, 'id,amount\n1,9000\n');
-  expect(follow('breaks.md', 'missed', world.at(home))).toMatch(/is the sealed result.*amount +9000 +5/s);
+  expect(follow('docs/guides/breaks.md', 'missed', world.at(home))).toMatch(
+    /is the sealed result.*amount +9000 +5/s,
+  );
 });
 
 it('the guide to loading results gives the loader the rows, the epoch and the index of every partition', () => {
-  const whole = blocksOf(textOf('docs/guides/load-results.md')).find(({ title }) => title === 'whole')!;
+  const whole = blocksOf(textOf('docs/reference/results.md#load-the-results-into-a-database')).find(
+    ({ title }) => title === 'whole',
+  )!;
   world.write('whole.sh', whole.code);
   world.write('load.sh', 'echo "loaded $(tail -n +2 "$1") $2 $3 $4"');
-  expect(follow('load-results.md', 'partitions').match(/^loaded.*/gm)).toEqual([
-    'loaded 1,5 0 null 0',
-    'loaded 2,,amount 0 null 1',
-  ]);
+  expect(
+    follow('docs/reference/results.md#load-the-results-into-a-database', 'partitions').match(/^loaded.*/gm),
+  ).toEqual(['loaded 1,5 0 null 0', 'loaded 2,,amount 0 null 1']);
 });

@@ -107,7 +107,9 @@ describe('concordat sweep', () => {
   });
 
   it('prints the tables that the tutorial shows', async () => {
-    const [command, bytes, messages] = blocksOf(textOf('docs/tutorials/message-sizes.md'));
+    const [command, bytes, messages] = blocksOf(
+      textOf('docs/guides/simulator.md#compare-message-sizes-with-naive-broadcast'),
+    );
     const args = command!.code.trim().split(' ').slice(2);
     const { code, stdout } = await concordat(folder.path, ...args, '--threads', '1');
     expect(code).toBe(0);

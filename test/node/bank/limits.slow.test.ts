@@ -1,4 +1,4 @@
-// Crosses the limits of docs/reference/limits.md among nodes, and follows the advice of each halt.
+// Crosses the limits of docs/reference/results.md among nodes, and follows the advice of each halt.
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { StoredResults } from '../../../src/node/reconciliation/stored-result.js';

@@ -35,7 +35,9 @@ const secretIn = (text: string, password: string): string | null =>
 it('a node signs with the same keys under the new password, and no longer starts with the old one', async () => {
   const world = await create();
   await world.runOnce(['a'], 0);
-  const documented = /(?<=^npx concordat )node password .*/m.exec(textOf('docs/guides/rotate-keys.md'))![0];
+  const documented = /(?<=^npx concordat )node password .*/m.exec(
+    textOf('docs/guides/changes.md#rotate-a-banks-keys'),
+  )![0];
   const line = documented.replace('north', './a').replace(/new-password$/, './next');
   expect(await world.command(line)).toContain('put the new password into');
   expect(JSON.parse(world.text('a/a.keystore.json')).crypto.kdf.params.n).toBe(2 ** 10);

@@ -227,7 +227,7 @@ table, but only ${FIRST_PERCENT}% of the old one, and ${ADDING_EPOCHS} later epo
 
 /** This Δ covers the hashing of four nodes on two cores, and still lets a node repeat a lost OPRF request soon. */
 const PROFILES_DELTA = 30_000;
-const PROFILES_GUIDE = 'docs/guides/choose-a-profile.md';
+const PROFILES_GUIDE = 'docs/guides/privacy.md';
 
 /** Measures two epochs under a profile. Returns their rows of the table, and prints each as soon as it is known. */
 function profileRows(profile: string): Promise<string[]> {
