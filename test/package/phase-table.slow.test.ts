@@ -24,7 +24,7 @@ const LATENCY_MS = 10;
 
 const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
 
-it('the evaluators’ table has the rounds, bytes and verifications of each phase of a real epoch', async () => {
+it('the simulator’s table has the rounds, bytes and verifications of each phase of a real epoch', async () => {
   const plan = await planOnGeneratedData({ banks: 7, records: 1000, disputed: 0.01, seed: 2 });
   const work = { signatures: 0, verifications: 0 };
   // With verifications as its clock, the meter also counts those that the simulator computes only once.

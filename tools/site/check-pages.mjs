@@ -133,7 +133,7 @@ test('the search finds technologies and names of the API, also while they are ty
   await openSearch();
   for (const word of ['docker', 'kafka', 'websocket'])
     assert.match((await search(word))[0] ?? word, /docs_guides/);
-  assert.match((await search('naive broadcast'))[0], /message-sizes/);
+  assert.match((await search('naive broadcast'))[0], /simulator/);
   for (const name of ['verifySeal', 'verifySe']) assert.match((await search(name))[0], /\.verifySeal\.html/);
 });
 
