@@ -1,22 +1,17 @@
-// Compares the cryptography with other packages and writes its section of docs/generated/benchmarks.md.
+// Compares the cryptography with other packages.
 //
-// `npm run bench` measures everything, in about seven minutes. `npm run bench -- sketch merkle` measures only
-// these subjects, and only prints the result.
+// `npm run bench` measures everything, which takes several minutes. `npm run bench -- sketch merkle` measures only
+// these subjects.
 import { fork } from 'node:child_process';
 import { describeMachine } from './machine.js';
-import { RESULTS, writeSection } from './sections.js';
 import { isSubject, SUBJECTS } from './subjects.js';
 import { formatTable, type Table } from './table.js';
 
 const INTRODUCTION = `# What the cryptography costs
 
-Each section names the version at which it was measured. The speed of the machine varied by up to a factor of two between runs, so compare times only within one table.
-
-\`npm run bench\` measured this and wrote this section. The machine:
-
 ${describeMachine()}
 
-Compare ratios, not times: the machine was shared, and yours is different. Times are processor time over all threads, so
+Times are processor time over all threads, so
 they exclude waiting for other processes. Implementations of the same operation alternate in one process, A B C A B C …,
 after a warm-up. The median is over samples of at least 10 ms, and n is the number of calls in them. A ratio is the median,
 over the rounds, of a row's time divided by that of the first row of its group. The middle half is the interquartile
@@ -48,14 +43,7 @@ if (unknown.length > 0) {
   process.exit(2);
 }
 
-const texts: string[] = [];
+console.log(INTRODUCTION);
 for (const subject of asked.length > 0 ? asked : Object.keys(SUBJECTS)) {
-  for (const table of await runInProcess(subject)) {
-    texts.push(formatTable(table));
-    console.log(texts.at(-1));
-  }
-}
-if (asked.length === 0) {
-  writeSection(RESULTS, [INTRODUCTION, ...texts].join('\n'));
-  console.log(`written to ${RESULTS}`);
+  for (const table of await runInProcess(subject)) console.log(formatTable(table));
 }

@@ -28,21 +28,29 @@ function versions(): string[] {
   return PEERS.map((name) => `${name} ${pinned[name] ?? '(not pinned)'}`);
 }
 
+function describeProcessor(): string {
+  const processors = cpus();
+  const memory = Math.round(totalmem() / 2 ** 30);
+  return `${processors[0]?.model.trim() ?? 'unknown'} (${processors.length} cores, ${memory} GiB of memory)`;
+}
+
 /**
  * Describes the hardware and the versions of Node.js and Concordat in Markdown, without anything that identifies the
  * machine. Figures thus keep the version at which they were measured.
  */
 export function describeHost(): string {
-  const processors = cpus();
-  const memory = Math.round(totalmem() / 2 ** 30);
   const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
   return [
-    `- Processor: ${processors[0]?.model.trim() ?? 'unknown'}, ${processors.length} cores; ${memory} GiB of memory`,
+    `- Processor: ${describeProcessor()}`,
     `- System: ${platform()}, ${arch()}`,
     `- Node ${process.versions.node}, V8 ${process.versions.v8}, OpenSSL ${process.versions.openssl}`,
     `- Concordat ${version}`,
   ].join('\n');
 }
+
+/** Describes the hardware and the version of Node.js as a part of a sentence. */
+export const describeHostBriefly = (): string =>
+  `${describeProcessor()}, with ${platform()} and Node.js ${process.versions.node}`;
 
 /** Describes the host and the versions of the compared packages. */
 export const describeMachine = (): string => `${describeHost()}\n- Packages: ${versions().join(', ')}`;

@@ -1,6 +1,7 @@
-// The benchmarks, each with its own sections of docs/generated/benchmarks.md.
+// The benchmarks. Each prints its result, and `npm run measure` copies some of those to the page on costs.
 //
 //   npm run bench [-- SUBJECT…]         the cryptography, compared with other packages
+//   npm run bench -- primitives         a short table of the subjects bls and shamir
 //   npm run bench -- operations [PART…] the replication engines: etcd (set ETCD to its program), heap
 //   npm run bench -- nodes [PART…]      whole epochs of real nodes, and `reconcile`; see nodes --help
 //   npm run bench -- partitions         a large table on Temporal, beside one node; see partitions --help
@@ -12,9 +13,9 @@
 // `npm run bench -- sweep-estimate` compares the processor time that a sweep estimates with the time that it takes.
 // `npm run bench -- protocols` compares the rounds, bytes and processor time of protocols 13 and 12.
 // `npm run bench -- camt [COMMIT]` compares the processor time of reading a camt.053 file with that of an earlier build.
-// `npm run bench -- report [COMMIT]` compares opening and searching a report of 100,000 breaks with an earlier build.
+// `npm run bench -- report [COMMIT]` measures opening and searching a report of 100,000 breaks.
 // `npm run bench -- infer [TABLE…]` compares the processor time and memory of `schema infer` with those of `reconcile`.
-// `npm run bench -- readers [FOLDER]` compares reading JSON with `JSON.parse`, and workbooks with the exceljs in FOLDER.
+// `npm run bench -- readers` compares reading JSON with `JSON.parse`, and workbooks with exceljs, which it installs.
 const hasOptions = process.argv.slice(2).some((word) => word.startsWith('-'));
 if (process.argv[2] === 'operations') await import('./operations/main.js');
 else if (process.argv[2] === 'truth') await import('./truth/main.js');
@@ -25,6 +26,7 @@ else if (process.argv[2] === 'camt') await import('./camt/main.js');
 else if (process.argv[2] === 'report') await import('./report/main.js');
 else if (process.argv[2] === 'infer') await import('./infer/main.js');
 else if (process.argv[2] === 'readers') await import('./readers/main.js');
+else if (process.argv[2] === 'primitives') await import('./primitives.js');
 else if (process.argv[2] === 'kept-epochs') await import('./kept-epochs/main.js');
 else if (process.argv[2] === 'nodes') await import('./nodes/main.js');
 else if (process.argv[2] === 'partitions') await import('./partitions/main.js');

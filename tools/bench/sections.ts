@@ -1,8 +1,5 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 
-/** The file that results are written to. */
-export const RESULTS = 'docs/generated/benchmarks.md';
-
 const headingOf = (section: string): string => section.split('\n', 1)[0]!;
 
 /**

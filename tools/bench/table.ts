@@ -67,17 +67,19 @@ export async function timedRow(what: string, run: () => unknown, effort?: Effort
   };
 }
 
+/** Formats one line of a Markdown table. */
+export const line = (...cells: readonly (string | number)[]): string => `| ${cells.join(' | ')} |`;
+
 /** Formats a table as Markdown. */
 export function formatTable({ title, about, rows }: Table): string {
-  const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
   return [
     `## ${title}`,
     '',
     about,
     '',
-    line(['what', 'n', 'median', 'middle half', 'ratio']),
-    line(['---', '--:', '--:', '--:', '--:']),
-    ...rows.map(({ what, n, median, middle, ratio }) => line([what, String(n), median, middle, ratio])),
+    line('what', 'n', 'median', 'middle half', 'ratio'),
+    line('---', '--:', '--:', '--:', '--:'),
+    ...rows.map(({ what, n, median, middle, ratio }) => line(what, n, median, middle, ratio)),
     '',
   ].join('\n');
 }

@@ -1,9 +1,8 @@
-// The runs behind the table of bad days in docs/generated/measurements.md.
+// The runs behind the table of bad days on the page on costs.
 
 import type { Report } from '../../src/report/model/report.js';
 import { isSound } from '../../src/report/text/findings.js';
 import { byteSize, grouped } from '../../src/report/text/numbers.js';
-import { adversaries } from '../../src/sim/adversaries/adversaries.js';
 import { TruthCache } from '../../src/sim/datasets/generate.js';
 import { generateDatasets, simulate } from '../../src/sim/index.js';
 import {
@@ -26,8 +25,6 @@ export const COLUMNS = [
   'Concordat loses to',
   'messages',
   'rounds',
-  'disputed keys',
-  'open keys',
 ];
 
 /** One kind of day, and the simulation that measures it. */
@@ -91,12 +88,12 @@ export interface AttackCost {
 export const attackDay = (title: string, { strategy, epoch }: AttackCost): Day =>
   dayWith(`${title}: \`${strategy}\`, epoch ${epoch}`, attack(strategy, epoch));
 
-/** Runs every built-in strategy, and returns their costs in descending order. */
-export async function measureAttacks(banks: number, epochs: number): Promise<AttackCost[]> {
+/** Runs built-in strategies, and returns their costs in descending order. */
+export async function measureAttacks(strategies: readonly string[], banks: number, epochs: number): Promise<AttackCost[]> {
   const truths = new TruthCache();
   const keyCache = new Map<string, BankKeys>();
   const costs: AttackCost[] = [];
-  for (const strategy of Object.keys(adversaries)) {
+  for (const strategy of strategies) {
     const plan = await planOnGeneratedData({ ...attack(strategy, epochs), banks }, truths);
     const consortium = new MeasuredConsortium({
       ...plan,
@@ -127,7 +124,7 @@ export const honestBytes = ({ perBank }: Report): number =>
 /** Runs a day, and returns one cell for each of `COLUMNS`. */
 export async function measureDay({ name, records, run }: Day, banks: number): Promise<string[]> {
   const report = expectSound(await run(banks), name);
-  const { bytes, messages, rounds, keys } = report;
+  const { bytes, messages, rounds } = report;
   const broadcasts = [report.naive!.bytes, report.naive!.compressedBytes!];
   const losses = broadcasts.filter((each) => each < bytes.total).length;
   return [
@@ -136,6 +133,6 @@ export async function measureDay({ name, records, run }: Day, banks: number): Pr
     name,
     ...[bytes.total, honestBytes(report), ...broadcasts].map(byteSize),
     ['neither', '**compressed**', '**both**'][losses]!,
-    ...[messages.total, rounds, keys.disputed, keys.unresolved + keys.unvouched].map(grouped),
+    ...[messages.total, rounds].map(grouped),
   ];
 }

@@ -1,9 +1,10 @@
 // Prints the bytes of an epoch on good and bad days beside naive and compressed broadcast, and the costliest attacks.
 //
-//   node tools/run.mjs tools/measurements/bad-days.ts
+//   node tools/run.mjs tools/measurements/bad-days.ts [--trial]
+//
+// With `--trial`, it runs three strategies, and only among four banks.
 
-import { byteSize } from '../../src/report/text/numbers.js';
-import { resolveAdversary } from '../../src/sim/adversaries/adversaries.js';
+import { adversaries, resolveAdversary } from '../../src/sim/adversaries/adversaries.js';
 import {
   attackDay,
   COLUMNS,
@@ -14,14 +15,14 @@ import {
 } from './bad-day-cases.js';
 import { printHeader, printRow } from './markdown.js';
 
-const BANKS = [7, 31] as const;
+const isTrial = process.argv.includes('--trial');
+const BANKS = isTrial ? ([4] as const) : ([7, 31] as const);
 const EPOCHS = 2;
 /** The titles of the attacks that get rows. */
 const RANKS = ['costliest attack', 'second attack', 'third attack'];
-/** The number of strategies that are described below the table. */
-const LISTED = 8;
 
-const costs = await measureAttacks(BANKS[0], EPOCHS);
+const strategies = Object.keys(adversaries).slice(0, isTrial ? RANKS.length : undefined);
+const costs = await measureAttacks(strategies, BANKS[0], EPOCHS);
 const attacks = RANKS.map((title, i) => attackDay(title, costs[i]!));
 
 printHeader(COLUMNS);
@@ -33,6 +34,5 @@ for (const banks of BANKS)
   }
 
 console.log(`\nOf all ${costs.length} strategies, these drew the most bytes among ${BANKS[0]} banks:\n`);
-printHeader(['strategy', 'epoch', 'from honest banks', 'what it does']);
-for (const { epoch, strategy, bytes } of costs.slice(0, LISTED))
-  printRow([`\`${strategy}\``, epoch, byteSize(bytes), resolveAdversary(strategy).description ?? '']);
+for (const { strategy } of costs.slice(0, RANKS.length))
+  console.log(`- \`${strategy}\` ${resolveAdversary(strategy).description}.`);

@@ -1,5 +1,5 @@
 // Measures how often f Byzantine banks lead the first view when they try to bias the leader schedule. It runs only
-// the schedule, not whole epochs, and prints a table that docs/explanation/security.md links to.
+// the schedule, not whole epochs.
 //
 //   node tools/run.mjs tools/measurements/leader-schedule.ts [--epochs N] [--runs N]
 import { parseArgs } from 'node:util';

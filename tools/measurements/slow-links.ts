@@ -1,6 +1,8 @@
 // Prints what whole nodes send on slow links, beside what they send on links without a limit.
 //
-//   node tools/run.mjs tools/measurements/slow-links.ts
+//   node tools/run.mjs tools/measurements/slow-links.ts [--trial]
+//
+// With `--trial`, it runs only the last case.
 
 import { grouped } from '../../src/report/text/numbers.js';
 import { printHeader, printRow } from './markdown.js';
@@ -28,7 +30,7 @@ printHeader([
   'ratio',
   'warnings',
 ]);
-for (const each of CASES) {
+for (const each of process.argv.includes('--trial') ? CASES.slice(-1) : CASES) {
   const { task, profile, banks, rows, kbit, delta } = each;
   const fast = await runCase({ ...each, kbit: Infinity, delta: SHORT_DELTA });
   const { bytes, warnings } = await runCase(each);

@@ -1,14 +1,16 @@
 // Compares the processor time and peak memory of `schema infer` with those of `reconcile --key` on the same files.
 //
-//   npm run bench -- infer [TABLE…]
+//   npm run bench -- infer [--no-budget] [TABLE…]
 //
-// It exits with 1 if inference takes more than twice as much of either.
+// It exits with 1 if inference takes more than twice as much of either, unless `--no-budget` is given.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { grouped } from '../../../src/report/text/numbers.js';
 import { describeHost } from '../machine.js';
-import { duration } from '../table.js';
+import { line, times } from '../table.js';
 
 const BUDGET = 2;
 
@@ -77,11 +79,17 @@ function costOf(...args: string[]): { ms: number; mebibytes: number } {
   return { ms: (usage.userCPUTime + usage.systemCPUTime) / 1000, mebibytes: Math.round(usage.maxRSS / 1024) };
 }
 
-console.log(`${describeHost()}\n`);
+const { values, positionals: chosen } = parseArgs({
+  args: process.argv.slice(3),
+  options: { 'no-budget': { type: 'boolean' } },
+  allowPositionals: true,
+});
+console.error(describeHost());
 console.log(
-  '| table | files × rows × columns | `reconcile` | `schema infer` | time | memory |\n|---|---|--:|--:|--:|--:|',
+  'The processor time and peak memory of `schema infer` are multiples of those of `reconcile --key` on the same files, in one run of each.\n',
 );
-const chosen = process.argv.slice(3);
+console.log(line('table', 'files × rows × columns', 'time', 'memory'));
+console.log(line('---', '---', '--:', '--:'));
 for (const table of chosen.length > 0 ? chosen : Object.keys(SHAPES)) {
   const shape = SHAPES[table];
   if (!shape) throw new Error(`${table} is none of ${Object.keys(SHAPES).join(', ')}`);
@@ -90,12 +98,8 @@ for (const table of chosen.length > 0 ? chosen : Object.keys(SHAPES)) {
   const infer = costOf('schema', 'infer', ...files);
 
   const ratios = [infer.ms / reconcile.ms, infer.mebibytes / reconcile.mebibytes];
-  const cells = [
-    table,
-    `${shape.files} × ${shape.rows} × ${shape.columns + 2}`,
-    ...[reconcile, infer].map(({ ms, mebibytes }) => `${duration(ms)}, ${mebibytes} MiB`),
-    ...ratios.map((ratio) => ratio.toFixed(2)),
-  ];
-  console.log(`| ${cells.join(' | ')} |`);
-  if (Math.max(...ratios) > BUDGET) process.exitCode = 1;
+  const size = [shape.files, shape.rows, shape.columns + 2].map(grouped).join(' × ');
+  console.error(`${table}: ${JSON.stringify({ reconcile, infer })}`);
+  console.log(line(table, size, ...ratios.map(times)));
+  if (!values['no-budget'] && Math.max(...ratios) > BUDGET) process.exitCode = 1;
 }

@@ -8,7 +8,6 @@ import { join } from 'node:path';
 import { loadCryptography } from '../../../test/campaign/nodes/cryptography.js';
 import { describeHost } from '../machine.js';
 import { median } from '../measure.js';
-import { RESULTS, writeSection } from '../sections.js';
 import { duration } from '../table.js';
 import { runNight } from './real-night.js';
 import { ROWS, SimulatedHistory } from './simulated-history.js';
@@ -21,6 +20,7 @@ const NIGHTS = 5;
 const epochs = Number(process.argv[3] ?? DEFAULT_EPOCHS);
 ok(Number.isInteger(epochs) && epochs > FEW_EPOCHS, `EPOCHS must be a whole number above ${FEW_EPOCHS}`);
 
+console.error(describeHost());
 const cryptography = await loadCryptography();
 
 const megabytes = (bytes: number): string => `${(bytes / 1e6).toFixed(2)} MB`;
@@ -69,19 +69,10 @@ async function measure(banks: string, kept: number): Promise<string> {
 
 const rows = [await measure('abcd', FEW_EPOCHS), await measure('a', FEW_EPOCHS), await measure('a', epochs)];
 
-const section = `# Scale: kept-epochs
-
-\`npm run bench -- kept-epochs\` measured this. The machine:
-
-${describeHost()}
-
-A node without \`keepResults\` and \`keepEpochs\` has sealed a table of ${ROWS} rows, one of which changes in each epoch. Among four banks that row is also a break.
+console.log(`A node without \`keepResults\` and \`keepEpochs\` has sealed a table of ${ROWS} rows, one of which changes in each epoch. Among four banks that row is also a break.
 The epochs ran in virtual time with simulated signatures, and the node's folder was then copied to the real disk, with its databases compacted. There the node starts, and seals
 one more epoch. Times are processor times, as medians of ${NIGHTS} runs with a warm file cache, without loading the program or decrypting its keys.
 
 | banks | kept epochs | results | state | disk blocks | start-up | first epoch |
 | --: | --: | --: | --: | --: | --: | --: |
-${rows.join('\n')}
-`;
-console.log(section);
-if (epochs === DEFAULT_EPOCHS) writeSection(RESULTS, section);
+${rows.join('\n')}`);

@@ -37,8 +37,6 @@ export interface Setup {
   readonly banks?: number;
   /** Whether the last bank is a job, which runs `concordat node --once` for each epoch. The others keep running. */
   readonly hasJob?: boolean;
-  /** The number of further wrong rows in the first bank's export; none by default. */
-  readonly spoiled?: number;
   /** Whether the banks are `concordat node` on CSV exports, or programs that call `bank.apply`. */
   readonly input: 'export' | 'feed';
   /** The table to export in place of the payments. `node init` does not read it, and so derives no limits from it. */
@@ -83,7 +81,7 @@ export class Consortium {
   ) {
     this.#banks = NAMES.slice(0, setup.banks);
     this.#services = setup.hasJob ? this.#banks.slice(0, -1) : this.#banks;
-    this.payments = new Payments(setup.records, WRONG_ROWS, setup.spoiled);
+    this.payments = new Payments(setup.records, WRONG_ROWS);
   }
 
   get #table(): ExportedTable {
@@ -233,7 +231,7 @@ export class Consortium {
       const { unanimous, settled } = seal.totals;
       const isWhole =
         unanimous! + settled! === this.#table.size &&
-        settled! >= Math.max((this.#banks.length - 1) * WRONG_ROWS, (this.setup.spoiled ?? 0) - CHANGES);
+        settled! >= (this.#banks.length - 1) * WRONG_ROWS;
       if (state !== 'complete' || !isWhole)
         throw new Error(
           `epoch ${epoch} is ${state} at ${this.#banks[index]}, with ${JSON.stringify(seal.totals)}`,

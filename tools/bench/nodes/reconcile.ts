@@ -1,6 +1,5 @@
-import { execFileSync } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Built } from '../epochs/build.js';
 import type { Cost } from '../epochs/cost.js';
@@ -58,19 +57,4 @@ export async function wrongColumn(build: Built, banks: number, records: number, 
     throw new Error('breaks.csv lacks wrong amounts');
   rmSync(folder, { recursive: true });
   return costs;
-}
-
-/** Measures `concordat reconcile` on the seven files of `npm start`, with and without `--baseline`. */
-export async function snapshots(build: Built, folder: string) {
-  const example = resolve('examples/bank-branches');
-  const data = join(folder, 'data');
-  const writing = `(await import('./snapshots.mjs')).writeSnapshots(${JSON.stringify(data)})`;
-  execFileSync(process.execPath, ['--input-type=module', '--eval', writing], { cwd: example });
-  const rest = ['--adversary', 'bank-4=falsify', ...readdirSync(data).map((name) => join(data, name))];
-  const schema = join(example, 'schema.json');
-  const [plain, withBaseline] = await alternate([
-    reconcile(build, schema, join(folder, 'out'), ...rest),
-    reconcile(build, schema, join(folder, 'out'), '--baseline', ...rest),
-  ]);
-  return { plain: plain!, withBaseline: withBaseline! };
 }

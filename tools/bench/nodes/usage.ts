@@ -32,9 +32,6 @@ export function residentBytes(pid: number, which: 'VmHWM' | 'VmRSS'): number {
   }
 }
 
-/** Returns the bytes that a running process has read from files and sockets. */
-export const bytesRead = (pid: number): number => Number(/rchar: (\d+)/.exec(proc(`${pid}/io`))![1]);
-
 /** Lowers the recorded peak of a process's resident memory to its current value. See proc(5). */
 export function resetPeak(pid: number): void {
   writeFileSync(`/proc/${pid}/clear_refs`, '5');

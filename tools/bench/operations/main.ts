@@ -3,7 +3,6 @@ import { fileURLToPath } from 'node:url';
 import { ENGINE_NAMES } from '../../../src/replication/setup.js';
 import { byteSize } from '../../../src/report/text/numbers.js';
 import { describeHost } from '../machine.js';
-import { RESULTS, writeSection } from '../sections.js';
 import { compareWithEtcd } from './etcd/comparison.js';
 import { table } from './format.js';
 
@@ -55,5 +54,4 @@ for (const name of named.length > 0 ? named : PARTS.keys()) {
     ...paragraphs,
   ].join('\n\n');
   console.log(`${section}\n`);
-  writeSection(RESULTS, section);
 }

@@ -1,7 +1,6 @@
-// Measures a large table in partitions on Temporal, beside one node for each bank. It writes its section of
-// docs/generated/benchmarks.md, and the table in the guide to partitions. It needs Linux.
+// Measures a large table in partitions on Temporal, beside one node for each bank. It needs Linux.
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command } from 'commander';
@@ -11,14 +10,10 @@ import { describeHost } from '../machine.js';
 import { Consortium, type EpochCost, PATIENT } from '../nodes/consortium.js';
 import { CHANGES, WRONG_ROWS } from '../nodes/payments.js';
 import { resetPeak } from '../nodes/usage.js';
-import { RESULTS, writeSection } from '../sections.js';
-import { duration } from '../table.js';
+import { duration, line } from '../table.js';
 import { Accounts } from './accounts.js';
 import { PARTITIONS, PartitionedConsortium } from './partitioned-consortium.js';
 
-const GUIDE = 'docs/guides/partitions.md';
-/** Matches the measured text of that guide, between its two markers. */
-const GUIDE_COSTS = /(?<=bench -- partitions`\. -->\n).*?(?=<!-- End)/s;
 /** No timer expires while four partitions share few cores. A single node needs the longer Δ of `PATIENT`. */
 const PARTITION_DELTA = 60_000;
 const EPOCHS = ['first', 'second'];
@@ -28,19 +23,12 @@ const command = new Command('npm run bench -- partitions')
     'Measure partitions on the Temporal server that TEMPORAL_BIN names, beside one node for each bank.',
   )
   .option('--rows <n>', 'the size of the table', Number, 4_000_000)
-  .option(
-    '--out <file>',
-    'the file to write the section to; with any other, the guide stays as it is',
-    RESULTS,
-  )
   .option('--keep', 'keep the folders of the banks')
   .parse(process.argv.slice(3), { from: 'user' });
-const { rows, out, keep } = command.opts<{ rows: number; out: string; keep?: boolean }>();
+const { rows, keep } = command.opts<{ rows: number; keep?: boolean }>();
 if (!Number.isInteger(rows) || rows < CHANGES)
   command.error(`--rows must be an integer of at least ${CHANGES}, because so many rows change`);
 const temporal = process.env.TEMPORAL_BIN ?? command.error('TEMPORAL_BIN must name the program `temporal`');
-if (!GUIDE_COSTS.test(readFileSync(GUIDE, 'utf8')))
-  command.error(`${GUIDE} has no markers for the measured costs`);
 
 const scratch = mkdtempSync(join(tmpdir(), 'concordat-partitions-'));
 process.on('exit', () => keep || rmSync(scratch, { recursive: true, force: true, maxRetries: 5 }));
@@ -55,7 +43,6 @@ function shown(text: string): string {
   return text;
 }
 
-const line = (...cells: string[]): string => shown(`| ${cells.join(' | ')} |`);
 
 /** Returns an epoch's row of the table. Its disk is that of a bank's folder, which does not hold the exports. */
 function costRow(run: string, cost: EpochCost, longestMs: number, folder: string): string {
@@ -116,7 +103,7 @@ const table = [...heading, ...partitions.costs, ...(await measureNodes())].join(
 
 const cores = availableParallelism();
 const section = [
-  '# Scale: partitions',
+  '# Partitions',
   `\`npm run bench -- partitions\` measured this. The build is ${build.name}. The machine:`,
   describeHost(),
   [
@@ -134,9 +121,3 @@ const section = [
   ].join('\n'),
 ].join('\n\n');
 console.log(`${section}\n`);
-writeSection(out, section);
-
-if (out === RESULTS) {
-  const summary = `These are [one bank's costs](../generated/benchmarks.md#scale-partitions) for ${grouped(rows)} rows of three fields, with four banks sharing ${cores} cores:`;
-  writeFileSync(GUIDE, readFileSync(GUIDE, 'utf8').replace(GUIDE_COSTS, `\n${summary}\n\n${table}\n\n`));
-}

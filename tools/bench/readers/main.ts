@@ -1,21 +1,20 @@
 // Compares the processor time of reading JSON and workbooks into a dataset with that of the usual libraries.
 //
-//   npm install --prefix FOLDER exceljs@4.4.0
-//   npm run bench -- readers [FOLDER]
+//   npm run bench -- readers [--smallest]
 //
-// Without a folder, only JSON is measured. Each read has a fresh process, and includes loading its reader and, for our
-// workbooks, the process that decodes them. exceljs streams, which is the faster of its two ways. It needs Linux.
+// It installs exceljs into a temporary folder. exceljs streams, which is the faster of its two ways. It needs Linux.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { describeHost } from '../machine.js';
 import { median } from '../measure.js';
-import { duration, times } from '../table.js';
+import { duration, line, times } from '../table.js';
 import { type SampleTable, TABLES } from './tables.js';
 
 const ROUNDS = 3;
+const EXCELJS = 'exceljs@4.4.0';
 
 /** A program that reads a file in one way, and prints its processor time and a digest of the records. */
 const READ_FILE = `
@@ -60,9 +59,9 @@ const READ_FILE = `
   console.log(JSON.stringify({ ms, digest: createHash('sha256').update(records.join()).digest('hex') }));
 `;
 
-const exceljs = process.argv[3] && resolve(process.argv[3], 'node_modules/exceljs');
 const scratch = mkdtempSync(join(tmpdir(), 'concordat-bench-'));
 process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
+const exceljs = join(scratch, 'node_modules/exceljs');
 
 const rowsOf = (table: SampleTable) => Array.from({ length: table.rows }, (_, id) => table.row(id));
 
@@ -74,9 +73,9 @@ function writeJson(table: SampleTable): string {
   return file;
 }
 
-async function writeWorkbook(table: SampleTable, library: string): Promise<string> {
+async function writeWorkbook(table: SampleTable): Promise<string> {
   const file = join(scratch, 'table.xlsx');
-  const { Workbook } = createRequire(import.meta.url)(library);
+  const { Workbook } = createRequire(import.meta.url)(exceljs);
   const workbook = new Workbook();
   workbook.addWorksheet('Table').addRows([Object.keys(table.row(0)), ...rowsOf(table).map(Object.values)]);
   await workbook.xlsx.writeFile(file);
@@ -91,13 +90,13 @@ function readOnce(way: string, file: string, { schema }: SampleTable): { ms: num
     way,
     file,
     JSON.stringify(schema),
-    exceljs ?? '',
+    exceljs,
   ];
   return JSON.parse(execFileSync(process.execPath, words, { encoding: 'utf8' }));
 }
 
 /** Lets our reader and a peer take turns, and prints the median ratio. */
-function compareReaders(table: SampleTable, file: string, peer: string): void {
+function compareReaders(format: string, table: SampleTable, file: string, peer: string): void {
   const rounds = Array.from({ length: ROUNDS }, () => {
     const ours = readOnce('Concordat', file, table);
     const theirs = readOnce(peer, file, table);
@@ -105,10 +104,18 @@ function compareReaders(table: SampleTable, file: string, peer: string): void {
     return { ms: ours.ms, ratio: ours.ms / theirs.ms };
   });
   const time = duration(median(rounds.map(({ ms }) => ms)));
-  console.log(`- ${table.name}: ${time}, ${times(median(rounds.map(({ ratio }) => ratio)))} of ${peer}`);
+  console.log(line(format, table.name, time, `\`${peer}\``, times(median(rounds.map(({ ratio }) => ratio)))));
 }
 
-console.log(describeHost());
-for (const table of TABLES) compareReaders(table, writeJson(table), 'JSON.parse');
-if (exceljs)
-  for (const table of TABLES) compareReaders(table, await writeWorkbook(table, exceljs), 'exceljs');
+console.error(describeHost());
+const installing = ['install', '--prefix', scratch, '--ignore-scripts', '--no-audit', '--no-fund', EXCELJS];
+execFileSync('npm', installing, { stdio: ['ignore', 2, 2] });
+
+const tables = process.argv.includes('--smallest') ? TABLES.slice(-1) : TABLES;
+console.log(
+  `Each read has a fresh process, and ends with a checked dataset. Times are medians of ${ROUNDS} runs in processor time, and include loading the reader and any process that it starts. The ratio is our time over the peer's, and workbooks are compared with the streaming reader of ${EXCELJS}.\n`,
+);
+console.log(line('format', 'table', 'our time', 'peer', 'ratio'));
+console.log(line('---', '---', '--:', '---', '--:'));
+for (const table of tables) compareReaders('JSON', table, writeJson(table), 'JSON.parse');
+for (const table of tables) compareReaders('workbook', table, await writeWorkbook(table), 'exceljs');

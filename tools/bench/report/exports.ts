@@ -2,7 +2,6 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const BANKS = ['north', 'south', 'east', 'west'];
-const ROWS = 25_000;
 const FIELDS = {
   amount: { type: 'decimal', scale: 2 },
   payee: { type: 'string' },
@@ -10,8 +9,8 @@ const FIELDS = {
   reference: { type: 'string' },
 };
 
-/** The number of breaks: in each row, one bank is wrong in every field. */
-export const BREAKS = ROWS * Object.keys(FIELDS).length;
+/** The number of breaks in each row, in which one bank is wrong in every field. */
+export const BREAKS_PER_ROW = Object.keys(FIELDS).length;
 
 /** Returns the key of a row. */
 export const keyOf = (row: number): string => `PAY-${String(row).padStart(6, '0')}`;
@@ -23,7 +22,7 @@ function lineOf(row: number, isWrong: boolean): string {
 }
 
 /** Writes a schema and the banks' files into a folder. Returns the arguments that name them for `reconcile`. */
-export function writeExports(folder: string): string[] {
+export function writeExports(folder: string, rows: number): string[] {
   const schema = join(folder, 'schema.json');
   const fields = { id: { type: 'string' }, ...FIELDS };
   writeFileSync(
@@ -33,7 +32,7 @@ export function writeExports(folder: string): string[] {
 
   const files = BANKS.map((bank, place) => {
     const file = join(folder, `${bank}.csv`);
-    const lines = Array.from({ length: ROWS }, (_, row) => lineOf(row, row % BANKS.length === place));
+    const lines = Array.from({ length: rows }, (_, row) => lineOf(row, row % BANKS.length === place));
     writeFileSync(file, `${Object.keys(fields).join(',')}\n${lines.join('')}`);
     return file;
   });

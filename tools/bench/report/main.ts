@@ -1,26 +1,32 @@
-// Compares a report of 100,000 breaks with that of an earlier build, in Chromium and from disk.
+// Measures a report of 100,000 breaks in Chromium, from disk, and that of an earlier build if one is named.
 //
-//   npm run bench -- report [COMMIT|FOLDER]
+//   npm run bench -- report [--rows N] [COMMIT|FOLDER]
 import { equal } from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { parseArgs } from 'node:util';
 import type { Browser } from 'playwright-core';
 import { type Built, buildOf } from '../epochs/build.js';
 import { describeHost } from '../machine.js';
 import { median } from '../measure.js';
-import { RESULTS, writeSection } from '../sections.js';
-import { duration } from '../table.js';
-import { BREAKS, keyOf, writeExports } from './exports.js';
+import { duration, line } from '../table.js';
+import { BREAKS_PER_ROW, keyOf, writeExports } from './exports.js';
 
-/** The last release, whose report holds only as many breaks as fit into its markup. */
-const REFERENCE = 'ebd3e39b2';
 const RUNS = 5;
 
+const { values, positionals } = parseArgs({
+  args: process.argv.slice(3),
+  options: { rows: { type: 'string', default: '25000' } },
+  allowPositionals: true,
+});
+const rowCount = Number(values.rows);
+const breaks = rowCount * BREAKS_PER_ROW;
+
 /** An expression that types a key into the search box, and returns the milliseconds of each keystroke. */
-const TYPE_KEY = `[...${JSON.stringify(keyOf(24_680))}].map((character) => {
+const TYPE_KEY = `[...${JSON.stringify(keyOf(Math.floor(0.9872 * rowCount)))}].map((character) => {
   const box = document.querySelector('form[role=search] input');
   const start = performance.now();
   box.value += character;
@@ -29,14 +35,14 @@ const TYPE_KEY = `[...${JSON.stringify(keyOf(24_680))}].map((character) => {
   return performance.now() - start;
 })`;
 const NEXT_FRAME = 'new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)))';
-/** An expression for the number of breaks that the search covers, which both builds state after "of". */
+/** An expression for the number of breaks that the search covers, which the page states after "of". */
 const SEARCHED = `/of ([0-9,]+)/.exec(document.querySelector('#differences output').textContent)[1]`;
 
 /** Reconciles the exports with a build, and returns the path of its report. */
 function writeReport({ folder }: Built, inputs: readonly string[], out: string): string {
   const main = resolve(folder, 'dist/cli/main.js');
   execFileSync(process.execPath, [main, 'reconcile', ...inputs, '--out', out], { stdio: 'ignore' });
-  equal(readFileSync(join(out, 'breaks.csv'), 'utf8').trimEnd().split('\n').length - 1, BREAKS);
+  equal(readFileSync(join(out, 'breaks.csv'), 'utf8').trimEnd().split('\n').length - 1, breaks);
   return join(out, 'report.html');
 }
 
@@ -54,8 +60,9 @@ async function visit(browser: Browser, report: string) {
 
 const scratch = mkdtempSync(join(tmpdir(), 'concordat-bench-'));
 process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
-const inputs = writeExports(scratch);
-const builds = [buildOf(process.argv[3] ?? REFERENCE, join(scratch, 'before')), buildOf('.', '')];
+console.error(describeHost());
+const inputs = writeExports(scratch, rowCount);
+const builds = [...positionals, '.'].map((source, i) => buildOf(source, join(scratch, `build-${i}`)));
 const reports = builds.map((build, i) => writeReport(build, inputs, join(scratch, `out-${i}`)));
 
 // The launcher is JavaScript, which the benchmarks' compiler does not copy.
@@ -71,20 +78,11 @@ await browser.close();
 const rows = visits.map((runs, i) => {
   const size = `${(statSync(reports[i]!).size / 1e6).toFixed(1)} MB`;
   const medians = runs[0]!.times.map((_, part) => duration(median(runs.map(({ times }) => times[part]!))));
-  return `| ${[builds[i]!.name, runs[0]!.searched, size, ...medians].join(' | ')} |`;
+  return line(builds[i]!.name, runs[0]!.searched, size, ...medians);
 });
-const section = `# Scale: report
-
-\`npm run bench -- report\` measured this. The machine:
-
-${describeHost()}
-
-Four banks have ${BREAKS.toLocaleString('en-US')} breaks. Chromium ${version} opens their \`report.html\` from disk, and a key of ${keyOf(0).length} characters is typed into the search box.
+console.log(`Four banks have ${breaks.toLocaleString('en-US')} breaks. Chromium ${version} opens their \`report.html\` from disk, and a key of ${keyOf(0).length} characters is typed into the search box.
 Times are wall-clock times, as medians of ${RUNS} runs. Opening ends with the first frame after loading, and a keystroke ends with the new layout.
 
 | build | breaks searched | file | opening | typing the key | slowest keystroke |
 | --- | --: | --: | --: | --: | --: |
-${rows.join('\n')}
-`;
-console.log(section);
-writeSection(RESULTS, section);
+${rows.join('\n')}`);

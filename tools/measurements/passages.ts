@@ -1,0 +1,38 @@
+// The passages of the documents that `npm run measure` writes. Each stands between two comments.
+
+export const COSTS_PAGE = 'docs/costs.md';
+export const README = 'README.md';
+
+const passagePattern = (name: string): RegExp =>
+  new RegExp(`(?<=<!-- Written by \`npm run measure -- ${name}\`\\. -->\n).*?(?=<!-- End of )`, 's');
+
+/**
+ * Returns the passage of a section.
+ * @throws if the page has none
+ */
+export function passageOf(page: string, name: string): string {
+  const match = passagePattern(name).exec(page);
+  if (!match) throw new Error(`the page has no passage that \`npm run measure -- ${name}\` writes`);
+  return match[0].trim();
+}
+
+/**
+ * Returns the page with the passage of a section replaced.
+ * @throws if the page has none
+ */
+export function withPassage(page: string, name: string, passage: string): string {
+  passageOf(page, name);
+  return page.replace(passagePattern(name), () => `\n${passage}\n\n`);
+}
+
+/** Returns the README's sentence on the cost of an epoch, from the passage of the section `profiles`. */
+export function headlineOf(profiles: string): string {
+  const rowOf = (epoch: string) => {
+    const match = new RegExp(`^\\| \`guarded\` \\| (\\S+) \\| ${epoch} \\| (.+?) \\|`, 'm').exec(profiles);
+    if (!match) throw new Error(`the table of profiles has no ${epoch} epoch under \`guarded\``);
+    return { rows: match[1], time: match[2] };
+  };
+  const changes = /([\d,]+) rows change/.exec(profiles)![1];
+  const [first, later] = [rowOf('first'), rowOf('later')];
+  return `With ${first.rows} rows under \`guarded\`, a node needs ${first.time} of processor time for its first epoch, and ${later.time} for a later one in which ${changes} rows change.`;
+}
