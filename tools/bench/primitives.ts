@@ -21,7 +21,8 @@ for (const subject of [SUBJECTS.bls, SUBJECTS.shamir]) {
       if (!second) continue;
       const [operation, by] = partsOf(first);
       const [nextOperation, peer] = partsOf(second);
-      if (operation === nextOperation) console.log(line(title, operation, by, first.median, peer, second.ratio));
+      if (operation === nextOperation)
+        console.log(line(title, operation, by, first.median, peer, second.ratio));
     }
   }
 }

@@ -89,7 +89,11 @@ export const attackDay = (title: string, { strategy, epoch }: AttackCost): Day =
   dayWith(`${title}: \`${strategy}\`, epoch ${epoch}`, attack(strategy, epoch));
 
 /** Runs built-in strategies, and returns their costs in descending order. */
-export async function measureAttacks(strategies: readonly string[], banks: number, epochs: number): Promise<AttackCost[]> {
+export async function measureAttacks(
+  strategies: readonly string[],
+  banks: number,
+  epochs: number,
+): Promise<AttackCost[]> {
   const truths = new TruthCache();
   const keyCache = new Map<string, BankKeys>();
   const costs: AttackCost[] = [];

@@ -16,7 +16,10 @@ import { SECTIONS, type Section } from './sections.js';
 /** A section that takes longer has hung, and must not keep the others from running. */
 const TIMEOUT_MS = 20 * 60_000;
 
-const { values, positionals } = parseArgs({ options: { trial: { type: 'boolean' } }, allowPositionals: true });
+const { values, positionals } = parseArgs({
+  options: { trial: { type: 'boolean' } },
+  allowPositionals: true,
+});
 const names = ['times', 'counts', ...Object.keys(SECTIONS)];
 if (positionals.some((name) => !names.includes(name))) {
   console.error(`usage: npm run measure -- [--trial] [NAME…]\nnames: ${names.join(', ')}`);

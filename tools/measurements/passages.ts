@@ -1,6 +1,6 @@
 // The passages of the documents that `npm run measure` writes. Each stands between two comments.
 
-export const COSTS_PAGE = 'docs/costs.md';
+export const COSTS_PAGE = 'docs/explanation/costs.md';
 export const README = 'README.md';
 
 const passagePattern = (name: string): RegExp =>

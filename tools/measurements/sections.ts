@@ -21,7 +21,7 @@ const counted = (file: string) =>
 
 /** The sections by name, in the order in which they run. */
 export const SECTIONS: Readonly<Record<string, Section>> = {
-  profiles: { ...timed('nodes profiles'), trial: '--records 2000 --private-records 2000' },
+  profiles: { ...timed('nodes profiles'), trial: '--records 2000 --private-records 2500' },
   'kept-epochs': { ...timed('kept-epochs'), trial: '60' },
   readers: { ...timed('readers'), trial: '--smallest' },
   infer: { ...timed('infer --no-budget'), full: 'small tall wide', trial: 'small' },

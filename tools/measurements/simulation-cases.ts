@@ -9,14 +9,7 @@ export const CASES: readonly GeneratedPlanOptions[] = [
   { banks: 100, records: 200 },
 ];
 
-export const COLUMNS = [
-  'options',
-  'rounds',
-  'messages',
-  'bytes',
-  'bytes of the busiest bank',
-  'naive bytes',
-];
+export const COLUMNS = ['options', 'rounds', 'messages', 'bytes', 'bytes of the busiest bank', 'naive bytes'];
 
 /** Returns the options as they are written on the command line. */
 const commandLine = (options: GeneratedPlanOptions): string =>

@@ -1,17 +1,18 @@
 import { describe, expect, it } from 'vitest';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
+import { COSTS_PAGE, passageOf } from '../../../tools/measurements/passages.js';
 import { CASES, measureCase } from '../../../tools/measurements/simulation-cases.js';
 import { textOf } from '../../package/documents.js';
 
-describe('docs/generated/measurements.md', () => {
-  const lines = textOf('docs/generated/measurements.md').split('\n');
-  const quickRuns = CASES.filter(({ banks, profile }) => banks === 4 && profile !== 'private');
+describe('the table of more banks on the page on costs', () => {
+  const lines = passageOf(textOf(COSTS_PAGE), 'banks').split('\n');
+  const quickRuns = CASES.filter(({ banks }) => banks === 4);
 
   it.each(quickRuns)('has the figures of the run %j', async (options) => {
     const cells = await measureCase(options);
     const row = lines.find((line) => line.startsWith(`| ${cells[0]} |`));
-    expect(row, 'run `npm run measure -- simulations`').toBe(`| ${cells.join(' | ')} |`);
+    expect(row, 'run `npm run measure -- banks`').toBe(`| ${cells.join(' | ')} |`);
   });
 });
 

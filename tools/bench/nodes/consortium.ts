@@ -230,8 +230,7 @@ export class Consortium {
       const { state, seal } = this.result(index, epoch)!;
       const { unanimous, settled } = seal.totals;
       const isWhole =
-        unanimous! + settled! === this.#table.size &&
-        settled! >= (this.#banks.length - 1) * WRONG_ROWS;
+        unanimous! + settled! === this.#table.size && settled! >= (this.#banks.length - 1) * WRONG_ROWS;
       if (state !== 'complete' || !isWhole)
         throw new Error(
           `epoch ${epoch} is ${state} at ${this.#banks[index]}, with ${JSON.stringify(seal.totals)}`,

@@ -107,7 +107,15 @@ function epochRows(name: string, setup: Setup): Promise<string[]> {
 const epochsTable = (column: string, rows: readonly string[]): string[] => [
   `Four nodes share ${availableParallelism()} cores, and are linked by TLS. Their rows have eight fields, and each bank is wrong in ${WRONG_ROWS} rows. The first epoch includes the node's start. Before each of ${LATER_EPOCHS} later epochs, ${grouped(CHANGES)} rows change. Times and bytes are medians, and memory is the highest peak. The bytes count every message, without framing and TLS.`,
   [
-    line(column, 'rows', 'epoch', 'processor time of a node', 'for each row', 'bytes of all nodes', 'memory of a node'),
+    line(
+      column,
+      'rows',
+      'epoch',
+      'processor time of a node',
+      'for each row',
+      'bytes of all nodes',
+      'memory of a node',
+    ),
     line('---', '--:', '---', '--:', '--:', '--:', '--:'),
     ...rows,
   ].join('\n'),
@@ -243,5 +251,6 @@ const PARTS = {
 };
 console.error(`${describeHost()}\n- Build: ${build.name}`);
 for (const [name, measure] of Object.entries(PARTS)) {
-  if (command.args.length === 0 || command.args.includes(name)) console.log(`${(await measure()).join('\n\n')}\n`);
+  if (command.args.length === 0 || command.args.includes(name))
+    console.log(`${(await measure()).join('\n\n')}\n`);
 }

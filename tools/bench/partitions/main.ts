@@ -43,7 +43,6 @@ function shown(text: string): string {
   return text;
 }
 
-
 /** Returns an epoch's row of the table. Its disk is that of a bank's folder, which does not hold the exports. */
 function costRow(run: string, cost: EpochCost, longestMs: number, folder: string): string {
   const diskBytes = 1024 * Number.parseInt(execFileSync('du', ['-sk', join(folder, 'south')]).toString(), 10);

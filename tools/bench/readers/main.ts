@@ -83,15 +83,7 @@ async function writeWorkbook(table: SampleTable): Promise<string> {
 }
 
 function readOnce(way: string, file: string, { schema }: SampleTable): { ms: number; digest: string } {
-  const words = [
-    '--input-type=module',
-    '--eval',
-    READ_FILE,
-    way,
-    file,
-    JSON.stringify(schema),
-    exceljs,
-  ];
+  const words = ['--input-type=module', '--eval', READ_FILE, way, file, JSON.stringify(schema), exceljs];
   return JSON.parse(execFileSync(process.execPath, words, { encoding: 'utf8' }));
 }
 

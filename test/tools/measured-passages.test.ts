@@ -1,0 +1,23 @@
+import { describe, expect, it } from 'vitest';
+import { COSTS_PAGE, headlineOf, passageOf, README, withPassage } from '../../tools/measurements/passages.js';
+import { SECTIONS } from '../../tools/measurements/sections.js';
+import { textOf } from '../package/documents.js';
+
+describe('the passages that `npm run measure` writes', () => {
+  const page = textOf(COSTS_PAGE);
+
+  it('stand once each on the page on costs', () => {
+    const marked = [...page.matchAll(/^<!-- Written by `npm run measure -- (.+)`/gm)].map(([, name]) => name);
+    expect(marked.sort()).toEqual(Object.keys(SECTIONS).sort());
+  });
+
+  it.each(Object.keys(SECTIONS))('can be replaced without a change to the rest: %s', (name) => {
+    const renewed = withPassage(page, name, 'It costs $& now.');
+    expect(passageOf(renewed, name)).toBe('It costs $& now.');
+    expect(withPassage(renewed, name, passageOf(page, name))).toBe(page);
+  });
+
+  it('include the headline of the README, which follows from the table of profiles', () => {
+    expect(passageOf(textOf(README), 'profiles')).toBe(headlineOf(passageOf(page, 'profiles')));
+  });
+});
