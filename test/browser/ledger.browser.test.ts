@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import axe from 'axe-core';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { ledgerPanel } from '../../src/node/ledger/panel.js';
 import { Monitor } from '../../src/node/operator/monitor.js';
 import { serveOperator } from '../../src/node/operator/server.js';
 import { epochsPanel } from '../../src/node/reconciliation/epochs-panel.js';
@@ -43,8 +44,10 @@ async function openPage(browser: Browser) {
     port: 0,
     token,
     monitor,
-    panels: [epochsPanel(monitor, { details: {}, transcript: async (digest) => digest })],
-    ledger,
+    panels: [
+      epochsPanel(monitor, { details: {}, transcript: async (digest) => digest }),
+      ledgerPanel(ledger),
+    ],
     results: at('results'),
     requestEpoch: () => ({ epoch: 5 }),
   });

@@ -1,15 +1,15 @@
 /**
- * The registration of the jobs. A manifest's schema decides the kind of a consortium, and the kind decides
- * which jobs its nodes run. Commands that run no node need only the rules, so the jobs are imported on use.
+ * The choice of the jobs. A manifest's schema decides the kind of a consortium, and the kind decides which
+ * jobs its nodes run. Commands that run no node need only the rules, so the jobs are imported on use.
  */
 
 import { genesisChain } from '../../consortium/manifest/chain.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Schema } from '../../data/schema/schema-types.js';
 import { throwUsageError } from '../../system/errors.js';
+import { OTHER_KINDS, sideJobs } from '../extensions.js';
 import { TABLE_RULES } from '../reconciliation/rules.js';
-import { LOG_RULES } from '../replication/rules.js';
-import type { ConsortiumRules, SideJob } from '../service/consortium-rules.js';
+import type { ConsortiumRules } from '../service/consortium-rules.js';
 import type { Inspection } from '../service/inspection.js';
 import type { CreateJobs, Job, JobContext } from '../service/job.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
@@ -19,14 +19,6 @@ interface ConsortiumKind extends ConsortiumRules {
   /** Reports what the jobs lack in a node's configuration, and returns the function that creates them. */
   inspect(inspection: Inspection): Promise<CreateJobs>;
 }
-
-/** The jobs that may run beside reconciliation. */
-const SIDE_JOBS: readonly (() => Promise<SideJob>)[] = [
-  async () => (await import('../replication/inspect.js')).REPLICATION,
-];
-
-/** Imports the jobs that may run beside reconciliation. */
-export const sideJobs = (): Promise<SideJob[]> => Promise.all(SIDE_JOBS.map((load) => load()));
 
 /** The kind that reconciles a table, and may also run the side jobs. */
 export const TABLE: ConsortiumKind = {
@@ -44,9 +36,8 @@ export const TABLE: ConsortiumKind = {
 
 const KINDS: readonly ConsortiumKind[] = [
   TABLE,
-  // A consortium that only runs the log and decisions has the jobs of a table, because a successor may add
-  // one.
-  { ...TABLE, ...LOG_RULES },
+  // A consortium without a table has the jobs of one, because a successor may add it.
+  ...OTHER_KINDS.map((rules) => ({ ...TABLE, ...rules })),
 ];
 
 /** Returns the kind of a consortium with this schema. */

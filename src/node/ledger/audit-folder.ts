@@ -13,18 +13,18 @@ import { pathsIn, readInput } from '../../system/input.js';
 import { jsonText, withChecksum } from '../../system/json-file.js';
 import { removeLeftovers, temporaryOfProcess, tryToRemove } from '../../system/leftovers.js';
 import { expectNew, type FileContent, replaceDirectory, syncDirectory } from '../../system/output.js';
-import { bestSealFile, epochFolder, folderWithSeal, sealedEpochs } from '../storage/result-folders.js';
+import {
+  bestSealFile,
+  epochFolder,
+  folderWithSeal,
+  OBSERVATIONS_FILE,
+  observationsFolder,
+  sealedEpochs,
+} from '../storage/result-folders.js';
 import { type Ledger, MISSED_IDS_FILE } from './ledger.js';
 import { LineHistory } from './line-history.js';
 import { readMissedDays, writeMissedDays } from './missed-days.js';
-import {
-  type BreakObservation,
-  lastChangeOf,
-  OBSERVATIONS_FILE,
-  observationLines,
-  observationsFolder,
-  readObservations,
-} from './observations.js';
+import { type BreakObservation, lastChangeOf, observationLines, readObservations } from './observations.js';
 
 /** The paths of a consortium's first manifest, and of the reconfigurations that lead to its successors. */
 interface ManifestPaths {

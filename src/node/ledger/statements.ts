@@ -4,8 +4,8 @@ import * as v from 'valibot';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { fromHex, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../errors/error.js';
+import { hex32, naturalNumber } from '../storage/shapes.js';
 import type { SignFunction } from './contract.js';
-import { hex32, naturalNumber } from './observations.js';
 
 /** A statement is invalid, or violates the policy. */
 export type LedgerError = { readonly code: 'LEDGER_REFUSED'; readonly reason: string };

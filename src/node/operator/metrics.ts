@@ -2,8 +2,6 @@
 
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { SOFTWARE_VERSION } from '../../system/software.js';
-import type { LedgerOptions } from '../ledger/contract.js';
-import { ledgerMeter } from './ledger-metrics.js';
 import type { Monitor } from './monitor.js';
 import { type MetricValue, type Panel, type Scrape, unixSeconds } from './panel.js';
 import type { ResultReader } from './result-reader.js';
@@ -20,7 +18,6 @@ export function metricsRenderer(
   monitor: Monitor,
   panels: readonly Panel[],
   results: ResultReader,
-  ledger?: LedgerOptions,
 ): () => Promise<string> {
   const durations = new Histogram({
     name: 'concordat_epoch_duration_seconds',
@@ -29,7 +26,6 @@ export function metricsRenderer(
     registers: [],
   });
   monitor.onEpochDuration = (seconds) => durations.observe(seconds);
-  const measureLedger = ledger && ledgerMeter(ledger);
   return async () => {
     const registry = new Registry();
     const create = (name: string, help: string, labelNames: string[]): Counter | Gauge => {
@@ -51,7 +47,6 @@ export function metricsRenderer(
     };
     measureNode(scrape, monitor);
     for (const panel of panels) await panel.measure(scrape, results);
-    await measureLedger?.(scrape);
     return registry.metrics();
   };
 }

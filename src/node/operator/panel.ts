@@ -23,6 +23,15 @@ export const json = (status: number, value: unknown, headers = {}): HttpResponse
   body: `${printableJson(JSON.stringify(value))}\n`,
 });
 
+/** Returns a response that the browser saves as a file. */
+export function attachment(body: Readable, filename: string): HttpResponse {
+  const headers = {
+    'content-type': 'application/octet-stream',
+    'content-disposition': `attachment; filename="${filename}"`,
+  };
+  return { status: 200, headers, body };
+}
+
 /**
  * The callers that a route serves: anybody, those on loopback, those on loopback with the token, or those on
  * loopback with either the token or a ticket for the path.
@@ -88,14 +97,14 @@ export interface Scrape {
 export const unixSeconds = (date?: Date | null): number | undefined =>
   date ? date.getTime() / 1000 : undefined;
 
-/** The results that the page lists, and the ledger's section, if it has one. */
+/** The results that the page lists, and the other panels' sections about them. */
 export interface Listing {
   readonly results: ResultReader;
   /** The numbers of all epochs, newest first. */
   readonly all: readonly number[];
   /** The index in `all` of the first one to list. */
   readonly first: number;
-  readonly ledgerSections: readonly Section[];
+  readonly resultSections: readonly Section[];
 }
 
 /** The part of the page that the main job renders. */
@@ -114,9 +123,12 @@ export interface PageContent {
   readonly faulty: number;
 }
 
-/** A job's part of the operator's server. */
+/** The part of the operator's server that a job or an extension adds. */
 export interface Panel {
+  /** The server adds a route under `/ticket` for each of these that takes a ticket. */
   readonly routes: readonly HttpRoute[];
+  /** Renders the sections about the results, which the main job places among its own. */
+  resultSections?(query: URLSearchParams): Promise<readonly Section[]>;
   /** Renders the sections of the page that follow those of the main job. */
   sections?(): Promise<readonly Section[]>;
   /** Adds the job's metrics to a scrape. */

@@ -12,8 +12,6 @@ import { partitionLines } from '../../report/text/partition.js';
 import { printable } from '../../report/text/printable.js';
 import { systemReason } from '../../system/errors.js';
 import { SOFTWARE_VERSION } from '../../system/software.js';
-import type { Ledger } from '../ledger/ledger.js';
-import { ledgerSection } from './breaks-panel.js';
 import { badge, remark, table, time, withCode } from './components.js';
 import type { Monitor, NodeStatus } from './monitor.js';
 import type { Panels } from './panel.js';
@@ -51,7 +49,6 @@ export async function operatorView(
   panels: Panels,
   results: ResultReader,
   query: URLSearchParams,
-  ledger?: Ledger,
 ): Promise<OperatorView> {
   const callouts: string[] = [];
   const all = await results.epochs().catch((error): number[] => {
@@ -63,10 +60,10 @@ export async function operatorView(
     0,
     all.findIndex((epoch) => epoch <= (from ?? epoch)),
   );
-  const ledgerSections = ledger
-    ? [{ id: 'ledger', title: 'Ledger', content: await ledgerSection(ledger, query) }]
-    : [];
-  const content = await panels[0].render({ results, all, first, ledgerSections }, query);
+  const resultSections = (
+    await Promise.all(panels.map((panel) => panel.resultSections?.(query) ?? []))
+  ).flat();
+  const content = await panels[0].render({ results, all, first, resultSections }, query);
   const otherSections = await Promise.all(panels.map((panel) => panel.sections?.() ?? []));
 
   const { bank, notReadyReasons } = monitor;

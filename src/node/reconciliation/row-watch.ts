@@ -15,8 +15,8 @@ import { facility } from '../../system/platform.js';
 import { wallTime } from '../../system/time.js';
 import { bankError } from '../service/bank-error.js';
 import { errorFields, type NodeLog } from '../service/logger.js';
+import type { EpochInfo } from '../storage/epoch-info.js';
 import { epochFolders } from '../storage/result-folders.js';
-import type { EpochInfo } from './result-writer.js';
 
 /**
  * The notices that only repeat what the operator has configured. One that quotes a day is new in every epoch.

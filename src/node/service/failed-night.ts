@@ -8,9 +8,8 @@ import * as v from 'valibot';
 import { type ConcordatError, errorMessage, unlessRefused } from '../../errors/error.js';
 import { readJson } from '../../system/input.js';
 import { epochFolder, hasCertifiedSeal, lateFolder } from '../storage/result-folders.js';
-import { type BankError, bankError, type Halt } from './bank-error.js';
+import { type BankError, bankError, causeOfFailedRead, type Halt, messageOrCode } from './bank-error.js';
 import type { OwnResult } from './job.js';
-import { causeOfFailedRead, messageOrCode } from './read-failure.js';
 
 /** The reason why a night has failed. */
 export interface NightFailure {

@@ -6,6 +6,7 @@ import {
 } from '../../consortium/setup/manifest-proposal.js';
 import { equalBytes, fromHex } from '../../crypto/encoding/bytes.js';
 import { throwUsageError } from '../../system/errors.js';
+import { proofSystem } from '../extensions.js';
 
 /** The part of a manifest's proof terms that a ceremony determines. */
 type ProofKeys = Omit<ProofTerms, 'provingTime' | 'maxRows'>;
@@ -25,7 +26,7 @@ export async function ceremonyKeys(
   banks: readonly ProposedBank[],
   progress?: CeremonyProgress,
 ): Promise<ProofKeys> {
-  const { verifyCeremony } = await import('../../zk/ceremony/ceremony.js');
+  const { verifyCeremony } = await proofSystem();
   const { key, practice, circuit, head, phases } = await verifyCeremony(
     { folder, progress: (text) => progress?.show(text) },
     banks,

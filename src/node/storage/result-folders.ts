@@ -37,6 +37,12 @@ export function bestSealFile(folder: string): string {
   return join(existsSync(late) && hasCertifiedSeal(late) ? late : folder, 'seal.json');
 }
 
+/** The file with the ledger's observations of an epoch. Its name is part of the on-disk format. */
+export const OBSERVATIONS_FILE = 'observations.json';
+
+/** Returns the folder of the `LineHistory` in which a node keeps the ledger's observations. */
+export const observationsFolder = (results: string): string => join(results, 'observations');
+
 /** Returns the folder that keeps the seals of pruned epochs, and what the ledger needs of them. */
 export const sealsFolder = (results: string): string => join(results, 'seals');
 

@@ -1,6 +1,7 @@
 /** Creates a simulated node's folder with the code of `concordat node init`, in place of the files that the cluster writes. */
 
-import { genesisConfiguration, sideJobs } from '../../../src/node/jobs/registry.js';
+import { sideJobs } from '../../../src/node/extensions.js';
+import { genesisConfiguration } from '../../../src/node/jobs/registry.js';
 import { NewNodeFolder } from '../../../src/node/setup/node-folder.js';
 import { renameSync, rmSync } from '../../../src/system/files.js';
 import { deferSignals } from '../../../src/system/signals.js';

@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import * as v from 'valibot';
 import { Manifest, manifestDigest } from '../../../src/consortium/manifest/manifest.js';
 import { BankSecrets } from '../../../src/crypto/keys/keys.js';
-import { sideJobs } from '../../../src/node/jobs/registry.js';
+import { sideJobs } from '../../../src/node/extensions.js';
 import { readShare } from '../../../src/node/oprf/share-file.js';
 import { keystoreFile } from '../../../src/node/service/config.js';
 import { POLL_MS } from '../../../src/node/setup/exchange.js';

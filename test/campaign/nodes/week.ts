@@ -7,7 +7,7 @@
 import { type ConcordatError, isConcordatError } from '../../../src/errors/error.js';
 import { diskFailureOf } from '../../../src/host/storage/sqlite.js';
 import { decodeFrame, encodeFrame } from '../../../src/host/transport/channels.js';
-import type { RunningBank } from '../../../src/node/bank/running-bank.js';
+import type { RunningBank, StartedBank } from '../../../src/node/bank/running-bank.js';
 import type { EpochResult } from '../../../src/node/bank/types.js';
 import type { BankError } from '../../../src/node/service/bank-error.js';
 import type { LogFields } from '../../../src/node/service/logger.js';
@@ -311,7 +311,7 @@ class WeekSimulation {
   async #runOnce(node: SimulatedNode, delayMs: number): Promise<Report> {
     const { scheduler } = this.cluster;
     await scheduler.advance(delayMs);
-    const bank = (await node.start({ once: true })) as RunningBank;
+    const bank = (await node.start({ once: true })) as StartedBank;
     const cancel = scheduler.after(LIMIT_MS, () => {
       this.#violate('termination', node.name, 'does not end');
       node.computer.crash('kill');

@@ -3,7 +3,7 @@ import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { genesisConfiguration } from '../../../src/node/jobs/registry.js';
 import { Ledger } from '../../../src/node/ledger/ledger.js';
-import { ledgerOptionsOf } from '../../../src/node/reconciliation/result-writer.js';
+import { ledgerOptionsOf } from '../../../src/node/ledger/node-options.js';
 import { readConfig } from '../../../src/node/service/config.js';
 import { readManifestFile } from '../../../src/node/service/reconfiguration.js';
 import { ROOT } from '../built.js';

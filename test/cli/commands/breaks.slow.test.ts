@@ -3,6 +3,7 @@ import { readSheet } from 'read-excel-file/node';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { exportBreaks } from '../../../src/node/ledger/export.js';
 import { Ledger } from '../../../src/node/ledger/ledger.js';
+import { ledgerPanel } from '../../../src/node/ledger/panel.js';
 import { loadPersonKey } from '../../../src/node/ledger/person-keys.js';
 import { signStatement } from '../../../src/node/ledger/statements.js';
 import { breakDialog } from '../../../src/node/operator/break-dialog.js';
@@ -180,10 +181,9 @@ it('nodes seal a correction, and resolutions take two people', async () => {
     host: '127.0.0.1',
     port: 0,
     token,
-    ledger,
     results: world.at('a/results'),
     monitor: world.nodes.get('a')!.service.monitor,
-    panels: world.nodes.get('a')!.service.panels,
+    panels: [...world.nodes.get('a')!.service.panels, ledgerPanel(ledger)],
     requestEpoch: () => ({ epoch: 0 }),
   });
   onTestFinished(() => server.close());

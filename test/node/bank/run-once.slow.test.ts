@@ -2,7 +2,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { defaultDelta } from '../../../src/consortium/manifest/parameters.js';
 import { decodeFrame, encodeFrame } from '../../../src/host/transport/channels.js';
 import { runOnce } from '../../../src/node/bank/run-once.js';
-import type { RunningBank } from '../../../src/node/bank/running-bank.js';
+import type { StartedBank } from '../../../src/node/bank/running-bank.js';
 import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/bank/barrier/status.js';
 import { textOf } from '../../package/documents.js';
 import { EmbeddedWorld, ROWS } from './embedded-world.js';
@@ -79,7 +79,7 @@ describe('runOnce', () => {
 describe('the one result of a bank', () => {
   const records = () => [{ k: 1, v: 'x' }];
   const startOnce = async (cluster: TableCluster, bank: string) =>
-    (await cluster.node(bank).start({ once: true })) as RunningBank;
+    (await cluster.node(bank).start({ once: true })) as StartedBank;
 
   it('is refused with the facts of the halt if the other banks are down', async () => {
     const cluster = new TableCluster({ records, config: { stopMs: 1000 } });

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { missedDays } from '../../../src/node/ledger/missed-epochs.js';
+import { ledgerOptionsOf } from '../../../src/node/ledger/node-options.js';
 import { openLedger } from '../../../src/node/ledger/open-ledger.js';
-import { ledgerOptionsOf } from '../../../src/node/reconciliation/result-writer.js';
 import { RecoveryCluster } from '../../mutation/attacks/recovery-cluster.js';
 import { HTTP, serveOnLoopback } from '../bank/served-cluster.js';
 import { DailyCluster, type DailySettings, PREVIOUS_DAY } from './daily-cluster.js';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { RunningBank } from '../../../src/node/bank/running-bank.js';
+import type { StartedBank } from '../../../src/node/bank/running-bank.js';
 import { FetchingWorld } from './world.js';
 
 it('tells a nightly program that the certified table has come after its folder', () =>
@@ -9,7 +9,7 @@ it('tells a nightly program that the certified table has come after its folder',
       if (bank === 'd' && event === 'results written') world.cluster.network.heal();
     };
     await world.start('abc');
-    const program = (await world.node('d').start({ once: true })) as RunningBank;
+    const program = (await world.node('d').start({ once: true })) as StartedBank;
     for (const bank of 'abc') await world.node(bank).handle!.requestEpoch();
 
     await expect(program.onlyResult()).rejects.toMatchObject({

@@ -2,7 +2,7 @@
 
 import { decodeFrame } from '../../../src/host/transport/channels.js';
 import type { BankConfig } from '../../../src/node/bank/bank-config.js';
-import type { RunningBank } from '../../../src/node/bank/running-bank.js';
+import type { StartedBank } from '../../../src/node/bank/running-bank.js';
 import type { EpochResult } from '../../../src/node/bank/types.js';
 import type { LogFields } from '../../../src/node/service/logger.js';
 import { epochFolder } from '../../../src/node/storage/result-folders.js';
@@ -167,7 +167,7 @@ export class FetchingWorld {
   async night(banks = this.banks): Promise<Record<string, EpochResult | Error>> {
     for (const { computer } of this.cluster.nodes.values()) computer.clockOffset += DAY_MS;
     const run = async (bank: string) => {
-      const running = (await this.node(bank).start({ once: true })) as RunningBank;
+      const running = (await this.node(bank).start({ once: true })) as StartedBank;
       return [bank, await running.onlyResult().catch((error: Error) => error)] as const;
     };
     const ends = await Promise.all([...banks].map(run));

@@ -307,7 +307,7 @@ describe('results', () => {
         keepResults,
       });
       const epochs: number[] = [];
-      for (let turn = 0; turn < 9; turn++) results.prune((epoch) => epochs.push(epoch));
+      for (let turn = 0; turn < 9; turn++) results.pruner.prune((epoch) => epochs.push(epoch));
       return epochs;
     };
     expect([pruned(), pruned(4), pruned(2)]).toEqual([[], [], [0, 1]]);

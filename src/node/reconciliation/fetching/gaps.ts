@@ -5,7 +5,7 @@ import { unlessRefused } from '../../../errors/error.js';
 import { existsSync } from '../../../system/files.js';
 import { jsonText, readJsonAs } from '../../../system/json-file.js';
 import { replaceFile } from '../../../system/output.js';
-import { hex32, naturalNumber } from '../../ledger/observations.js';
+import { hex32, naturalNumber } from '../../storage/shapes.js';
 
 /** The name of the file in a manifest's store folder. Without it, a node only searches and asks again. */
 export const GAPS_FILE = 'fetching.json';

@@ -1,0 +1,52 @@
+import { join } from 'node:path';
+import * as v from 'valibot';
+import { runOf } from '../../consortium/signing/run.js';
+import { unlessRefused } from '../../errors/error.js';
+import { isSkipped } from '../../protocol/model/seal/reconfiguration-document.js';
+import { readJsonAs } from '../../system/json-file.js';
+import { wallTime } from '../../system/time.js';
+import { writeMissedDays } from '../ledger/missed-days.js';
+import { epochFolder } from '../storage/result-folders.js';
+import { Calendar, selectedDays } from './calendar.js';
+import { type PendingResult, type ResultSettings, resultState } from './sealed-result.js';
+
+/** The member of `epoch.json` that has the first scheduled day that no seal has covered. */
+const owedDayShape = v.object({ owedDay: v.pipe(v.string(), v.isoDate()) });
+
+/**
+ * Continues the count of scheduled days from the previous result, and records the days that this seal
+ * passes over. Returns the first day that is still owed. The count starts again after missing folders,
+ * which the ledger lists as epochs.
+ * @throws `OUTPUT_FAILED`
+ */
+export function countDays(
+  config: ResultSettings,
+  { manifest, bank, sealed, info, consortium, isFetched }: PendingResult,
+): string | undefined {
+  const { results, epochs, data } = config;
+  if (!epochs?.cron) return undefined;
+
+  let last = sealed.epoch - 1;
+  while (consortium && isSkipped(consortium, last)) last--;
+  const previous = join(epochFolder(results, last), 'epoch.json');
+  const before = unlessRefused(() => readJsonAs(owedDayShape, previous));
+
+  const run = runOf(sealed.seal.header);
+  // The ledger lists any other epoch by its number.
+  const hasBreaks = resultState(sealed) === 'complete' && !isFetched;
+  const isCompared = hasBreaks && sealed.inputs.includes(manifest.indexOf(bank));
+  // `data.asOf` counts from the run, so it finds that day's rows in a later export too, or none.
+  const asOf = data?.asOf;
+  const selectsByRun = typeof asOf === 'number';
+  const hasSelectedDay = selectsByRun && info?.records !== 0;
+  // A restart during the epoch loses the export's time. The present time errs towards an entry.
+  const exportedAt = isCompared && !hasSelectedDay ? (info?.exported?.getTime() ?? wallTime()) : null;
+
+  const sealedRun = { run, exportedAt, selectsByRun };
+  const { missed, owedDay } = new Calendar(epochs).afterSeal(before?.owedDay, sealedRun, wallTime());
+  if (missed) {
+    const booked = selectsByRun ? selectedDays(missed, asOf) : null;
+    writeMissedDays(results, sealed.epoch, { scheduled: missed, booked });
+  }
+  return owedDay;
+}

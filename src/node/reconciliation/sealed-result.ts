@@ -1,0 +1,54 @@
+/** Describes a sealed epoch between its seal and its folder. */
+
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import type { FetchedResult, SealedOutput } from '../../protocol/effects/effects.js';
+import { notComparedIn } from '../../protocol/model/outcome/not-compared.js';
+import type { Outcome } from '../../protocol/model/outcome/outcome.js';
+import { resultRootOf, totalsOf } from '../../protocol/model/seal/seal.js';
+import type { NodeConfig } from '../service/config.js';
+import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
+import type { EpochInfo } from '../storage/epoch-info.js';
+
+/**
+ * Classifies a result: `complete` if the bank has the sealed rows, `seal-only` if it did not compute them,
+ * `differs` if it computed another result.
+ */
+export const resultState = ({ outcome, seal }: SealedOutput) =>
+  outcome === null ? 'seal-only' : equalBytes(outcome.root, resultRootOf(seal)) ? 'complete' : 'differs';
+
+/**
+ * Returns what a sealed epoch did not compare. An outcome that differs from the seal says nothing about it.
+ */
+export const notComparedOf = (manifest: Manifest, sealed: SealedOutput) =>
+  notComparedIn(manifest, sealed.seal, resultState(sealed) === 'complete' ? sealed.outcome : null);
+
+/** A sealed epoch, with the first epoch of its table. */
+export interface NodeResult {
+  readonly manifest: Manifest;
+  readonly bank: string;
+  readonly sealed: SealedOutput;
+  readonly tableEpoch: number;
+  /** The configuration of the manifest, with those before it. */
+  readonly consortium?: ConsortiumConfiguration | undefined;
+}
+
+/** A sealed epoch that waits to be written. */
+export type PendingResult = NodeResult & { readonly info: EpochInfo | null; readonly isFetched?: true };
+
+/** Returns a fetched result as an outcome. Only the banks that computed it know its breaks and totals. */
+export const outcomeOfFetched = ({ seal, base, list }: FetchedResult): Outcome => ({
+  base,
+  list,
+  root: resultRootOf(seal),
+  totals: totalsOf(seal),
+  salt: new Uint8Array(0),
+  statistics: null,
+  breaks: [],
+  explanations: [],
+  uncomparedInputs: [],
+});
+
+/** The settings by which results are written and pruned. */
+export type ResultSettings = Pick<NodeConfig, 'results' | 'directory' | 'keepResults'> &
+  Partial<Pick<NodeConfig, 'epochs' | 'data'>>;

@@ -1,0 +1,89 @@
+import { monotonicTime, sleep, startTimer, wallTime } from '../../system/time.js';
+import type { Monitor } from '../operator/monitor.js';
+import { errorFields, type NodeLog } from './logger.js';
+import { nextAttemptAt, PAUSE_MS } from './schedule.js';
+
+/** The jump of the wall clock against the monotonic clock above which the operator is warned. */
+const CLOCK_JUMP_MS = 5000;
+
+/** Paces the loop of a node's service: its sleep between ticks, and its retries of failed work. */
+export class Pacer {
+  /** The monotonic time from which each failed work may be retried, by its event. */
+  readonly #retryAt = new Map<string, number>();
+  #clockOffset = wallTime() - monotonicTime();
+  #isWoken = false;
+  #endSleep = (): void => {};
+
+  constructor(
+    private readonly log: NodeLog,
+    private readonly monitor: Monitor,
+    private readonly onError: (error: unknown) => void,
+  ) {}
+
+  /** The event of the first work that has failed and not yet succeeded. */
+  get failedWork(): string | undefined {
+    const [event] = this.#retryAt.keys();
+    return event;
+  }
+
+  /**
+   * Runs work whose failure must not stop the node from serving others. A failure is logged as `event`, and
+   * retries are rate-limited.
+   * @returns whether the work ran and succeeded
+   */
+  async attempt(event: string, work: () => void | Promise<void>): Promise<boolean> {
+    const start = monotonicTime();
+    if (start < (this.#retryAt.get(event) ?? 0)) return false;
+    try {
+      await work();
+      if (this.#retryAt.delete(event)) this.monitor.end(event);
+      return true;
+    } catch (error) {
+      this.#retryAt.set(event, nextAttemptAt(start));
+      this.log.alert('error', event, errorFields(error));
+      this.onError(error);
+      return false;
+    }
+  }
+
+  /** Forgets the failure of work that is no longer needed. */
+  forget(event: string): void {
+    this.#retryAt.delete(event);
+    this.monitor.end(event);
+  }
+
+  /** Lets all failed work be retried at once. */
+  allowRetries(): void {
+    this.#retryAt.clear();
+  }
+
+  /** Warns the operator if the wall clock has jumped since the last call. */
+  detectClockJump(): void {
+    const byMs = Math.round(wallTime() - monotonicTime() - this.#clockOffset);
+    this.#clockOffset += byMs;
+    if (Math.abs(byMs) > CLOCK_JUMP_MS) this.log.alert('warn', 'clock jumped', { byMs });
+  }
+
+  /** Ends the present sleep, or else the next one. */
+  wake(): void {
+    this.#isWoken = true;
+    this.#endSleep();
+  }
+
+  /** Lets the next sleep last, although `wake` has been called. */
+  ignoreWake(): void {
+    this.#isWoken = false;
+  }
+
+  /** Sleeps for a short pause, and then for this long or until it is woken. */
+  async sleep(milliseconds: number): Promise<void> {
+    await sleep(PAUSE_MS);
+    if (!this.#isWoken) {
+      await new Promise<void>((resolve) => {
+        const cancel = startTimer(milliseconds, resolve);
+        this.#endSleep = () => resolve(cancel());
+      });
+    }
+    this.#isWoken = false;
+  }
+}
