@@ -3,9 +3,9 @@
  * because many commands run no node.
  */
 
+import { decisionCalls, logCalls } from '../extensions/replication/node/replication-calls.js';
+import { LOG_RULES } from '../extensions/replication/node/rules.js';
 import { throwUsageError } from '../system/errors.js';
-import { decisionCalls, logCalls } from './replication/replication-calls.js';
-import { LOG_RULES } from './replication/rules.js';
 import type { ConsortiumRules, SideJob } from './service/consortium-rules.js';
 import type { HandleContext } from './service/handle.js';
 import type { ProofSystem } from './service/proof-system.js';
@@ -13,12 +13,16 @@ import type { ResultHook } from './service/result-hook.js';
 
 type Loaders<T> = readonly (() => Promise<T>)[];
 
-const SIDE_JOBS: Loaders<SideJob> = [async () => (await import('./replication/inspect.js')).REPLICATION];
+const SIDE_JOBS: Loaders<SideJob> = [
+  async () => (await import('../extensions/replication/node/inspect.js')).REPLICATION,
+];
 
-const RESULT_HOOKS: Loaders<ResultHook> = [async () => (await import('./ledger/result-hook.js')).LEDGER_HOOK];
+const RESULT_HOOKS: Loaders<ResultHook> = [
+  async () => (await import('../extensions/ledger/node/result-hook.js')).LEDGER_HOOK,
+];
 
 const PROOF_SYSTEMS: Loaders<ProofSystem> = [
-  async () => (await import('../zk/node/proof-system.js')).GROTH16,
+  async () => (await import('../extensions/zk/node/proof-system.js')).GROTH16,
 ];
 
 /** The rules of the kinds of consortium that reconcile no table. */

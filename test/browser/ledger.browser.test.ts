@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import axe from 'axe-core';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { ledgerPanel } from '../../src/node/ledger/panel.js';
+import { ledgerPanel } from '../../src/extensions/ledger/node/panel.js';
 import { Monitor } from '../../src/node/operator/monitor.js';
 import { serveOperator } from '../../src/node/operator/server.js';
 import { epochsPanel } from '../../src/node/reconciliation/epochs-panel.js';
-import { ledgerAt, worked } from '../cli/commands/breaks-fixture.js';
 import { Folder } from '../cli/folder.js';
+import { ledgerAt, worked } from '../extensions/ledger/cli/breaks-fixture.js';
 import { BROWSERS } from './browsers.js';
 
 const KEPT_STATEMENTS = 30;

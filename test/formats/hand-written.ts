@@ -6,6 +6,7 @@ import { STATEMENT_TYPES, statementDigest } from '../../src/consortium/signing/s
 import { compareBytes, concatBytes } from '../../src/crypto/encoding/bytes.js';
 import { HASH_DOMAINS, hash } from '../../src/crypto/hashes/hash.js';
 import { parseSchema } from '../../src/data/definition/schema-json.js';
+import { frameEngineMessage, frameLogMessage } from '../../src/extensions/replication/core/log/messages.js';
 import { CHANNELS, encodeFrame } from '../../src/host/transport/channels.js';
 import { frameHeader } from '../../src/host/transport/frames.js';
 import { endorseLink } from '../../src/host/transport/link-endorsement.js';
@@ -16,7 +17,6 @@ import { Sketch } from '../../src/protocol/model/sketch/sketch.js';
 import { SketchItems } from '../../src/protocol/model/sketch/sketch-items.js';
 import { SketchKey } from '../../src/protocol/model/sketch/sketch-key.js';
 import { paddedLength } from '../../src/protocol/model/slices/padding.js';
-import { frameEngineMessage, frameLogMessage } from '../../src/replication/log/messages.js';
 import { BANKS, RULE } from './codecs.js';
 
 const digestOf = (number: number): Uint8Array => hash('value', Uint8Array.of(number));

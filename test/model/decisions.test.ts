@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { enterAttempt } from '../../src/replication/decisions/lock.js';
+import { enterAttempt } from '../../src/extensions/replication/core/decisions/lock.js';
 import { type LockRules, searchDecisions } from './decisions/search.js';
 
 const FOUR = { honest: 3, byzantine: 1, threshold: 3, attempts: 2, rounds: 3 };

@@ -14,39 +14,39 @@ import { mutations } from './mutations.mjs';
  * other campaign is a family of simulator scenarios.
  */
 const SCRIPTED = {
-  barrier: ['attacks/barrier.ts', 'barrierAttacks'],
-  base: ['attacks/base.ts', 'baseAttacks'],
-  'blind-claims': ['attacks/blind-claims.ts', 'blindClaimAttacks'],
-  dispersal: ['attacks/dispersal.ts', 'dispersalAttacks'],
-  dkg: ['attacks/dkg.ts', 'dkgAttacks'],
-  engines: ['attacks/engines.ts', 'engineAttacks'],
-  inheritance: ['attacks/inheritance.ts', 'inheritanceAttacks'],
-  'oprf-epoch': ['attacks/oprf-epoch.ts', 'oprfEpochAttacks'],
-  'oprf-protocol': ['attacks/oprf-protocol.ts', 'oprfProtocolAttacks'],
-  log: ['attacks/log/attacks.ts', 'logAttacks'],
-  profiles: ['attacks/profiles.ts', 'profileAttacks'],
-  rejoining: ['attacks/rejoining.ts', 'rejoiningAttacks'],
+  barrier: ['../attacks/barrier.ts', 'barrierAttacks'],
+  base: ['../attacks/base.ts', 'baseAttacks'],
+  'blind-claims': ['../attacks/blind-claims.ts', 'blindClaimAttacks'],
+  dispersal: ['../attacks/dispersal.ts', 'dispersalAttacks'],
+  dkg: ['../attacks/dkg.ts', 'dkgAttacks'],
+  engines: ['../attacks/engines.ts', 'engineAttacks'],
+  inheritance: ['../attacks/inheritance.ts', 'inheritanceAttacks'],
+  'oprf-epoch': ['../attacks/oprf-epoch.ts', 'oprfEpochAttacks'],
+  'oprf-protocol': ['../attacks/oprf-protocol.ts', 'oprfProtocolAttacks'],
+  log: ['../attacks/log/attacks.ts', 'logAttacks'],
+  profiles: ['../attacks/profiles.ts', 'profileAttacks'],
+  rejoining: ['../attacks/rejoining.ts', 'rejoiningAttacks'],
   resolution: ['../protocol/steps/resolve/function-certifier-attacks.ts', 'certifierAttacks'],
-  rows: ['attacks/rows.ts', 'rowAttacks'],
-  runs: ['attacks/runs.ts', 'runAttacks'],
-  stop: ['attacks/stop.ts', 'stopAttacks'],
-  voting: ['attacks/voting.ts', 'votingAttacks'],
+  rows: ['../attacks/rows.ts', 'rowAttacks'],
+  runs: ['../attacks/runs.ts', 'runAttacks'],
+  stop: ['../attacks/stop.ts', 'stopAttacks'],
+  voting: ['../attacks/voting.ts', 'votingAttacks'],
 };
 
 /** The attacks on real nodes. Each module exports `attack(title)`, which rejects if a rule is broken. */
 const NODE_ATTACKS = {
-  'barrier-nodes': 'attacks/barrier-nodes.ts',
-  'decision-host': '../node/replication/decision-attacks.ts',
-  feeds: 'attacks/feeds.ts',
-  fetching: 'attacks/fetching.ts',
+  'barrier-nodes': '../attacks/barrier-nodes.ts',
+  'decision-host': '../extensions/replication/node/decision-attacks.ts',
+  feeds: '../attacks/feeds.ts',
+  fetching: '../attacks/fetching.ts',
   nodes: '../campaign/nodes/regressions.ts',
-  'recovery-checks': 'attacks/recovery-checks.ts',
+  'recovery-checks': '../attacks/recovery-checks.ts',
   restart: '../node/restart-attacks.ts',
-  positions: 'attacks/positions.ts',
-  setup: 'attacks/setup.ts',
+  positions: '../attacks/positions.ts',
+  setup: '../attacks/setup.ts',
 };
 
-const { attackTitled } = await importTypeScript(join(import.meta.dirname, 'attacks/attack.ts'));
+const { attackTitled } = await importTypeScript(join(import.meta.dirname, '../attacks/attack.ts'));
 const RUNNER = join(import.meta.dirname, '../runner');
 // The module names its neighbour by its own folder, which a bundle does not keep.
 const { withCachedCrypto } = await importTypeScript(join(RUNNER, 'cached-crypto.ts'), [

@@ -8,14 +8,14 @@ import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { manifestDocument } from '../../src/consortium/manifest/documents.js';
 import { toHex, utf8 } from '../../src/crypto/encoding/bytes.js';
+import { verifyDecision } from '../../src/extensions/replication/core/decisions/document.js';
 import { enrolInToken } from '../../src/host/pkcs11/token-keystore.js';
 import { openBank } from '../../src/node/bank/open-bank.js';
 import type { BankHandle } from '../../src/node/bank/types.js';
 import { successorKeystore } from '../../src/node/service/config.js';
-import { verifyDecision } from '../../src/replication/decisions/document.js';
 import { Folder } from '../cli/folder.js';
+import { Api, COUNTING_MACHINE } from '../extensions/replication/node/ledger-api.js';
 import { createTokens, hasSoftHsm, MODULE, PIN } from '../host/pkcs11/softhsm.js';
-import { Api, COUNTING_MACHINE } from './service/ledger-api.js';
 import { founded, freeAddresses, KEYS, newKeys, until, World } from './service/world.js';
 
 const DELTA_MS = 200;

@@ -11,9 +11,9 @@ import { sortedRows } from '../../src/protocol/model/outcome/result.js';
 import { readSeal, sealDocument } from '../../src/protocol/model/seal/documents.js';
 import { checkSeal } from '../../src/protocol/model/seal/seal.js';
 import { sealJson } from '../../src/report/text/seal.js';
+import { createPrivateConsortium } from '../attacks/private-consortium.js';
 import { Folder } from '../cli/folder.js';
 import { Disk } from '../host/storage/disk.js';
-import { createPrivateConsortium } from '../mutation/attacks/private-consortium.js';
 import { consortium, DELTA, sampleDataset } from '../protocol/fixtures/network.js';
 import { Cluster } from './cluster.js';
 

@@ -5,7 +5,12 @@ import { ROOT } from '../cli/built.js';
 it('only the operator’s server and the review page load the HTTP packages, and both are imported on use', async () => {
   const { metafile } = await build({
     absWorkingDir: ROOT,
-    entryPoints: ['src/node/index.ts', 'src/node/temporal/index.ts', 'src/cli/commands/*.ts'],
+    entryPoints: [
+      'src/node/index.ts',
+      'src/extensions/temporal/index.ts',
+      'src/cli/commands/*.ts',
+      'src/extensions/*/cli/*.ts',
+    ],
     outdir: 'unwritten',
     bundle: true,
     splitting: true,

@@ -12,7 +12,7 @@ import type { NAMED_STEPS, NormaliseStep } from '../../src/data/schema/field.js'
 import type {
   DECISION_ADVERSARIES,
   DecisionAdversary,
-} from '../../src/sim/replication/decisions/adversaries.js';
+} from '../../src/extensions/replication/sim/decisions/adversaries.js';
 import type { ENCODINGS, Encoding } from '../../src/sources/encodings/encodings.js';
 
 it('every list of names has all members of its public union', () => {

@@ -13,7 +13,7 @@ import { isBaseRowId } from '../../src/protocol/model/conflict/base-version.js';
 import { sortedRows } from '../../src/protocol/model/outcome/result.js';
 import { checkReceipt } from '../../src/protocol/model/seal/receipts/check-receipt.js';
 import { ReceiptIssuer } from '../../src/protocol/model/seal/receipts/issuer.js';
-import { createPrivateConsortium } from '../mutation/attacks/private-consortium.js';
+import { createPrivateConsortium } from '../attacks/private-consortium.js';
 import { sweep } from '../sweep.js';
 import { Hosts } from './fixtures/hosts.js';
 import { consortium, type Fixture, LEDGER, Net } from './fixtures/network.js';

@@ -7,7 +7,7 @@ import { defineSchema, parseSchema } from '../../src/data/definition/schema-json
 import { Dataset } from '../../src/data/records/dataset.js';
 import { recordsRoot } from '../../src/data/records/records-root.js';
 import { formatValue } from '../../src/data/schema/value.js';
-import { readRecords } from '../../src/node/service/data-source.js';
+import { readRecords } from '../../src/node/records/data-source.js';
 import { readDataset } from '../../src/sources/datasets/read-dataset.js';
 import { defineDialect, openSource, readSource } from '../../src/sources/index.js';
 import { noticeText } from '../../src/sources/notice.js';

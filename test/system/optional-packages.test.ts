@@ -10,8 +10,8 @@ import { ROOT } from '../cli/built.js';
 type Features = typeof import('../../src/sources/import-optional.js') &
   typeof import('../../src/host/storage/sqlite.js') &
   typeof import('../../src/host/pkcs11/token.js') &
-  typeof import('../../src/node/temporal/sdk.js') &
-  typeof import('../../src/zk/tools/peers.js');
+  typeof import('../../src/extensions/temporal/sdk.js') &
+  typeof import('../../src/extensions/zk/tools/peers.js');
 
 const [bundle] = buildSync({
   stdin: {

@@ -27,11 +27,11 @@ const SIGNALLER = `
 describe.skipIf(LACKS_SIGNALS)('a signal from log rotation', () => {
   it.for([
     'cli/main.js',
-    'node/temporal/job-process.js',
+    'extensions/temporal/job-process.js',
     'node/reconciliation/function-process.js',
     'node/backup/snapshot-process.js',
     'sources/readers/sandbox-process.js',
-    'zk/tools/job-process.js',
+    'extensions/zk/tools/job-process.js',
   ])('neither ends %s nor opens its debugger', async (program, { onTestFinished }) => {
     const child = fork(join(ROOT, 'dist', program), ['--version'], {
       execArgv: preloading(SIGNALLER),

@@ -1,6 +1,6 @@
 import { onTestFinished } from 'vitest';
+import type { StateMachine } from '../../src/extensions/replication/core/operations/state-machine.js';
 import { defineSchema } from '../../src/index.js';
-import type { StateMachine } from '../../src/replication/operations/state-machine.js';
 import { createTestConsortium, type TestConsortiumOptions } from '../../src/testing/index.js';
 
 const schema = defineSchema({

@@ -5,10 +5,10 @@
 import { execFileSync } from 'node:child_process';
 import { chmodSync, readdirSync, rmSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { LedgerBreak } from '../../src/node/ledger/contract.js';
+import type { LedgerBreak } from '../../src/extensions/ledger/contract.js';
 import type { SealDocument } from '../../src/protocol/model/seal/documents.js';
 import { ROOT } from '../cli/built.js';
-import { Api, COUNTING_MACHINE } from '../node/service/ledger-api.js';
+import { Api, COUNTING_MACHINE } from '../extensions/replication/node/ledger-api.js';
 import { Submitters } from '../node/service/node-processes.js';
 import { freeAddresses, until } from '../node/service/world.js';
 import { PREVIOUS_DIST } from './previous-release.js';

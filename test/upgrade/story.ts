@@ -151,7 +151,8 @@ export function useStory(): void {
 
   beforeEach(async () => {
     mkdirSync(OLD_CACHE, { recursive: true });
-    if (!existsSync(OLD_BUNDLE)) await bundle({ folder: OLD_BUNDLE, dist: PREVIOUS_DIST });
+    const programs = { partition: 'node/temporal/job-process.js' };
+    if (!existsSync(OLD_BUNDLE)) await bundle({ folder: OLD_BUNDLE, dist: PREVIOUS_DIST, programs });
   });
 
   let hasFailed = false;

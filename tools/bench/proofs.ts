@@ -11,12 +11,12 @@ import {
   statisticsProofCodec,
 } from '../../src/crypto/proofs/statistics-proof.js';
 import { blinding, commit } from '../../src/crypto/sharing/pedersen.js';
-import { circuitInput } from '../../src/zk/prover/circuit-input.js';
-import { developmentZkey } from '../../src/zk/prover/development-zkey.js';
-import { openProver } from '../../src/zk/prover/prover.js';
-import { statisticsCircuit } from '../../src/zk/tools/compile.js';
-import type { SnarkjsProof } from '../../src/zk/tools/formats.js';
-import { loadSnarkjs, type Snarkjs } from '../../src/zk/tools/snarkjs.js';
+import { circuitInput } from '../../src/extensions/zk/prover/circuit-input.js';
+import { developmentZkey } from '../../src/extensions/zk/prover/development-zkey.js';
+import { openProver } from '../../src/extensions/zk/prover/prover.js';
+import { statisticsCircuit } from '../../src/extensions/zk/tools/compile.js';
+import type { SnarkjsProof } from '../../src/extensions/zk/tools/formats.js';
+import { loadSnarkjs, type Snarkjs } from '../../src/extensions/zk/tools/snarkjs.js';
 import { duration, type Row, type Table, timedRow, timedRows, times } from './table.js';
 
 /** The number of rows for which proving is timed. */

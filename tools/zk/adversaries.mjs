@@ -13,9 +13,9 @@ import { parseArgs } from 'node:util';
 import { defaultSuite } from '../../dist/consortium/signing/suite.js';
 import { loadBls } from '../../dist/crypto/bls/load.js';
 import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
+import { openProver } from '../../dist/extensions/zk/index.js';
 import { adversaries } from '../../dist/sim/adversaries/adversaries.js';
 import { simulationReport } from '../../dist/sim/simulate/generated-plan.js';
-import { openProver } from '../../dist/zk/index.js';
 import { importTestModule } from '../import-test-module.mjs';
 
 const { drawScenario, withProofs } = await importTestModule('campaign/epochs/draw-scenario.ts');

@@ -5,10 +5,10 @@ import {
   compressZkey,
   deriveDevelopmentZkey,
   developmentZkey,
-} from '../../dist/zk/prover/development-zkey.js';
-import { compile } from '../../dist/zk/tools/compile.js';
-import { digestOf } from '../../dist/zk/tools/formats.js';
-import { inPackage } from '../../dist/zk/tools/peers.js';
+} from '../../dist/extensions/zk/prover/development-zkey.js';
+import { compile } from '../../dist/extensions/zk/tools/compile.js';
+import { digestOf } from '../../dist/extensions/zk/tools/formats.js';
+import { inPackage } from '../../dist/extensions/zk/tools/peers.js';
 
 const circuit = await compile();
 const { zkey, inputs } = deriveDevelopmentZkey(circuit);

@@ -8,10 +8,10 @@ import { Cron } from 'croner';
 import { formatDay, parseDay } from '../../data/schema/date.js';
 import { unlessRefused } from '../../errors/error.js';
 import { parseCondition } from '../../sources/dialects/condition.js';
-import type { DayRange } from '../ledger/missed-days.js';
+import { dayAt } from '../records/data-source.js';
 import type { NodeConfig } from '../service/config.js';
-import { dayAt } from '../service/data-source.js';
 import { type DataSettings, declaredDialect } from '../service/node-dialect.js';
+import type { DayRange } from '../storage/missed-days.js';
 
 const HOUR_MS = 3_600_000;
 /**

@@ -5,7 +5,7 @@ import { unlessRefused } from '../../errors/error.js';
 import { isSkipped } from '../../protocol/model/seal/reconfiguration-document.js';
 import { readJsonAs } from '../../system/json-file.js';
 import { wallTime } from '../../system/time.js';
-import { writeMissedDays } from '../ledger/missed-days.js';
+import { writeMissedDays } from '../storage/missed-days.js';
 import { epochFolder } from '../storage/result-folders.js';
 import { Calendar, selectedDays } from './calendar.js';
 import { type PendingResult, type ResultSettings, resultState } from './sealed-result.js';

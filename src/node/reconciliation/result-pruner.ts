@@ -5,9 +5,9 @@ import { asOutput } from '../../system/errors.js';
 import { existsSync, readdirSync, renameSync, rmSync, statSync } from '../../system/files.js';
 import { readInput } from '../../system/input.js';
 import { type FileContent, replaceDirectory, temporaryBeside } from '../../system/output.js';
-import { LineHistory } from '../ledger/line-history.js';
-import { missedDaysFolder } from '../ledger/missed-days.js';
 import { storeFolder } from '../service/config.js';
+import { LineHistory } from '../storage/line-history.js';
+import { missedDaysFolder } from '../storage/missed-days.js';
 import {
   bestSealFile,
   epochFolder,

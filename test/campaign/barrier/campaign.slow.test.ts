@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { attack, cryptography, SCENARIOS } from '../../mutation/attacks/barrier-nodes.js';
+import { attack, cryptography, SCENARIOS } from '../../attacks/barrier-nodes.js';
 import { IS_LONG } from '../../sweep.js';
 import { withLinearStart } from './linear-start.js';
 import { runBarrier } from './run.js';

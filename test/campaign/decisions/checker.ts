@@ -1,7 +1,7 @@
-import type { DecisionTerms } from '../../../src/replication/decisions/terms.js';
-import type { DecisionOutcome } from '../../../src/replication/decisions/types.js';
-import type { DecisionChoice } from '../../../src/replication/decisions/votes.js';
-import { DecisionChecker } from '../../../src/sim/replication/decisions/checker.js';
+import type { DecisionTerms } from '../../../src/extensions/replication/core/decisions/terms.js';
+import type { DecisionOutcome } from '../../../src/extensions/replication/core/decisions/types.js';
+import type { DecisionChoice } from '../../../src/extensions/replication/core/decisions/votes.js';
+import { DecisionChecker } from '../../../src/extensions/replication/sim/decisions/checker.js';
 
 /** Checks a decision's invariants across a change of manifest. */
 export class HandoverChecker extends DecisionChecker {

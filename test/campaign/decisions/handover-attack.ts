@@ -1,7 +1,7 @@
 import { encode } from '../../../src/crypto/encoding/encoding.js';
-import { messageCodec } from '../../../src/replication/decisions/handover-exchange.js';
-import type { DecisionVoter } from '../../../src/replication/decisions/terms.js';
-import type { ByzantineVoters } from '../../../src/sim/replication/decisions/adversaries.js';
+import { messageCodec } from '../../../src/extensions/replication/core/decisions/handover-exchange.js';
+import type { DecisionVoter } from '../../../src/extensions/replication/core/decisions/terms.js';
+import type { ByzantineVoters } from '../../../src/extensions/replication/sim/decisions/adversaries.js';
 import type { NodeEffects, SimNode } from '../../../src/virtual/world.js';
 
 /** Returns messages with the locks and certificates that the Byzantine voters can complete or invent with stolen keys. */

@@ -1,11 +1,14 @@
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
-import type { DecisionVoter } from '../../../src/replication/decisions/terms.js';
-import { DECISION_CHOICES, type DecisionChoice } from '../../../src/replication/decisions/votes.js';
-import { networkPreset } from '../../../src/sim/network/presets.js';
+import type { DecisionVoter } from '../../../src/extensions/replication/core/decisions/terms.js';
+import {
+  DECISION_CHOICES,
+  type DecisionChoice,
+} from '../../../src/extensions/replication/core/decisions/votes.js';
 import {
   DECISION_ADVERSARIES,
   type DecisionAdversary,
-} from '../../../src/sim/replication/decisions/adversaries.js';
+} from '../../../src/extensions/replication/sim/decisions/adversaries.js';
+import { networkPreset } from '../../../src/sim/network/presets.js';
 import { Random } from '../../../src/virtual/random.js';
 import { violationOf } from '../campaign.js';
 import { CampaignSimulation } from './simulation.js';

@@ -1,17 +1,23 @@
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../src/errors/error.js';
-import { proposeDecision } from '../../../src/replication/decisions/decision.js';
-import { HandoverExchange, messageCodec } from '../../../src/replication/decisions/handover-exchange.js';
-import type { DecisionTerms, DecisionVoter } from '../../../src/replication/decisions/terms.js';
-import type { DecisionInput } from '../../../src/replication/decisions/types.js';
-import type { DecisionAdversary } from '../../../src/sim/replication/decisions/adversaries.js';
+import { proposeDecision } from '../../../src/extensions/replication/core/decisions/decision.js';
+import {
+  HandoverExchange,
+  messageCodec,
+} from '../../../src/extensions/replication/core/decisions/handover-exchange.js';
+import type {
+  DecisionTerms,
+  DecisionVoter,
+} from '../../../src/extensions/replication/core/decisions/terms.js';
+import type { DecisionInput } from '../../../src/extensions/replication/core/decisions/types.js';
+import type { DecisionAdversary } from '../../../src/extensions/replication/sim/decisions/adversaries.js';
 import {
   DecisionSimulation,
   type DecisionSimulationOptions,
   VoterHost,
   type VoterStep,
-} from '../../../src/sim/replication/decisions/simulation.js';
+} from '../../../src/extensions/replication/sim/decisions/simulation.js';
 import type { Crash, InputBatch } from '../../../src/virtual/process.js';
 import { NO_EFFECTS, type NodeEffects, type SimNode } from '../../../src/virtual/world.js';
 import { HandoverChecker } from './checker.js';

@@ -1,7 +1,10 @@
 /** Voters with fast simulated signatures, which prove nothing outside a simulation. */
 
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
-import type { DecisionCommittee, DecisionVoter } from '../../../src/replication/decisions/terms.js';
+import type {
+  DecisionCommittee,
+  DecisionVoter,
+} from '../../../src/extensions/replication/core/decisions/terms.js';
 import { simulatedAuthenticators } from '../replication/authenticators.js';
 
 /** Returns the voters of a genesis manifest. */

@@ -13,7 +13,7 @@ import { verifyHistory } from '../../../src/cli/verify-history.js';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { getOrInsert } from '../../../src/data/maps.js';
-import { Ledger } from '../../../src/node/ledger/ledger.js';
+import { Ledger } from '../../../src/extensions/ledger/ledger.js';
 import { configurationAt, isSkipped } from '../../../src/protocol/model/seal/reconfiguration-document.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import type { Cluster, SimulatedNode } from '../../../src/testing/cluster.js';

@@ -1,6 +1,6 @@
 /** The scenarios in which the campaign has shown a fault. The mutation tests use them too. */
 
-import { attackTitled, once } from '../../mutation/attacks/attack.js';
+import { attackTitled, once } from '../../attacks/attack.js';
 import { loadCryptography } from './cryptography.js';
 import { interruptRecovery } from './interrupted-recovery.js';
 import type { Night } from './night.js';

@@ -1,8 +1,8 @@
 /** A service at one bank, which submits to the log and votes on a decision, and repeats each call until it succeeds. */
 
 import { isConcordatError } from '../../../src/errors/error.js';
+import type { StateMachine } from '../../../src/extensions/replication/core/operations/state-machine.js';
 import type { BankHandle } from '../../../src/node/bank/types.js';
-import type { StateMachine } from '../../../src/replication/operations/state-machine.js';
 import type { SimulatedNode } from '../../../src/testing/cluster.js';
 
 /** Appends each payload to one value, which therefore shows the order and the number of executions. */

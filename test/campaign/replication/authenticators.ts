@@ -1,6 +1,9 @@
 import { MAX_BANKS } from '../../../src/consortium/manifest/manifest.js';
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
-import { type Authenticator, SIGNATURE_LENGTH } from '../../../src/replication/engine/authenticator.js';
+import {
+  type Authenticator,
+  SIGNATURE_LENGTH,
+} from '../../../src/extensions/replication/core/engine/authenticator.js';
 
 /**
  * Returns fake signatures for simulations: as long as real ones, but only a cheap 128-bit checksum over the

@@ -1,7 +1,7 @@
-import type { SubmissionError } from '../../../src/replication/client/submission.js';
-import type { ReplicationChecker } from '../../../src/sim/replication/log/checker.js';
-import { payment, tally } from '../../../src/sim/replication/log/payments.js';
-import type { SubmissionResult } from '../../../src/sim/replication/log/replica-node.js';
+import type { SubmissionError } from '../../../src/extensions/replication/core/client/submission.js';
+import type { ReplicationChecker } from '../../../src/extensions/replication/sim/log/checker.js';
+import { payment, tally } from '../../../src/extensions/replication/sim/log/payments.js';
+import type { SubmissionResult } from '../../../src/extensions/replication/sim/log/replica-node.js';
 import type { Random } from '../../../src/virtual/random.js';
 import type { World } from '../../../src/virtual/world.js';
 import type { CrashingReplica } from './crashing-replica.js';

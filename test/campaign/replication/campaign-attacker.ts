@@ -1,9 +1,13 @@
-import type { Engine, EngineEffects, EngineInput } from '../../../src/replication/engine/engine.js';
-import type { ReplicaBehavior } from '../../../src/sim/replication/log/adversary.js';
+import type {
+  Engine,
+  EngineEffects,
+  EngineInput,
+} from '../../../src/extensions/replication/core/engine/engine.js';
+import type { ReplicaBehavior } from '../../../src/extensions/replication/sim/log/adversary.js';
 import {
   ByzantineReplica,
   type ByzantineReplicaOptions,
-} from '../../../src/sim/replication/log/byzantine-replica.js';
+} from '../../../src/extensions/replication/sim/log/byzantine-replica.js';
 import type { NodeEffects } from '../../../src/virtual/world.js';
 import { NO_EFFECTS } from '../../../src/virtual/world.js';
 

@@ -3,13 +3,13 @@ import type {
   HostedReplicaOptions,
   HostInput,
   HostOutput,
-} from '../../../src/replication/hosted/hosted-replica.js';
-import { type DurableEntries, MemoryStore } from '../../../src/replication/state/store.js';
+} from '../../../src/extensions/replication/core/hosted/hosted-replica.js';
+import { type DurableEntries, MemoryStore } from '../../../src/extensions/replication/core/state/store.js';
 import {
   ReplicaNode,
   type ReplicaNodeOptions,
   type ReplicaStep,
-} from '../../../src/sim/replication/log/replica-node.js';
+} from '../../../src/extensions/replication/sim/log/replica-node.js';
 import type { CrashPoint } from '../../../src/virtual/process.js';
 import type { NodeEffects } from '../../../src/virtual/world.js';
 import { WriteCache } from './write-cache.js';

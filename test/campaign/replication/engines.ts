@@ -1,4 +1,4 @@
-import { raft } from '../../../src/replication/raft/raft.js';
+import { raft } from '../../../src/extensions/replication/core/raft/raft.js';
 import { LINEAR } from './linear/engine.js';
 import { PBFT } from './pbft-adversaries.js';
 import type { CampaignEngine } from './scenario.js';

@@ -1,5 +1,5 @@
-import { decodePeerFrame, frameLogMessage } from '../../../src/replication/log/messages.js';
-import { censor, impostor } from '../../../src/sim/replication/log/adversary.js';
+import { decodePeerFrame, frameLogMessage } from '../../../src/extensions/replication/core/log/messages.js';
+import { censor, impostor } from '../../../src/extensions/replication/sim/log/adversary.js';
 import { Random } from '../../../src/virtual/random.js';
 import type { OutboundMessage } from './campaign-attacker.js';
 import type { CampaignAdversary } from './scenario.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { encode, u53 } from '../../../src/crypto/encoding/encoding.js';
-import type { OperationOutcome } from '../../../src/replication/operations/outcome.js';
+import type { OperationOutcome } from '../../../src/extensions/replication/core/operations/outcome.js';
 import { Random } from '../../../src/virtual/random.js';
 import { type Completion, History, type Request } from './history.js';
 import { type Call, isLinearizable, type SequentialModel } from './linearizability.js';

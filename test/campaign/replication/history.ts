@@ -1,7 +1,7 @@
 import { decode, u53 } from '../../../src/crypto/encoding/encoding.js';
-import type { OperationOutcome } from '../../../src/replication/operations/outcome.js';
-import type { StateReader } from '../../../src/replication/operations/state-machine.js';
-import { OPENING_BALANCE, type Payment } from '../../../src/sim/replication/log/payments.js';
+import type { OperationOutcome } from '../../../src/extensions/replication/core/operations/outcome.js';
+import type { StateReader } from '../../../src/extensions/replication/core/operations/state-machine.js';
+import { OPENING_BALANCE, type Payment } from '../../../src/extensions/replication/sim/log/payments.js';
 import { type Call, isLinearizable, type SequentialModel } from './linearizability.js';
 
 export const ACCOUNTS = ['a', 'b', 'c', 'd'];

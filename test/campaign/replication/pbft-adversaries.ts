@@ -2,9 +2,9 @@ import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../src/errors/error.js';
-import { frameEngineMessage } from '../../../src/replication/log/messages.js';
-import { isSignedByQuorum } from '../../../src/replication/pbft/checkpoints.js';
-import { PBFT_DEFAULTS } from '../../../src/replication/pbft/context.js';
+import { frameEngineMessage } from '../../../src/extensions/replication/core/log/messages.js';
+import { isSignedByQuorum } from '../../../src/extensions/replication/core/pbft/checkpoints.js';
+import { PBFT_DEFAULTS } from '../../../src/extensions/replication/core/pbft/context.js';
 import {
   messageCodec,
   type PbftMessage,
@@ -12,14 +12,14 @@ import {
   type SignedSummary,
   type SummaryProofs,
   type ViewChangeSummary,
-} from '../../../src/replication/pbft/messages.js';
+} from '../../../src/extensions/replication/core/pbft/messages.js';
 import {
   NULL_REQUEST,
   newViewStatement,
   summaryOf,
   viewChangeStatement,
-} from '../../../src/replication/pbft/new-view.js';
-import { pbft } from '../../../src/replication/pbft/pbft.js';
+} from '../../../src/extensions/replication/core/pbft/new-view.js';
+import { pbft } from '../../../src/extensions/replication/core/pbft/pbft.js';
 import {
   digestOf,
   type PbftCertificate,
@@ -29,8 +29,8 @@ import {
   proofOf,
   statementBytes,
   verifyPbftProof,
-} from '../../../src/replication/pbft/statements.js';
-import { engineBytes } from '../../../src/sim/replication/log/adversary.js';
+} from '../../../src/extensions/replication/core/pbft/statements.js';
+import { engineBytes } from '../../../src/extensions/replication/sim/log/adversary.js';
 import { Random } from '../../../src/virtual/random.js';
 import type { CampaignBehavior } from './campaign-attacker.js';
 import type { CampaignAdversary, CampaignContext, CampaignEngine, ReplicationScenario } from './scenario.js';

@@ -1,7 +1,7 @@
 import { ConcordatError } from '../../../src/errors/error.js';
-import type { EngineError, EngineFactory } from '../../../src/replication/engine/engine.js';
-import { submittingBanks } from '../../../src/sim/replication/log/adversary.js';
-import { ReplicationChecker } from '../../../src/sim/replication/log/checker.js';
+import type { EngineError, EngineFactory } from '../../../src/extensions/replication/core/engine/engine.js';
+import { submittingBanks } from '../../../src/extensions/replication/sim/log/adversary.js';
+import { ReplicationChecker } from '../../../src/extensions/replication/sim/log/checker.js';
 import { Random } from '../../../src/virtual/random.js';
 import { World } from '../../../src/virtual/world.js';
 import { violationOf } from '../campaign.js';

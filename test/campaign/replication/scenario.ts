@@ -1,7 +1,10 @@
-import type { Authenticator } from '../../../src/replication/engine/authenticator.js';
-import type { Checkpoint, EngineFactory } from '../../../src/replication/engine/engine.js';
+import type { Authenticator } from '../../../src/extensions/replication/core/engine/authenticator.js';
+import type { Checkpoint, EngineFactory } from '../../../src/extensions/replication/core/engine/engine.js';
+import type {
+  ReplicaAdversaryContext,
+  ReplicaCluster,
+} from '../../../src/extensions/replication/sim/log/adversary.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import type { ReplicaAdversaryContext, ReplicaCluster } from '../../../src/sim/replication/log/adversary.js';
 import type { Instability, NetworkModel, Partition } from '../../../src/virtual/network.js';
 import type { CrashPoint } from '../../../src/virtual/process.js';
 import { Random } from '../../../src/virtual/random.js';

@@ -1,14 +1,17 @@
 // Adversaries that break no rule of ordering, and attack the log's service and resources instead.
-import { frameEngineMessage, frameLogMessage } from '../../../src/replication/log/messages.js';
-import { decodeEntry, encodeEntry } from '../../../src/replication/operations/entry.js';
+import {
+  frameEngineMessage,
+  frameLogMessage,
+} from '../../../src/extensions/replication/core/log/messages.js';
+import { decodeEntry, encodeEntry } from '../../../src/extensions/replication/core/operations/entry.js';
 import {
   BATCH_WINDOW,
   batchId,
   type SignedBatch,
   signBatch,
-} from '../../../src/replication/operations/operation.js';
-import { HEADER_POSITION } from '../../../src/replication/state/snapshot.js';
-import { tally } from '../../../src/sim/replication/log/payments.js';
+} from '../../../src/extensions/replication/core/operations/operation.js';
+import { HEADER_POSITION } from '../../../src/extensions/replication/core/state/snapshot.js';
+import { tally } from '../../../src/extensions/replication/sim/log/payments.js';
 import type { CampaignBehavior, OutboundMessage } from './campaign-attacker.js';
 import type { CampaignAdversary, CampaignContext } from './scenario.js';
 import { timeoutOf } from './service-checker.js';

@@ -1,12 +1,15 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { unlessRefused } from '../../../src/errors/error.js';
-import type { Authenticator } from '../../../src/replication/engine/authenticator.js';
-import type { EngineFactory } from '../../../src/replication/engine/engine.js';
-import { decodePeerFrame } from '../../../src/replication/log/messages.js';
-import type { ReplicaOutput } from '../../../src/replication/log/replica.js';
-import { decodeEntry } from '../../../src/replication/operations/entry.js';
-import { BATCH_WINDOW, type SignedBatch } from '../../../src/replication/operations/operation.js';
-import { submittingBanks } from '../../../src/sim/replication/log/adversary.js';
+import type { Authenticator } from '../../../src/extensions/replication/core/engine/authenticator.js';
+import type { EngineFactory } from '../../../src/extensions/replication/core/engine/engine.js';
+import { decodePeerFrame } from '../../../src/extensions/replication/core/log/messages.js';
+import type { ReplicaOutput } from '../../../src/extensions/replication/core/log/replica.js';
+import { decodeEntry } from '../../../src/extensions/replication/core/operations/entry.js';
+import {
+  BATCH_WINDOW,
+  type SignedBatch,
+} from '../../../src/extensions/replication/core/operations/operation.js';
+import { submittingBanks } from '../../../src/extensions/replication/sim/log/adversary.js';
 import type { OutboundMessage } from './campaign-attacker.js';
 import type { CrashingReplica } from './crashing-replica.js';
 import type { CampaignEngine, ReplicationScenario } from './scenario.js';

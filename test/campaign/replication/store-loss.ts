@@ -2,7 +2,7 @@
 
 import { quorum } from '../../../src/consortium/manifest/quorum.js';
 import { isConcordatError } from '../../../src/errors/error.js';
-import { tally } from '../../../src/sim/replication/log/payments.js';
+import { tally } from '../../../src/extensions/replication/sim/log/payments.js';
 import { Random } from '../../../src/virtual/random.js';
 import type { World } from '../../../src/virtual/world.js';
 import type { CrashingReplica, StoreBackup } from './crashing-replica.js';

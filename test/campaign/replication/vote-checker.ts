@@ -1,9 +1,9 @@
 import type { OutgoingMessage } from '../../../src/consortium/machine/effects.js';
 import { quorum } from '../../../src/consortium/manifest/quorum.js';
-import type { Authenticator } from '../../../src/replication/engine/authenticator.js';
-import type { ReplicaOutput } from '../../../src/replication/log/replica.js';
-import { engineBytes, type ReplicaCluster } from '../../../src/sim/replication/log/adversary.js';
-import { EngineChecker } from '../../../src/sim/replication/log/engine-checker.js';
+import type { Authenticator } from '../../../src/extensions/replication/core/engine/authenticator.js';
+import type { ReplicaOutput } from '../../../src/extensions/replication/core/log/replica.js';
+import { engineBytes, type ReplicaCluster } from '../../../src/extensions/replication/sim/log/adversary.js';
+import { EngineChecker } from '../../../src/extensions/replication/sim/log/engine-checker.js';
 
 /** The knowledge about an engine that {@link VoteChecker} needs. */
 export interface CheckedEngine {

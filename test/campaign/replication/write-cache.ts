@@ -1,4 +1,4 @@
-import type { DurableEntries, ReplicaStore } from '../../../src/replication/state/store.js';
+import type { DurableEntries, ReplicaStore } from '../../../src/extensions/replication/core/state/store.js';
 
 /**
  * A store as it behaves on a machine that can lose power. Writes take effect at once, but those since the last

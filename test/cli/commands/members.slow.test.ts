@@ -1,6 +1,6 @@
 import { existsSync, rmSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { Api, COUNTING_MACHINE } from '../../node/service/ledger-api.js';
+import { Api, COUNTING_MACHINE } from '../../extensions/replication/node/ledger-api.js';
 import { freeAddresses, PASSWORD } from '../../node/service/world.js';
 import { blocksOf, textOf } from '../../package/documents.js';
 import { build } from '../built.js';

@@ -3,7 +3,7 @@ import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { schemaCodec } from '../../../src/data/schema/schema.js';
-import { readRecords } from '../../../src/node/service/data-source.js';
+import { readRecords } from '../../../src/node/records/data-source.js';
 import { bankStatementSchema, defineDialect, readCsv } from '../../../src/sources/index.js';
 import { TableLoader } from '../../../src/sources/table/table-loader.js';
 import { concordat, ROOT, refusal } from '../built.js';

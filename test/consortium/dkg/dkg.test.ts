@@ -19,7 +19,7 @@ import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import { lagrange } from '../../../src/crypto/oprf/interpolation.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
-import { dkgAttacks } from '../../mutation/attacks/dkg.js';
+import { dkgAttacks } from '../../attacks/dkg.js';
 import { LEDGER } from '../../protocol/fixtures/network.js';
 
 const attacks = await dkgAttacks();

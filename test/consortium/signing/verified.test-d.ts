@@ -11,16 +11,20 @@ import {
 import type { ConsensusApplication, Timeout } from '../../../src/consortium/consensus/host.js';
 import type { TimeoutCollector } from '../../../src/consortium/consensus/pacemaker.js';
 import type { Safety } from '../../../src/consortium/consensus/safety.js';
+import type { Checkpoint } from '../../../src/extensions/replication/core/engine/engine.js';
+import type { LinearCheckpoints } from '../../../src/extensions/replication/core/linear/checkpoints.js';
+import type { LinearContext } from '../../../src/extensions/replication/core/linear/context.js';
+import type { PbftCheckpoints } from '../../../src/extensions/replication/core/pbft/checkpoints.js';
+import type { SignedNewView } from '../../../src/extensions/replication/core/pbft/messages.js';
+import { checkNewView } from '../../../src/extensions/replication/core/pbft/new-view.js';
+import type {
+  PbftCertificate,
+  PbftCommittee,
+  PbftVote,
+} from '../../../src/extensions/replication/core/pbft/statements.js';
+import type { PbftWal } from '../../../src/extensions/replication/core/pbft/wal.js';
 import type { AgreedSlices } from '../../../src/protocol/model/draft/draft.js';
 import type { SliceStore } from '../../../src/protocol/steps/escrow/slice-store.js';
-import type { Checkpoint } from '../../../src/replication/engine/engine.js';
-import type { LinearCheckpoints } from '../../../src/replication/linear/checkpoints.js';
-import type { LinearContext } from '../../../src/replication/linear/context.js';
-import type { PbftCheckpoints } from '../../../src/replication/pbft/checkpoints.js';
-import type { SignedNewView } from '../../../src/replication/pbft/messages.js';
-import { checkNewView } from '../../../src/replication/pbft/new-view.js';
-import type { PbftCertificate, PbftCommittee, PbftVote } from '../../../src/replication/pbft/statements.js';
-import type { PbftWal } from '../../../src/replication/pbft/wal.js';
 
 /** Stands for any value of a type, such as one that was decoded from a message. */
 declare function given<T>(): T;

@@ -10,7 +10,7 @@ import {
 import { type Claim, MAX_KEY_LENGTH, VerificationKey } from '../../../src/crypto/proofs/groth16.js';
 import { FIELD } from '../../../src/crypto/proofs/poseidon.js';
 import { codeOf } from '../../code-of.js';
-import { drawn, outsideSubgroup, seeded, upTo } from '../../zk/fixture.js';
+import { drawn, outsideSubgroup, seeded, upTo } from '../../extensions/zk/fixture.js';
 
 const key = developmentKey();
 const SECRET = seeded('secret');

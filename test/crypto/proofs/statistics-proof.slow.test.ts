@@ -18,7 +18,7 @@ import {
 } from '../../../src/crypto/proofs/statistics-proof.js';
 import { add, commit, ORDER } from '../../../src/crypto/sharing/pedersen.js';
 import { codeOf } from '../../code-of.js';
-import { ANY, BLINDING, drawn, mod, rowsOf, seeded, upTo } from '../../zk/fixture.js';
+import { ANY, BLINDING, drawn, mod, rowsOf, seeded, upTo } from '../../extensions/zk/fixture.js';
 
 const SECRET = seeded('secret');
 const subjectOf = (columns: number): ProofSubject => ({

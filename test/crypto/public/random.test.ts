@@ -62,7 +62,7 @@ describe('randomness from the platform', () => {
   });
 
   it('stays out of the core, which never imports the public namespaces', () => {
-    const importers = ['errors', 'crypto', 'data', 'consortium', 'protocol', 'replication']
+    const importers = ['errors', 'crypto', 'data', 'consortium', 'protocol', 'extensions/replication/core']
       .map((layer) => join(import.meta.dirname, '../../../src', layer))
       .flatMap((folder) =>
         readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => join(folder, name)),

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import { changesAgainstBase } from '../../../src/data/base/claims.js';
 import { claimsRoot } from '../../../src/protocol/model/sketch/numbered-claims.js';
-import { datasetOf, schema, sealed } from '../../node/feeds/tables.js';
+import { datasetOf, schema, sealed } from '../../node/records/tables.js';
 
 it('an outsider who knows the seals and guesses the one change cannot recompute the digest of the claims', () => {
   const { empty } = memoryBases({ schema, oprf: null });

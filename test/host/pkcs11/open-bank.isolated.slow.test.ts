@@ -15,8 +15,8 @@ import {
 import { tlsTransport } from '../../../src/node/index.js';
 import { build, ROOT } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
+import { COUNTING_MACHINE } from '../../extensions/replication/node/ledger-api.js';
 import { EmbeddedWorld, ROWS } from '../../node/bank/embedded-world.js';
-import { COUNTING_MACHINE } from '../../node/service/ledger-api.js';
 import { BANKS, KEYS, suite } from '../../node/service/world.js';
 import { createTokens, hasSoftHsm, MODULE, PIN } from './softhsm.js';
 

@@ -6,11 +6,11 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { SqliteStore } from '../../../src/extensions/replication/node/sqlite/sqlite-store.js';
 import { openBaseStore } from '../../../src/host/storage/base-store.js';
 import { loadSqlite } from '../../../src/host/storage/sqlite.js';
 import { SqliteFile } from '../../../src/host/storage/sqlite-file.js';
-import { LineHistory } from '../../../src/node/ledger/line-history.js';
-import { SqliteStore } from '../../../src/node/replication/sqlite/sqlite-store.js';
+import { LineHistory } from '../../../src/node/storage/line-history.js';
 import { DiskDirectory, type DiskEntry, findEntry } from '../../../src/testing/disk.js';
 import { Random } from '../../../src/virtual/random.js';
 import { Folder } from '../../cli/folder.js';

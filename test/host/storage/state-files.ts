@@ -4,16 +4,16 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { sha256 } from '../../../src/crypto/hashes/sha256.js';
+import { lastChangeOf } from '../../../src/extensions/ledger/observations.js';
+import { SqliteStore } from '../../../src/extensions/replication/node/sqlite/sqlite-store.js';
 import { openBaseStore } from '../../../src/host/storage/base-store.js';
 import { nodeFileSystem } from '../../../src/host/storage/file-system.js';
 import { LogFile } from '../../../src/host/storage/log-file.js';
 import { StateFile, withStateFile } from '../../../src/host/storage/state-file.js';
-import { LineHistory } from '../../../src/node/ledger/line-history.js';
-import { lastChangeOf } from '../../../src/node/ledger/observations.js';
 import { openOptionalFile } from '../../../src/node/oprf/optional-file.js';
 import { readSecret, writeSecret } from '../../../src/node/oprf/share-file.js';
 import { listJson, readListFile } from '../../../src/node/reconciliation/stored-result.js';
-import { SqliteStore } from '../../../src/node/replication/sqlite/sqlite-store.js';
+import { LineHistory } from '../../../src/node/storage/line-history.js';
 import {
   LABEL_FILE,
   OWN_LABEL,

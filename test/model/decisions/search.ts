@@ -1,4 +1,4 @@
-import * as real from '../../../src/replication/decisions/lock.js';
+import * as real from '../../../src/extensions/replication/core/decisions/lock.js';
 
 /** A voter's locking rules, which a test may replace by weaker ones. */
 export type LockRules = Pick<typeof real, 'enterAttempt' | 'updateLock' | 'nextRound'>;

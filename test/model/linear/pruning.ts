@@ -5,8 +5,8 @@ import type {
   VerifiedTimeouts,
 } from '../../../src/consortium/consensus/certificate.js';
 import { Safety } from '../../../src/consortium/consensus/safety.js';
-import type { LinearContext } from '../../../src/replication/linear/context.js';
-import { HeightLog } from '../../../src/replication/linear/height-log.js';
+import type { LinearContext } from '../../../src/extensions/replication/core/linear/context.js';
+import { HeightLog } from '../../../src/extensions/replication/core/linear/height-log.js';
 
 type Records = HeightLog['records'];
 type Question = (safety: Safety) => unknown;

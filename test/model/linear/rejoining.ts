@@ -1,5 +1,5 @@
-import { digestOf } from '../../../src/replication/linear/block.js';
-import { Cluster } from '../../replication/linear/cluster.js';
+import { digestOf } from '../../../src/extensions/replication/core/linear/block.js';
+import { Cluster } from '../../extensions/replication/core/linear/cluster.js';
 
 /** The facts of one run in which replica 1 loses its log. */
 interface Run {

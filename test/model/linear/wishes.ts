@@ -1,5 +1,5 @@
-import type { LinearContext } from '../../../src/replication/linear/context.js';
-import { ViewSynchronizer } from '../../../src/replication/linear/view-synchronizer.js';
+import type { LinearContext } from '../../../src/extensions/replication/core/linear/context.js';
+import { ViewSynchronizer } from '../../../src/extensions/replication/core/linear/view-synchronizer.js';
 
 /**
  * One honest replica: its view, and the highest wish that it has received from itself, the next two replicas

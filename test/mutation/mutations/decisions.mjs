@@ -9,7 +9,7 @@ export const decisions = [
   {
     name: 'decision-lock-ignored',
     fault: 'votes for its own opinion in a new attempt although it is locked',
-    file: 'replication/decisions/lock.ts',
+    file: 'extensions/replication/core/decisions/lock.ts',
     find: 'state.lock?.choice ?? opinion',
     replace: 'opinion',
     campaign: 'decisions',
@@ -28,12 +28,12 @@ export const decisions = [
   {
     name: 'decision-lock-not-restored',
     fault: 'forgets its lock in a restart',
-    file: 'replication/decisions/decision.ts',
+    file: 'extensions/replication/core/decisions/decision.ts',
     find: 'this.#persist({ quorum });',
     replace: '',
     furtherEdits: [
       {
-        file: 'replication/decisions/decision.ts',
+        file: 'extensions/replication/core/decisions/decision.ts',
         find: 'this.#recordOwnVote(next, vote); }',
         replace: 'this.#recordOwnVote({ ...next, lock: null }, vote); }',
       },
@@ -55,7 +55,7 @@ export const decisions = [
   {
     name: 'decision-vote-not-persisted',
     fault: 'votes without writing to its log',
-    file: 'replication/decisions/decision.ts',
+    file: 'extensions/replication/core/decisions/decision.ts',
     find: 'this.#persist({ votes: [vote] });',
     replace: '',
     campaign: 'decisions',
@@ -65,7 +65,7 @@ export const decisions = [
   {
     name: 'decision-confirms-alone',
     fault: 'signs the next round without a quorum in this one',
-    file: 'replication/decisions/decision.ts',
+    file: 'extensions/replication/core/decisions/decision.ts',
     find: 'isBacked && nextRound',
     replace: 'this.#state.round > 0 && nextRound',
     campaign: 'decisions',
@@ -75,7 +75,7 @@ export const decisions = [
   {
     name: 'decision-majority-for-quorum',
     fault: 'accepts a majority as a Byzantine quorum',
-    file: 'replication/decisions/terms.ts',
+    file: 'extensions/replication/core/decisions/terms.ts',
     find: 'threshold: quorum }',
     replace: 'threshold: (banks) => (banks >> 1) + 1 }',
     campaign: 'decisions',
@@ -86,7 +86,7 @@ export const decisions = [
   {
     name: 'decision-voter-repeated',
     fault: 'counts one voter several times in a quorum',
-    file: 'replication/decisions/votes.ts',
+    file: 'extensions/replication/core/decisions/votes.ts',
     find: 'vote.bank <= votes',
     replace: 'vote.bank < votes',
     campaign: 'decisions',
@@ -96,7 +96,7 @@ export const decisions = [
   {
     name: 'decision-quorum-unverified',
     fault: 'does not check the signatures of a quorum',
-    file: 'replication/decisions/votes.ts',
+    file: 'extensions/replication/core/decisions/votes.ts',
     find: 'for (const vote of votes) this.checkVote(vote);',
     replace: '',
     campaign: 'decisions',
@@ -106,7 +106,7 @@ export const decisions = [
   {
     name: 'decision-terms-unsigned',
     fault: 'signs votes without the terms',
-    file: 'replication/decisions/votes.ts',
+    file: 'extensions/replication/core/decisions/votes.ts',
     find: '[this.digest, encode',
     replace: '[encode',
     campaign: 'decisions',
@@ -116,7 +116,7 @@ export const decisions = [
   {
     name: 'decision-new-opinion-accused',
     fault: 'treats votes of two attempts as a changed vote',
-    file: 'replication/decisions/votes.ts',
+    file: 'extensions/replication/core/decisions/votes.ts',
     find: 'first.attempt !== second.attempt',
     replace: 'false',
     campaign: 'decisions',
@@ -126,7 +126,7 @@ export const decisions = [
   {
     name: 'decision-host-reuses-id',
     fault: 'votes on a second subject under one id',
-    file: 'node/replication/decision-host.ts',
+    file: 'extensions/replication/node/decision-host.ts',
     find: 'isFirstVote && bound.some((other) => other !== known)',
     replace: 'false',
     campaign: 'decision-host',
@@ -136,7 +136,7 @@ export const decisions = [
   {
     name: 'decision-earlier-lock-ignored',
     fault: 'ignores the lock of an earlier manifest',
-    file: 'replication/decisions/decision.ts',
+    file: 'extensions/replication/core/decisions/decision.ts',
     find: 'return quorum?.votes[0]?.choice;',
     replace: 'return this.#certifiedEarlier?.certificate.votes[0]!.choice;',
     campaign: 'decisions',
@@ -147,7 +147,7 @@ export const decisions = [
   {
     name: 'decision-host-skips-handover',
     fault: 'does not wait for the handover',
-    file: 'replication/decisions/handover-exchange.ts',
+    file: 'extensions/replication/core/decisions/handover-exchange.ts',
     find: 'this.handover.awaited(id, rank).length > 0',
     replace: 'false',
     campaign: 'decision-host',
@@ -157,7 +157,7 @@ export const decisions = [
   {
     name: 'decision-retired-keys-trusted',
     fault: 'accepts a quorum of retired keys from f members',
-    file: 'replication/decisions/inheritance.ts',
+    file: 'extensions/replication/core/decisions/inheritance.ts',
     find: 'senders.length > faults',
     replace: 'senders.length >= faults',
     campaign: 'decision-host',

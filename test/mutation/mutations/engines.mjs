@@ -9,7 +9,7 @@ export const engines = [
   {
     name: 'linear-certificate-unchecked',
     fault: 'accepts a certificate without verifying it',
-    file: 'replication/linear/height.ts',
+    file: 'extensions/replication/core/linear/height.ts',
     find: "if (!this.context.verify(message.certificate)) return 'bad-certificate';",
     replace: '',
     campaign: 'replication',
@@ -19,7 +19,7 @@ export const engines = [
   {
     name: 'linear-small-quorum',
     fault: 'accepts one vote fewer than a quorum',
-    file: 'replication/linear/context.ts',
+    file: 'extensions/replication/core/linear/context.ts',
     find: 'quorum(keys.length, faults),',
     replace: 'quorum(keys.length, faults) - 1,',
     campaign: 'replication',
@@ -29,7 +29,7 @@ export const engines = [
   {
     name: 'linear-justification-unchecked',
     fault: 'does not verify the timeout certificate of the previous round',
-    file: 'replication/linear/height.ts',
+    file: 'extensions/replication/core/linear/height.ts',
     find: 'justification && !verifyTimeoutCertificate(context.voters, context, justification)',
     replace: 'false',
     campaign: 'replication',
@@ -48,7 +48,7 @@ export const engines = [
   {
     name: 'linear-lock-not-persisted',
     fault: 'does not write its lock to the log',
-    file: 'replication/linear/height-log.ts',
+    file: 'extensions/replication/core/linear/height-log.ts',
     find: 'this.context.write(record);',
     replace: "if (record.type !== 'locked') this.context.write(record);",
     campaign: 'replication',
@@ -65,7 +65,7 @@ export const engines = [
   {
     name: 'linear-payload-unchecked',
     fault: 'votes for payloads that it has not checked',
-    file: 'replication/linear/height.ts',
+    file: 'extensions/replication/core/linear/height.ts',
     find: '&& this.accept(payload)',
     replace: '',
     campaign: 'replication',
@@ -75,7 +75,7 @@ export const engines = [
   {
     name: 'linear-checkpoint-of-one',
     fault: 'accepts a checkpoint that fewer than a quorum signed',
-    file: 'replication/linear/checkpoints.ts',
+    file: 'extensions/replication/core/linear/checkpoints.ts',
     find: 'voters.keys, voters.quorum,',
     replace: 'voters.keys, 1,',
     campaign: 'replication',
@@ -85,7 +85,7 @@ export const engines = [
   {
     name: 'linear-history-unbound',
     fault: 'accepts any block with a valid certificate while it catches up',
-    file: 'replication/linear/linear.ts',
+    file: 'extensions/replication/core/linear/linear.ts',
     find: "'commit' || !isCertificateFor(certificate, block)",
     replace: "'commit'",
     campaign: 'replication',
@@ -96,7 +96,7 @@ export const engines = [
   {
     name: 'linear-votes-not-synced',
     fault: 'sends votes without syncing them',
-    file: 'replication/linear/context.ts',
+    file: 'extensions/replication/core/linear/context.ts',
     find: '!RECOVERABLE.has(record.type)',
     replace: 'false',
     campaign: 'log',
@@ -106,7 +106,7 @@ export const engines = [
   {
     name: 'linear-lost-votes',
     fault: 'votes although it lost its log',
-    file: 'replication/linear/height.ts',
+    file: 'extensions/replication/core/linear/height.ts',
     find: 'if (this.#decision || this.abstains) return;',
     replace: 'if (this.#decision) return;',
     campaign: 'engines',
@@ -116,7 +116,7 @@ export const engines = [
   {
     name: 'linear-rejoins-before-nonce',
     fault: 'rejoins at a height before the block of its nonce',
-    file: 'replication/linear/linear.ts',
+    file: 'extensions/replication/core/linear/linear.ts',
     find: '&& this.#height.first > input.index',
     replace: '',
     campaign: 'engines',
@@ -126,7 +126,7 @@ export const engines = [
   {
     name: 'pbft-quorum-of-2f',
     fault: 'accepts one vote fewer than a quorum',
-    file: 'replication/pbft/statements.ts',
+    file: 'extensions/replication/core/pbft/statements.ts',
     find: 'quorum(replicas, this.faults);',
     replace: 'quorum(replicas, this.faults) - 1;',
     campaign: 'replication',
@@ -136,7 +136,7 @@ export const engines = [
   {
     name: 'pbft-signer-counted-twice',
     fault: 'counts the signatures of a certificate, not its signers',
-    file: 'replication/pbft/statements.ts',
+    file: 'extensions/replication/core/pbft/statements.ts',
     find: 'replica < (signers[i + 1]',
     replace: 'replica <= (signers[i + 1]',
     campaign: 'replication',
@@ -146,7 +146,7 @@ export const engines = [
   {
     name: 'pbft-vote-unverified',
     fault: 'does not verify the signature of a vote',
-    file: 'replication/pbft/context.ts',
+    file: 'extensions/replication/core/pbft/context.ts',
     find: 'this.committee.isSigned(vote)',
     replace: 'true',
     campaign: 'replication',
@@ -156,7 +156,7 @@ export const engines = [
   {
     name: 'pbft-prepared-is-committed',
     fault: 'executes what is prepared, without the third phase',
-    file: 'replication/pbft/ordering.ts',
+    file: 'extensions/replication/core/pbft/ordering.ts',
     find: 'tally.decision ??= committee.certify(vote, tally.commit);',
     replace: 'tally.decision ??= wal.slots.get(index).prepared.statement;',
     campaign: 'replication',
@@ -175,7 +175,7 @@ export const engines = [
   {
     name: 'pbft-prepare-forgotten',
     fault: 'does not read its prepares back after a crash',
-    file: 'replication/pbft/wal.ts',
+    file: 'extensions/replication/core/pbft/wal.ts',
     find: 'this.#apply(record!); }',
     replace: 'this.#apply(record!); } for (const slot of this.slots.values()) delete slot.accepted;',
     campaign: 'replication',
@@ -194,7 +194,7 @@ export const engines = [
   {
     name: 'pbft-view-change-empty',
     fault: 'sends a view change without its prepared certificates',
-    file: 'replication/pbft/view-change.ts',
+    file: 'extensions/replication/core/pbft/view-change.ts',
     find: 'highestCertificates(certificates, wal.stable)',
     replace: '[]',
     campaign: 'replication',
@@ -214,7 +214,7 @@ export const engines = [
   {
     name: 'pbft-claims-not-compared',
     fault: 'accepts a new view that omits what its own view changes report',
-    file: 'replication/pbft/new-view.ts',
+    file: 'extensions/replication/core/pbft/new-view.ts',
     find: "return 'prepared-left-out';",
     replace: 'continue;',
     campaign: 'replication',
@@ -233,7 +233,7 @@ export const engines = [
   {
     name: 'pbft-reports-unverified',
     fault: 'does not verify the view changes in a new view',
-    file: 'replication/pbft/new-view.ts',
+    file: 'extensions/replication/core/pbft/new-view.ts',
     find: 'verifySummary(summary, view, committee, window))',
     replace: 'true)',
     campaign: 'replication',
@@ -252,7 +252,7 @@ export const engines = [
   {
     name: 'pbft-new-view-certificates-unverified',
     fault: 'does not verify the certificates in a new view',
-    file: 'replication/pbft/new-view.ts',
+    file: 'extensions/replication/core/pbft/new-view.ts',
     find: "committee.verifyCertificate(each, 'prepare')",
     replace: 'true',
     campaign: 'replication',
@@ -272,7 +272,7 @@ export const engines = [
   {
     name: 'pbft-payload-unchecked',
     fault: 'prepares whatever the primary proposes',
-    file: 'replication/pbft/ordering.ts',
+    file: 'extensions/replication/core/pbft/ordering.ts',
     find: '!options.accept(payload)',
     replace: 'false',
     campaign: 'replication',
@@ -282,7 +282,7 @@ export const engines = [
   {
     name: 'pbft-prepared-not-synced',
     fault: 'sends its commit without syncing the prepare certificate',
-    file: 'replication/pbft/wal.ts',
+    file: 'extensions/replication/core/pbft/wal.ts',
     find: "new Set(['decided', 'stable'])",
     replace: "new Set(['decided', 'stable', 'prepared'])",
     campaign: 'log',
@@ -292,7 +292,7 @@ export const engines = [
   {
     name: 'pbft-rejoins-at-nonce',
     fault: 'rejoins before the window after its nonce is stable',
-    file: 'replication/pbft/pbft.ts',
+    file: 'extensions/replication/core/pbft/pbft.ts',
     find: 'input.index - 1 + this.context.settings.window',
     replace: 'input.index',
     campaign: 'engines',
@@ -302,7 +302,7 @@ export const engines = [
   {
     name: 'pbft-rejoins-in-left-view',
     fault: 'votes in the view in which it rejoins',
-    file: 'replication/pbft/pbft.ts',
+    file: 'extensions/replication/core/pbft/pbft.ts',
     find: 'decided.statement.view + 1',
     replace: 'decided.statement.view',
     campaign: 'engines',
@@ -312,7 +312,7 @@ export const engines = [
   {
     name: 'pbft-votes-during-view-change',
     fault: 'prepares before it has the new-view message',
-    file: 'replication/pbft/ordering.ts',
+    file: 'extensions/replication/core/pbft/ordering.ts',
     find: '} else if (wal.active) {',
     replace: '} else {',
     campaign: 'engines',
@@ -322,7 +322,7 @@ export const engines = [
   {
     name: 'raft-vote-not-persisted',
     fault: 'votes and enters terms without writing to its log',
-    file: 'replication/raft/wal.ts',
+    file: 'extensions/replication/core/raft/wal.ts',
     find: 'this.persist(encode(recordCodec, record),',
     replace: "if (record.type !== 'hard-state') this.persist(encode(recordCodec, record),",
     campaign: 'replication',
@@ -332,7 +332,7 @@ export const engines = [
   {
     name: 'raft-minority-commits',
     fault: 'commits with one replica fewer than a majority',
-    file: 'replication/raft/leader.ts',
+    file: 'extensions/replication/core/raft/leader.ts',
     find: '[Math.floor(replicas / 2)]!',
     replace: '[Math.floor(replicas / 2) - 1 || 0]!',
     campaign: 'replication',
@@ -343,7 +343,7 @@ export const engines = [
   {
     name: 'raft-votes-twice',
     fault: 'votes for any candidate, even if it has already voted in the term',
-    file: 'replication/raft/raft.ts',
+    file: 'extensions/replication/core/raft/raft.ts',
     find: 'const granted = free && upToDate &&',
     replace: 'const granted = upToDate &&',
     campaign: 'replication',
@@ -353,7 +353,7 @@ export const engines = [
   {
     name: 'raft-votes-for-shorter-log',
     fault: 'votes for a candidate that lacks some of its entries',
-    file: 'replication/raft/raft.ts',
+    file: 'extensions/replication/core/raft/raft.ts',
     find: 'const granted = free && upToDate &&',
     replace: 'const granted = free &&',
     campaign: 'replication',
@@ -364,7 +364,7 @@ export const engines = [
   {
     name: 'raft-gap-accepted',
     fault: 'accepts entries without having the previous one',
-    file: 'replication/raft/raft.ts',
+    file: 'extensions/replication/core/raft/raft.ts',
     find: 'if (!log.has(previous))',
     replace: 'if (log.term(previous.index) === null)',
     campaign: 'replication',
@@ -384,7 +384,7 @@ export const engines = [
   {
     name: 'raft-entries-not-synced',
     fault: 'acknowledges entries without syncing them',
-    file: 'replication/raft/wal.ts',
+    file: 'extensions/replication/core/raft/wal.ts',
     find: "record.type !== 'committed'",
     replace: "record.type !== 'committed' && record.type !== 'entries'",
     campaign: 'log',
@@ -394,7 +394,7 @@ export const engines = [
   {
     name: 'raft-lost-votes',
     fault: 'grants a vote although it lost its log',
-    file: 'replication/raft/raft.ts',
+    file: 'extensions/replication/core/raft/raft.ts',
     find: 'upToDate && !this.#wal.abstains',
     replace: 'upToDate',
     campaign: 'engines',
@@ -404,7 +404,7 @@ export const engines = [
   {
     name: 'raft-lost-counted',
     fault: 'commits with the acknowledgement of an abstaining replica',
-    file: 'replication/raft/leader.ts',
+    file: 'extensions/replication/core/raft/leader.ts',
     find: '!abstains && index > progress.counted',
     replace: 'index > progress.counted',
     campaign: 'engines',

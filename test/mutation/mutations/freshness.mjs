@@ -9,7 +9,7 @@ export const freshness = [
   {
     name: 'watermark-not-awaited',
     fault: "votes before its feed has reached the run's time",
-    file: 'node/feeds/fed-table.ts',
+    file: 'node/records/fed-table.ts',
     find: 'await this.#awaitWatermark(needed, signal);',
     replace: 'void needed;',
     campaign: 'feeds',
@@ -19,7 +19,7 @@ export const freshness = [
   {
     name: 'invisible-commit-not-awaited',
     fault: 'reads its source before that shows a commit which its feed has dropped',
-    file: 'node/feeds/fed-table.ts',
+    file: 'node/records/fed-table.ts',
     find: 'await this.feed.awaitVisible(signal);',
     replace: 'void signal;',
     campaign: 'feeds',
@@ -99,7 +99,7 @@ export const freshness = [
   {
     name: 'stale-export-offered',
     fault: 'offers a file of any age, unless its operator has set a limit',
-    file: 'node/service/data-source.ts',
+    file: 'node/records/data-source.ts',
     find: 'maxAgeSeconds = MAX_AGE_SECONDS',
     replace: 'maxAgeSeconds = null',
     campaign: 'nodes',
@@ -109,7 +109,7 @@ export const freshness = [
   {
     name: 'collapsed-export-offered',
     fault: 'offers a table that has lost most of its rows, unless its operator has set a limit',
-    file: 'node/reconciliation/row-watch.ts',
+    file: 'node/records/row-watch.ts',
     find: 'minRows === undefined && rows < fewestRowsAfter(previous)',
     replace: 'false',
     campaign: 'nodes',
@@ -129,7 +129,7 @@ export const freshness = [
   {
     name: 'request-joins-a-changed-read',
     fault: 'answers a request with an epoch whose records have changed since it read them 50 minutes ago',
-    file: 'node/reconciliation/offered-records.ts',
+    file: 'node/records/offered-records.ts',
     find: 'isSame: this.#compare(epoch, old)',
     replace: 'isSame: Promise.resolve(true)',
     campaign: 'nodes',

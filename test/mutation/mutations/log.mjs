@@ -9,7 +9,7 @@ export const log = [
   {
     name: 'batch-executed-again',
     fault: 'executes every ordered batch, including one that it has already executed',
-    file: 'replication/operations/bank-records.ts',
+    file: 'extensions/replication/core/operations/bank-records.ts',
     find: 'if (known) return known;',
     replace: '',
     campaign: 'replication',
@@ -19,7 +19,7 @@ export const log = [
   {
     name: 'batch-half-rolled-back',
     fault: 'keeps the effects of an atomic batch after one of its operations has failed',
-    file: 'replication/operations/outcome.ts',
+    file: 'extensions/replication/core/operations/outcome.ts',
     find: "transaction.end(outcomes.every(({ type }) => type === 'done'));",
     replace: 'transaction.end(true);',
     campaign: 'replication',
@@ -29,7 +29,7 @@ export const log = [
   {
     name: 'own-part-not-compared',
     fault: 'keeps its own part of the state without comparing it',
-    file: 'replication/state/snapshot.ts',
+    file: 'extensions/replication/core/state/snapshot.ts',
     find: 'if (equalBytes(own.digest!, link.digest!)) {',
     replace: 'if (equalBytes(own.digest!, own.digest!)) {',
     campaign: 'replication',
@@ -40,7 +40,7 @@ export const log = [
   {
     name: 'host-empty-store-is-new',
     fault: 'takes an empty store for a new replica without asking',
-    file: 'replication/hosted/hosted-replica.ts',
+    file: 'extensions/replication/core/hosted/hosted-replica.ts',
     find: 'isEmpty && options.log === undefined',
     replace: 'false',
     campaign: 'rejoining',
@@ -50,7 +50,7 @@ export const log = [
   {
     name: 'batch-not-verified',
     fault: "does not verify a batch's signature",
-    file: 'replication/operations/admission.ts',
+    file: 'extensions/replication/core/operations/admission.ts',
     find: "? null : 'not-signed'",
     replace: '? null : null',
     campaign: 'log',
@@ -60,7 +60,7 @@ export const log = [
   {
     name: 'batch-not-permitted',
     fault: "admits operations that the bank's roles deny",
-    file: 'replication/operations/admission.ts',
+    file: 'extensions/replication/core/operations/admission.ts',
     find: 'if (denial)',
     replace: 'if (false)',
     campaign: 'log',
@@ -70,7 +70,7 @@ export const log = [
   {
     name: 'window-open-below',
     fault: 'executes unused numbers below the window',
-    file: 'replication/operations/bank-records.ts',
+    file: 'extensions/replication/core/operations/bank-records.ts',
     find: 'if (number > this.lastNumber(bank) - BATCH_WINDOW) return null;',
     replace: 'if (!slot || slot.number < number) return null;',
     campaign: 'log',
@@ -80,7 +80,7 @@ export const log = [
   {
     name: 'divergence-not-reported',
     fault: 'goes on with a state that no quorum can share',
-    file: 'replication/log/root-comparison.ts',
+    file: 'extensions/replication/core/log/root-comparison.ts',
     find: 'differing.length > this.replicas - this.#quorum',
     replace: 'false',
     campaign: 'log',
@@ -90,7 +90,7 @@ export const log = [
   {
     name: 'key-executed-again',
     fault: 'executes the operations of a key that was executed before',
-    file: 'replication/operations/bank-records.ts',
+    file: 'extensions/replication/core/operations/bank-records.ts',
     find: 'this.state.get(STATE_KEYS.key(this.idOf(bank), key)) === null',
     replace: "key !== ''",
     campaign: 'log',
@@ -100,7 +100,7 @@ export const log = [
   {
     name: 'result-not-compared',
     fault: 'takes any result under its number for its own',
-    file: 'replication/client/client.ts',
+    file: 'extensions/replication/core/client/client.ts',
     find: 'digest !== null && equalBytes(digest, batch.digest)',
     replace: 'digest !== null',
     campaign: 'log',
@@ -110,7 +110,7 @@ export const log = [
   {
     name: 'sent-before-written',
     fault: "writes a step's log entries only after its messages have left",
-    file: 'replication/hosted/hosted-replica.ts',
+    file: 'extensions/replication/core/hosted/hosted-replica.ts',
     find: 'else this.#log.commit();',
     replace: 'else if (this.#dueTasks.length > 0) this.#log.commit();',
     campaign: 'log',
@@ -120,7 +120,7 @@ export const log = [
   {
     name: 'closed-below-quorum',
     fault: 'closes the log with one consent less than a quorum',
-    file: 'replication/operations/configuration.ts',
+    file: 'extensions/replication/core/operations/configuration.ts',
     find: 'consenting.length >= configuration.quorum',
     replace: 'consenting.length >= configuration.quorum - 1',
     campaign: 'log',
@@ -130,7 +130,7 @@ export const log = [
   {
     name: 'any-consent-counted',
     fault: 'counts consents to other successors too',
-    file: 'replication/operations/configuration.ts',
+    file: 'extensions/replication/core/operations/configuration.ts',
     find: 'equalBytes(each, successor)',
     replace: 'each',
     campaign: 'log',
@@ -140,7 +140,7 @@ export const log = [
   {
     name: 'closed-log-executes',
     fault: 'executes entries after the one that closed the log',
-    file: 'replication/operations/executor.ts',
+    file: 'extensions/replication/core/operations/executor.ts',
     find: "if (this.successor) return { type: 'discarded' };",
     replace: '',
     campaign: 'log',
@@ -150,7 +150,7 @@ export const log = [
   {
     name: 'final-checkpoint-unproven',
     fault: 'accepts a final checkpoint without verifying its proof',
-    file: 'replication/operations/configuration.ts',
+    file: 'extensions/replication/core/operations/configuration.ts',
     find: 'predecessors[i]!.isProven?.(checkpointOf(anchor)) ?? true',
     replace: 'true',
     campaign: 'replication',
@@ -160,7 +160,7 @@ export const log = [
   {
     name: 'other-manifest-heard',
     fault: 'passes messages under another manifest to the engine',
-    file: 'replication/hosted/reconfiguration.ts',
+    file: 'extensions/replication/core/hosted/reconfiguration.ts',
     find: 'return !isInForce || this.isJoining;',
     replace: 'return this.isJoining;',
     campaign: 'log',
@@ -170,7 +170,7 @@ export const log = [
   {
     name: 'old-manifest-reopened',
     fault: 'opens a log that has moved on under its old manifest',
-    file: 'replication/hosted/reconfiguration.ts',
+    file: 'extensions/replication/core/hosted/reconfiguration.ts',
     find: 'if (!equalOrAbsent(header.successor, successors[i]?.id ?? null))',
     replace: 'if (false)',
     campaign: 'log',

@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
-import { schema } from '../feeds/tables.js';
+import { schema } from '../records/tables.js';
 import { BANKS, founded, KEYS, until } from '../service/world.js';
 import { EmbeddedWorld } from './embedded-world.js';
 

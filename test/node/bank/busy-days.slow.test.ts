@@ -8,10 +8,10 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import type { Claims } from '../../../src/data/base/claims.js';
 import { decodeRecord } from '../../../src/data/schema/record.js';
 import type { CompleteEpoch } from '../../../src/node/index.js';
-import { RecordReader } from '../../../src/node/reconciliation/record-reader.js';
+import { RecordReader } from '../../../src/node/records/record-reader.js';
 import { Random } from '../../../src/virtual/random.js';
 import { sweep } from '../../sweep.js';
-import { recordsOf } from '../feeds/tables.js';
+import { recordsOf } from '../records/tables.js';
 import { BANKS, SCHEMA, TableCluster } from './table-cluster.js';
 
 const KEYS = Array.from({ length: 40 }, (_, key) => key);

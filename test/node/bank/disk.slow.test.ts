@@ -3,7 +3,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { ResultWriter } from '../../../src/node/reconciliation/result-writer.js';
-import { ledgerAt } from '../../cli/commands/breaks-fixture.js';
+import { ledgerAt } from '../../extensions/ledger/cli/breaks-fixture.js';
 import { expectMode } from '../../platform.js';
 import { bankFiles } from '../../report/files/bank-files.js';
 import { BANKS, founded, freeAddresses, KEYS, until } from '../service/world.js';

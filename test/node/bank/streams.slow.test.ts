@@ -1,8 +1,8 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
+import { COUNTING_MACHINE } from '../../extensions/replication/node/ledger-api.js';
 import { memoryTransports, rechunking } from '../../host/transport/memory-streams.js';
-import { COUNTING_MACHINE } from '../service/ledger-api.js';
 import { BANKS, founded, KEYS } from '../service/world.js';
 import { EmbeddedWorld, ROWS } from './embedded-world.js';
 

@@ -2,10 +2,10 @@
 
 import { vi } from 'vitest';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
+import type { LedgerBreak } from '../../../src/extensions/ledger/contract.js';
+import { openLedger } from '../../../src/extensions/ledger/open-ledger.js';
 import type { BankConfig } from '../../../src/node/bank/bank-config.js';
 import { RunningBank } from '../../../src/node/bank/running-bank.js';
-import type { LedgerBreak } from '../../../src/node/ledger/contract.js';
-import { openLedger } from '../../../src/node/ledger/open-ledger.js';
 import { epochFolder } from '../../../src/node/storage/result-folders.js';
 import { TableCluster } from '../bank/table-cluster.js';
 

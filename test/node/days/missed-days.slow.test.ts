@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { missedDays } from '../../../src/node/ledger/missed-epochs.js';
-import { ledgerOptionsOf } from '../../../src/node/ledger/node-options.js';
-import { openLedger } from '../../../src/node/ledger/open-ledger.js';
-import { RecoveryCluster } from '../../mutation/attacks/recovery-cluster.js';
+import { missedDays } from '../../../src/extensions/ledger/missed-epochs.js';
+import { ledgerOptionsOf } from '../../../src/extensions/ledger/node-options.js';
+import { openLedger } from '../../../src/extensions/ledger/open-ledger.js';
+import { RecoveryCluster } from '../../attacks/recovery-cluster.js';
 import { HTTP, serveOnLoopback } from '../bank/served-cluster.js';
 import { DailyCluster, type DailySettings, PREVIOUS_DAY } from './daily-cluster.js';
 

@@ -1,7 +1,7 @@
 // Runs generated weeks of a daily table that is set up as "Daily tables" in docs/guides/run-a-node.md says. The verdict comes
 // from what was written into the exports, and shares no code with the node's calendar.
 import { describe, expect, it } from 'vitest';
-import type { LedgerBreak } from '../../../src/node/ledger/contract.js';
+import type { LedgerBreak } from '../../../src/extensions/ledger/contract.js';
 import { Random } from '../../../src/virtual/random.js';
 import { addDays, DailyCluster, HOUR_MS, PREVIOUS_DAY } from './daily-cluster.js';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { writeAuditFolder } from '../../../src/node/ledger/audit-folder.js';
-import { Ledger } from '../../../src/node/ledger/ledger.js';
+import { writeAuditFolder } from '../../../src/extensions/ledger/audit-folder.js';
+import { Ledger } from '../../../src/extensions/ledger/ledger.js';
 import { DISPUTED_KEY } from '../../campaign/nodes/tables.js';
 import { FetchingWorld } from './world.js';
 

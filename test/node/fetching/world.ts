@@ -11,11 +11,11 @@ import { createMessageReader } from '../../../src/sim/network/message-reader.js'
 import { Cluster, type ClusterOptions, type SimulatedNode } from '../../../src/testing/cluster.js';
 import { createConsortium } from '../../../src/virtual/consortium.js';
 import { Random } from '../../../src/virtual/random.js';
+import { once } from '../../attacks/attack.js';
 import { loadCryptography } from '../../campaign/nodes/cryptography.js';
 import { differenceInTables } from '../../campaign/nodes/every-table.js';
 import { ResultPrivacyChecker } from '../../campaign/nodes/result-privacy.js';
 import { DISPUTED_KEY, resolvedValueOf, SCHEMA, type Table, tableOf } from '../../campaign/nodes/tables.js';
-import { once } from '../../mutation/attacks/attack.js';
 
 export const DELTA = 200;
 const DAY_MS = 86_400_000;

@@ -10,8 +10,8 @@ import { StragglerTimeout } from '../../../src/protocol/bank/barrier/time.js';
 import { signOprfMessage } from '../../../src/protocol/bank/oprf/messages.js';
 import { split32 } from '../../../src/protocol/bank/oprf/participant.js';
 import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
+import { attackTitled } from '../../attacks/attack.js';
 import { systemError } from '../../host/storage/disk.js';
-import { attackTitled } from '../../mutation/attacks/attack.js';
 import { CalledNode } from '../called-node.js';
 import { datasetOf, FOUNDED, found, OprfHarness, suite, wholeClaims } from './harness.js';
 

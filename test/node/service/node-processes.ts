@@ -2,8 +2,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Api, COUNTING_MACHINE } from '../../extensions/replication/node/ledger-api.js';
 import { BUNDLED_CLI } from '../../runner/bundled-cli.js';
-import { Api, COUNTING_MACHINE } from './ledger-api.js';
 import { BANKS, freeAddresses, World } from './world.js';
 
 const TOKEN = 'a-token-of-more-than-32-characters';

@@ -1,7 +1,7 @@
 /** The epoch that `requestEpoch` names while another runs. */
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { RecordReader } from '../../../src/node/reconciliation/record-reader.js';
+import { RecordReader } from '../../../src/node/records/record-reader.js';
 import { BANKS, TableCluster } from '../bank/table-cluster.js';
 
 const MINUTE_MS = 60_000;

@@ -7,13 +7,13 @@ import { createInterface } from 'node:readline';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { partition } from '../../../src/data/schema/partition.js';
+import type { LogLine } from '../../../src/extensions/temporal/job-process.js';
 import type { Schema } from '../../../src/index.js';
 import { genesisConfiguration } from '../../../src/node/jobs/registry.js';
 import { createNodeState } from '../../../src/node/setup/node-folder.js';
 import { epochFolder } from '../../../src/node/storage/result-folders.js';
-import type { LogLine } from '../../../src/node/temporal/job-process.js';
+import { Api } from '../../extensions/replication/node/ledger-api.js';
 import { BUNDLED_CLI } from '../../runner/bundled-cli.js';
-import { Api } from './ledger-api.js';
 import { founded, freeAddresses, MANIFEST, newKeys, PASSWORD, World } from './world.js';
 
 const BANKS = Array.from({ length: 17 }, (_, i) => `bank-${String(i).padStart(2, '0')}`);

@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { copyEntry, syncEntry } from '../../../src/testing/disk.js';
+import { attack, markRestored, POSITION_ATTACKS } from '../../attacks/positions.js';
 import { speedUpKeyGeneration } from '../../campaign/nodes/cryptography.js';
 import { damageFiles } from '../../campaign/nodes/dead-end.js';
 import { filesOf, loseFiles, readSimulatedNode } from '../../campaign/nodes/files.js';
@@ -11,7 +12,6 @@ import {
 import { auditLedger, RecoveryChecker } from '../../campaign/nodes/recovery-checker.js';
 import { MACHINE } from '../../campaign/nodes/replication-client.js';
 import { coded } from '../../code-of.js';
-import { attack, markRestored, POSITION_ATTACKS } from '../../mutation/attacks/positions.js';
 import { BANKS, SIZE, TableCluster } from '../bank/table-cluster.js';
 
 const PRIVATE = { oprf: {} };

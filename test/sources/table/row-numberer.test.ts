@@ -4,7 +4,7 @@ import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { type Schema, schemaCodec } from '../../../src/data/schema/schema.js';
-import { readRecords } from '../../../src/node/service/data-source.js';
+import { readRecords } from '../../../src/node/records/data-source.js';
 import { readDataset } from '../../../src/sources/datasets/read-dataset.js';
 import { defineDialect, openSource, readCsv } from '../../../src/sources/index.js';
 import { MAX_NUMBERED_ROWS, RowNumberer } from '../../../src/sources/table/row-numberer.js';

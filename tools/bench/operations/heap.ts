@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
+import { BATCH_SIZE } from '../../../src/extensions/replication/core/operations/operation.js';
+import { type EngineName, replicaSetup } from '../../../src/extensions/replication/core/setup.js';
+import { localTransports } from '../../../src/extensions/replication/node/local-transports.js';
+import { ReplicaHost } from '../../../src/extensions/replication/node/replica-host.js';
+import { SqliteStore } from '../../../src/extensions/replication/node/sqlite/index.js';
+import { dryRunConsortium, paymentsOf } from '../../../src/extensions/replication/sim/comparison/workload.js';
+import { PAYMENT_MACHINE } from '../../../src/extensions/replication/sim/log/payments.js';
 import { type Clock, nodeClock } from '../../../src/host/clock.js';
-import { localTransports } from '../../../src/node/replication/local-transports.js';
-import { ReplicaHost } from '../../../src/node/replication/replica-host.js';
-import { SqliteStore } from '../../../src/node/replication/sqlite/index.js';
-import { BATCH_SIZE } from '../../../src/replication/operations/operation.js';
-import { type EngineName, replicaSetup } from '../../../src/replication/setup.js';
-import { dryRunConsortium, paymentsOf } from '../../../src/sim/replication/comparison/workload.js';
-import { PAYMENT_MACHINE } from '../../../src/sim/replication/log/payments.js';
 
 // Measures the heap of seven banks in this process, and prints it as JSON: node --expose-gc heap.js ENGINE
 const engine = process.argv[2] as EngineName;

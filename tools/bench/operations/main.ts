@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { ENGINE_NAMES } from '../../../src/replication/setup.js';
+import { ENGINE_NAMES } from '../../../src/extensions/replication/core/setup.js';
 import { byteSize } from '../../../src/report/text/numbers.js';
 import { describeHost } from '../machine.js';
 import { compareWithEtcd } from './etcd/comparison.js';

@@ -1,6 +1,6 @@
+import { FAULTS } from '../../../src/extensions/replication/sim/comparison/faults.js';
 import { type Html, html } from '../../../src/report/html/html.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
-import { FAULTS } from '../../../src/sim/replication/comparison/faults.js';
 import { GALLERY } from '../play/gallery.js';
 import { NEEDS_LATER_EPOCH } from '../play/needs.js';
 import { BOUNDS, type Choice, DEFAULT_SCENARIO, fragmentOf } from '../play/scenario.js';

@@ -2,14 +2,18 @@ import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
-import { decodePeerFrame } from '../../../src/replication/log/messages.js';
-import { BATCH_SIZE } from '../../../src/replication/operations/operation.js';
-import { messageCodec as pbft } from '../../../src/replication/pbft/messages.js';
-import { messageCodec as raft } from '../../../src/replication/raft/messages.js';
+import { decodePeerFrame } from '../../../src/extensions/replication/core/log/messages.js';
+import { BATCH_SIZE } from '../../../src/extensions/replication/core/operations/operation.js';
+import { messageCodec as pbft } from '../../../src/extensions/replication/core/pbft/messages.js';
+import { messageCodec as raft } from '../../../src/extensions/replication/core/raft/messages.js';
+import {
+  BEGIN_MS,
+  EngineTrials,
+  LATENCY_MS,
+} from '../../../src/extensions/replication/sim/comparison/engine-trials.js';
+import { FAULTS } from '../../../src/extensions/replication/sim/comparison/faults.js';
 import type { StepInfo } from '../../../src/report/html/phases.js';
 import { counted, grouped } from '../../../src/report/text/numbers.js';
-import { BEGIN_MS, EngineTrials, LATENCY_MS } from '../../../src/sim/replication/comparison/engine-trials.js';
-import { FAULTS } from '../../../src/sim/replication/comparison/faults.js';
 import type { Consortium } from '../../../src/virtual/consortium.js';
 import { bankName, type RecordedTrace, TraceRecorder } from './recorded-trace.js';
 import { SAMPLE_SIZE } from './sample.js';

@@ -12,9 +12,9 @@ import { configurationAt, isSkipped } from '../../../protocol/model/seal/reconfi
 import type { Seal } from '../../../protocol/model/seal/seal.js';
 import { existsSync } from '../../../system/files.js';
 import { readJson } from '../../../system/input.js';
-import { LineHistory } from '../../ledger/line-history.js';
 import type { NodeConfig } from '../../service/config.js';
 import { type ConsortiumConfiguration, tableEpochOf } from '../../service/reconfiguration.js';
+import { LineHistory } from '../../storage/line-history.js';
 import { bestFolder, epochFolder } from '../../storage/result-folders.js';
 import type { ResultWriter } from '../result-writer.js';
 import { breaksFolder, readListFile, StoredResults } from '../stored-result.js';

@@ -1,9 +1,9 @@
 import { type QuorumCertificate, VOTE_PHASES } from '../../../../src/consortium/consensus/certificate.js';
 import { certificateCodec as signersCodec } from '../../../../src/crypto/bls/certificate.js';
 import { encode } from '../../../../src/crypto/encoding/encoding.js';
-import { digestOf } from '../../../../src/replication/linear/block.js';
-import { checkpointDigest } from '../../../../src/replication/linear/checkpoints.js';
-import { equivocationCodec } from '../../../../src/replication/linear/evidence.js';
+import { digestOf } from '../../../../src/extensions/replication/core/linear/block.js';
+import { checkpointDigest } from '../../../../src/extensions/replication/core/linear/checkpoints.js';
+import { equivocationCodec } from '../../../../src/extensions/replication/core/linear/evidence.js';
 import type { CampaignAdversary } from '../scenario.js';
 import { amplifier } from '../service-adversaries.js';
 import { linearAdversary, wireOf } from './forger.js';

@@ -1,12 +1,12 @@
 import { maxFaults } from '../../../../src/consortium/manifest/quorum.js';
 import { toHex } from '../../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../../src/crypto/encoding/encoding.js';
-import { digestOf } from '../../../../src/replication/linear/block.js';
-import { isCertified } from '../../../../src/replication/linear/checkpoints.js';
-import { votersOf } from '../../../../src/replication/linear/context.js';
-import { verifyLinearProof } from '../../../../src/replication/linear/evidence.js';
-import { linear } from '../../../../src/replication/linear/linear.js';
-import type { LinearMessage } from '../../../../src/replication/linear/messages.js';
+import { digestOf } from '../../../../src/extensions/replication/core/linear/block.js';
+import { isCertified } from '../../../../src/extensions/replication/core/linear/checkpoints.js';
+import { votersOf } from '../../../../src/extensions/replication/core/linear/context.js';
+import { verifyLinearProof } from '../../../../src/extensions/replication/core/linear/evidence.js';
+import { linear } from '../../../../src/extensions/replication/core/linear/linear.js';
+import type { LinearMessage } from '../../../../src/extensions/replication/core/linear/messages.js';
 import type { CampaignEngine } from '../scenario.js';
 import type { CastVote } from '../vote-checker.js';
 import { LINEAR_ADVERSARIES } from './adversaries.js';

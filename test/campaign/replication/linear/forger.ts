@@ -15,17 +15,17 @@ import {
   type CertifiedBlock,
   digestOf,
   MAX_PAYLOADS,
-} from '../../../../src/replication/linear/block.js';
-import { type LinearKeys, votersOf } from '../../../../src/replication/linear/context.js';
+} from '../../../../src/extensions/replication/core/linear/block.js';
+import { type LinearKeys, votersOf } from '../../../../src/extensions/replication/core/linear/context.js';
 import {
   type HeightRound,
   type LinearMessage,
   linearCodecs,
-} from '../../../../src/replication/linear/messages.js';
-import { frameEngineMessage } from '../../../../src/replication/log/messages.js';
-import { encodeEntry } from '../../../../src/replication/operations/entry.js';
-import { BATCH_WINDOW, signBatch } from '../../../../src/replication/operations/operation.js';
-import { engineBytes } from '../../../../src/sim/replication/log/adversary.js';
+} from '../../../../src/extensions/replication/core/linear/messages.js';
+import { frameEngineMessage } from '../../../../src/extensions/replication/core/log/messages.js';
+import { encodeEntry } from '../../../../src/extensions/replication/core/operations/entry.js';
+import { BATCH_WINDOW, signBatch } from '../../../../src/extensions/replication/core/operations/operation.js';
+import { engineBytes } from '../../../../src/extensions/replication/sim/log/adversary.js';
 import type { OutboundMessage } from '../campaign-attacker.js';
 import type { CampaignAdversary, CampaignContext } from '../scenario.js';
 import { simulatedKeys, simulatedVote } from './keys.js';

@@ -1,8 +1,8 @@
 import { maxFaults } from '../../../../src/consortium/manifest/quorum.js';
 import { type Bls, ProvenKey } from '../../../../src/crypto/bls/bls.js';
 import { concatBytes, equalBytes, uint64 } from '../../../../src/crypto/encoding/bytes.js';
-import type { Authenticator } from '../../../../src/replication/engine/authenticator.js';
-import type { LinearKeys } from '../../../../src/replication/linear/context.js';
+import type { Authenticator } from '../../../../src/extensions/replication/core/engine/authenticator.js';
+import type { LinearKeys } from '../../../../src/extensions/replication/core/linear/context.js';
 import { simulatedAuthenticators } from '../authenticators.js';
 
 const publicKeys: ProvenKey[] = [];

@@ -1,9 +1,16 @@
 import { toHex } from '../../../../src/crypto/encoding/bytes.js';
-import { CONSENT_KIND, type LogConfiguration } from '../../../../src/replication/operations/configuration.js';
-import { decodeEntry, encodeEntry } from '../../../../src/replication/operations/entry.js';
-import { batchId, type SignedBatch, signBatch } from '../../../../src/replication/operations/operation.js';
-import type { BatchResult } from '../../../../src/replication/operations/task.js';
-import { ReplicationChecker } from '../../../../src/sim/replication/log/checker.js';
+import {
+  CONSENT_KIND,
+  type LogConfiguration,
+} from '../../../../src/extensions/replication/core/operations/configuration.js';
+import { decodeEntry, encodeEntry } from '../../../../src/extensions/replication/core/operations/entry.js';
+import {
+  batchId,
+  type SignedBatch,
+  signBatch,
+} from '../../../../src/extensions/replication/core/operations/operation.js';
+import type { BatchResult } from '../../../../src/extensions/replication/core/operations/task.js';
+import { ReplicationChecker } from '../../../../src/extensions/replication/sim/log/checker.js';
 
 const UNSIGNED = { sign: () => new Uint8Array(64) };
 

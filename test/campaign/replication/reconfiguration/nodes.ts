@@ -3,11 +3,11 @@
 import { concatBytes, equalBytes } from '../../../../src/crypto/encoding/bytes.js';
 import { encode, list } from '../../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../../src/errors/error.js';
-import type { HostEffects } from '../../../../src/replication/hosted/hosted-replica.js';
-import type { Successor } from '../../../../src/replication/hosted/reconfiguration.js';
-import type { LogConfiguration } from '../../../../src/replication/operations/configuration.js';
-import type { ReplicaSetup } from '../../../../src/replication/setup.js';
-import { type AuditAnchor, anchorCodec } from '../../../../src/replication/state/layout.js';
+import type { HostEffects } from '../../../../src/extensions/replication/core/hosted/hosted-replica.js';
+import type { Successor } from '../../../../src/extensions/replication/core/hosted/reconfiguration.js';
+import type { LogConfiguration } from '../../../../src/extensions/replication/core/operations/configuration.js';
+import type { ReplicaSetup } from '../../../../src/extensions/replication/core/setup.js';
+import { type AuditAnchor, anchorCodec } from '../../../../src/extensions/replication/core/state/layout.js';
 import type { CrashPoint } from '../../../../src/virtual/process.js';
 import type { Random } from '../../../../src/virtual/random.js';
 import { NO_EFFECTS, type NodeEffects, type SimNode } from '../../../../src/virtual/world.js';

@@ -1,8 +1,8 @@
 import { quorum } from '../../../../src/consortium/manifest/quorum.js';
-import type { EngineFactory } from '../../../../src/replication/engine/engine.js';
-import type { LogConfiguration } from '../../../../src/replication/operations/configuration.js';
-import { type AuditAnchor, anchorOf } from '../../../../src/replication/state/layout.js';
-import { ReplicationChecker } from '../../../../src/sim/replication/log/checker.js';
+import type { EngineFactory } from '../../../../src/extensions/replication/core/engine/engine.js';
+import type { LogConfiguration } from '../../../../src/extensions/replication/core/operations/configuration.js';
+import { type AuditAnchor, anchorOf } from '../../../../src/extensions/replication/core/state/layout.js';
+import { ReplicationChecker } from '../../../../src/extensions/replication/sim/log/checker.js';
 import { Random } from '../../../../src/virtual/random.js';
 import { type SimNode, World } from '../../../../src/virtual/world.js';
 import { violationOf } from '../../campaign.js';

@@ -1,4 +1,4 @@
-import { membershipFault } from '../../../../src/replication/hosted/reconfiguration.js';
+import { membershipFault } from '../../../../src/extensions/replication/core/hosted/reconfiguration.js';
 import type { CrashPoint } from '../../../../src/virtual/process.js';
 import { Random } from '../../../../src/virtual/random.js';
 import type { CampaignEngine, ReplicationScenario } from '../scenario.js';

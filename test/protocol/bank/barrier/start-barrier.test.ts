@@ -3,7 +3,7 @@ import { scheduledTimeOf } from '../../../../src/consortium/signing/run.js';
 import { DelayAccount, describeStall } from '../../../../src/node/reconciliation/diagnosis.js';
 import { decodeBarrierStatus, encodeBarrierStatus } from '../../../../src/protocol/bank/barrier/status.js';
 import { requestedRun, Schedule } from '../../../../src/protocol/bank/barrier/time.js';
-import { barrierAttacks } from '../../../mutation/attacks/barrier.js';
+import { barrierAttacks } from '../../../attacks/barrier.js';
 import { DAY, Driver, EPOCH, NOON, statusOf } from './driver.js';
 
 describe('the start barrier and the reconfiguration handshake', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { oprfProtocolAttacks } from '../../../mutation/attacks/oprf-protocol.js';
+import { oprfProtocolAttacks } from '../../../attacks/oprf-protocol.js';
 
 const attacks = oprfProtocolAttacks();
 /** Schedules of each attack. */

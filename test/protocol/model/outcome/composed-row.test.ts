@@ -1,4 +1,4 @@
-/** The guard for composed rows. `test/mutation/attacks/rows.ts` has whole epochs, and `test/model/rows` a search. */
+/** The guard for composed rows. `test/attacks/rows.ts` has whole epochs, and `test/model/rows` a search. */
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

@@ -4,7 +4,7 @@ import { Dataset } from '../../../../src/data/records/dataset.js';
 import { longestRecord } from '../../../../src/data/schema/record.js';
 import { REDACTED } from '../../../../src/data/schema/redaction.js';
 import { paddedLength, paddingNotices } from '../../../../src/protocol/model/slices/padding.js';
-import { datasetOf } from '../../../mutation/attacks/profiles.js';
+import { datasetOf } from '../../../attacks/profiles.js';
 
 const { schema } = datasetOf({});
 

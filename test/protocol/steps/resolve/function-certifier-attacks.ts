@@ -5,12 +5,12 @@ import { checkReceipt } from '../../../../src/protocol/model/seal/receipts/check
 import { ReceiptIssuer } from '../../../../src/protocol/model/seal/receipts/issuer.js';
 import type { ResolutionCertificate } from '../../../../src/protocol/model/seal/resolution.js';
 import { checkSeal, executorsOf } from '../../../../src/protocol/model/seal/seal.js';
+import { type Attacks, once } from '../../../attacks/attack.js';
 import { calm } from '../../../campaign/epochs/calm-scenario.js';
 import type { FunctionBehaviour } from '../../../campaign/epochs/scenario.js';
 import { resolutionCampaign } from '../../../campaign/resolution/run.js';
 import { Executor, sealEpoch } from '../../../model/resolution/executor.js';
 import { searchResolution } from '../../../model/resolution/search.js';
-import { type Attacks, once } from '../../../mutation/attacks/attack.js';
 
 /** Δ of the calm scenario, in milliseconds. */
 const DELTA = 41;

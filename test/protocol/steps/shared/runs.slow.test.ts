@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { decode, encode } from '../../../../src/crypto/encoding/encoding.js';
 import { commitmentCodec } from '../../../../src/protocol/model/commitment/commitment.js';
-import { runAttacks } from '../../../mutation/attacks/runs.js';
+import { runAttacks } from '../../../attacks/runs.js';
 
 const attacks = await runAttacks();
 

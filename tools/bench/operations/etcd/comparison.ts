@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ENGINE_NAMES } from '../../../../src/replication/setup.js';
+import { ENGINE_NAMES } from '../../../../src/extensions/replication/core/setup.js';
 import { grouped } from '../../../../src/report/text/numbers.js';
 import { table, whole } from '../format.js';
 import { type Cluster, KEY_LENGTH, KEYS, type Load, stop, VALUE_LENGTH } from './cluster.js';

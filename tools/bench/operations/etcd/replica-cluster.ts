@@ -1,7 +1,7 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
-import type { EngineName } from '../../../../src/replication/setup.js';
+import type { EngineName } from '../../../../src/extensions/replication/core/setup.js';
 import { type Cluster, freePorts, SERVERS, supervise } from './cluster.js';
 import type { ReplicaReport, ReplicaRequest } from './replica.js';
 

@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { defaultSuite } from '../../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../../src/crypto/bls/load.js';
+import type { StateMachine } from '../../../../src/extensions/replication/core/operations/state-machine.js';
+import { type EngineName, replicaSetup } from '../../../../src/extensions/replication/core/setup.js';
+import { ReplicaHost } from '../../../../src/extensions/replication/node/replica-host.js';
+import { SqliteStore } from '../../../../src/extensions/replication/node/sqlite/index.js';
+import { dryRunConsortium } from '../../../../src/extensions/replication/sim/comparison/workload.js';
 import { type Clock, nodeClock } from '../../../../src/host/clock.js';
 import { tlsTransport } from '../../../../src/host/transport/tls.js';
-import { ReplicaHost } from '../../../../src/node/replication/replica-host.js';
-import { SqliteStore } from '../../../../src/node/replication/sqlite/index.js';
-import type { StateMachine } from '../../../../src/replication/operations/state-machine.js';
-import { type EngineName, replicaSetup } from '../../../../src/replication/setup.js';
-import { dryRunConsortium } from '../../../../src/sim/replication/comparison/workload.js';
 import { type Counts, driver, KEY_LENGTH, type Load, SERVERS } from './cluster.js';
 
 /** Asks for a report, after running the load if there is one. */

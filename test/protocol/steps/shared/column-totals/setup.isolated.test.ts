@@ -5,9 +5,9 @@ import { proposalDocument, readSetupDocument } from '../../../../../src/consorti
 import { CIRCUIT_DIGEST } from '../../../../../src/crypto/proofs/circuit-constants.js';
 import { developmentKey } from '../../../../../src/crypto/proofs/development-key.js';
 import { VerificationKey } from '../../../../../src/crypto/proofs/groth16.js';
+import * as ceremony from '../../../../../src/extensions/zk/ceremony/ceremony.js';
 import { ceremonyKeys, expectCeremony } from '../../../../../src/node/setup/ceremony-keys.js';
 import { proofKeyFacts } from '../../../../../src/report/text/proof-words.js';
-import * as ceremony from '../../../../../src/zk/ceremony/ceremony.js';
 import { otherKey, proving } from './proving-fixture.js';
 
 // A ceremony for the whole circuit takes too long: its verification has tests of its own, and here only its answer counts.

@@ -1,0 +1,64 @@
+import { join } from 'node:path';
+import { unlessRefused } from '../../../errors/error.js';
+import type { NodeConfig } from '../../../node/service/config.js';
+import { errorFields, type NodeLog } from '../../../node/service/logger.js';
+import type { ComputedEpoch, ResultHook } from '../../../node/service/result-hook.js';
+import { LineHistory } from '../../../node/storage/line-history.js';
+import {
+  folderWithSeal,
+  OBSERVATIONS_FILE,
+  observationsFolder,
+} from '../../../node/storage/result-folders.js';
+import type { Result } from '../../../protocol/model/outcome/result.js';
+import { existsSync } from '../../../system/files.js';
+import { jsonText, withChecksum } from '../../../system/json-file.js';
+import { followUp } from '../follow-up.js';
+import { createLedgerSecret, Ledger } from '../ledger.js';
+import { ledgerOptionsOf } from '../node-options.js';
+import { lastChangeOf, observationLines, readObservations } from '../observations.js';
+
+/**
+ * Creates the ledger's secret before a result can be listed. The first listing would otherwise create it,
+ * perhaps as a user whose files the node cannot read. A failure is only logged, because no result needs the
+ * secret.
+ */
+function createSecret(config: NodeConfig, log: NodeLog): void {
+  try {
+    createLedgerSecret(config.ledger);
+  } catch (error) {
+    log.throttled('warn', 'ledger secret not created', errorFields(error));
+  }
+}
+
+/**
+ * Stores the ledger's observations as changes since the last ones, and returns the epoch of their last
+ * change.
+ */
+function writeObservations(sealed: ComputedEpoch, earlierRows: Result | null, results: string): number {
+  const history = new LineHistory(observationsFolder(results));
+  // Observations outlive the rows of their epoch, so they may be newer than `earlierRows`.
+  let last = sealed.epoch - 1;
+  while (last >= 0 && !existsSync(join(folderWithSeal(results, last), OBSERVATIONS_FILE))) last--;
+  const earlier = last < 0 ? null : folderWithSeal(results, last);
+  const since = earlier === null ? null : unlessRefused(() => lastChangeOf(earlier));
+  const before = earlier === null ? null : unlessRefused(() => readObservations(earlier, history));
+  history.close();
+  const lines = observationLines(followUp(sealed, before, earlierRows), history);
+  return history.write(sealed.epoch, since, lines).changedIn;
+}
+
+/**
+ * The ledger's part in a node. An epoch for which the node does not call it has no observations. The ledger
+ * then lists the epoch itself, and takes no break for corrected.
+ */
+export const LEDGER_HOOK: ResultHook = {
+  prepare: createSecret,
+  filesOf(sealed, earlierRows, results) {
+    const changedIn = writeObservations(sealed, earlierRows, results);
+    return new Map([[OBSERVATIONS_FILE, withChecksum(jsonText({ version: 1, changedIn }))]]);
+  },
+  async panel({ config, consortium, suite, index }) {
+    const { ledgerPanel } = await import('./panel.js');
+    return ledgerPanel(new Ledger(ledgerOptionsOf(config, consortium, suite, index)));
+  },
+};

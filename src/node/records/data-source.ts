@@ -1,0 +1,291 @@
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { scheduledTimeOf } from '../../consortium/signing/run.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import { daysFromCivil, formatDay } from '../../data/schema/date.js';
+import type { Schema } from '../../data/schema/schema.js';
+import { unlessRefused } from '../../errors/error.js';
+import { expectProvable } from '../../protocol/steps/shared/column-totals/rows.js';
+import { applySelection, type TableFile } from '../../sources/bank-tables.js';
+import { nullIfRefused } from '../../sources/changes/export-copy.js';
+import { expectReadable } from '../../sources/datasets/input-tables.js';
+import type { ScratchOptions } from '../../sources/datasets/page-file.js';
+import { readTableFiles } from '../../sources/datasets/tables.js';
+import { isUrl, locate } from '../../sources/locate.js';
+import type { Notice } from '../../sources/notice.js';
+import { endsWithLineEnd } from '../../sources/open.js';
+import { throwSourceChanged } from '../../sources/source-error.js';
+import { expectNoRepeats } from '../../sources/table/table-loader.js';
+import { throwInputError } from '../../system/errors.js';
+import { lstatSync, statSync } from '../../system/files.js';
+import { wallTime } from '../../system/time.js';
+import { bankError } from '../service/bank-error.js';
+import type { BadRowHandler } from '../service/inspection.js';
+import { type DataSettings, dialectInForce } from '../service/node-dialect.js';
+import { differenceInReading } from '../service/partition-nodes.js';
+import { refusingAs, STALE_EXPORT_ADVICE } from './read-failure.js';
+
+/** A bank's whole table, with the diagnostics from reading it. */
+export interface WholeRecords {
+  readonly dataset: Dataset;
+  /** Whether the rows are independent of each other, as `ReadTable` defines it. */
+  readonly hasIndependentRows: boolean;
+  readonly notices: readonly Notice[];
+  /** The number of rows that were passed over because they belong to other partitions. */
+  readonly otherPartitionRows: number;
+  /** Returns whether the export is unchanged and not too old. Always true for a source that is not a file. */
+  readonly isCurrent: () => boolean;
+  /** The time after which the export is too old, in Unix milliseconds, or null if it has no age limit. */
+  readonly expiresAt: number | null;
+}
+
+/** The circumstances in which an export is read. */
+interface ReadContext {
+  readonly epochs?: { readonly timezone: string } | undefined;
+  /**
+   * The run's scheduled or requested time in Unix milliseconds, or 0 for none. `data.asOf` counts back from
+   * this time, so a bank that reads late selects the same day as the others.
+   */
+  readonly due?: number;
+  readonly scratch?: ScratchOptions;
+  /** Whether the last accepted export ended with a line end. */
+  readonly hadLineEnd?: boolean;
+}
+
+/** Returns the day of a time in a time zone, counted from 1970-01-01. */
+export function dayAt(time: number, timeZone: string | undefined): bigint {
+  const parts = new Intl.DateTimeFormat('en-US', { timeZone: timeZone ?? 'UTC' }).formatToParts(time);
+  const part = (name: string): number => Number(parts.find(({ type }) => type === name)!.value);
+  return daysFromCivil(part('year'), part('month'), part('day'))!;
+}
+
+/** Returns a setting such as `data.asOf` as `yyyy-mm-dd`. A number counts back from the day of the run. */
+export function resolveDay(
+  day: string | number | undefined,
+  { due, epochs }: ReadContext,
+): string | undefined {
+  return typeof day === 'number' ? formatDay(dayAt(due || wallTime(), epochs?.timezone) - BigInt(day)) : day;
+}
+
+/**
+ * Returns whether a file was written or replaced after a time, in Unix milliseconds. The time of the last
+ * status change is used, because a file that is moved or copied into place can keep an old modification time.
+ * A symbolic link can be pointed at another old file, so both the link and its target are checked.
+ */
+const hasChangedSince = (path: string, time: number): boolean =>
+  [lstatSync, statSync].some((stat) => (stat(path, { throwIfNoEntry: false })?.ctimeMs ?? 0) > time);
+
+/**
+ * The steps that all banks take if an export is later than the cut. The same epoch cannot take another cut,
+ * because other partitions may have sealed it.
+ */
+export const LATER_CUT_STEPS = [
+  'cancel this workflow, provide the exports of the next epoch,',
+  'and run that epoch with a new common --cut, which must be later than all files',
+].join(' ');
+
+/**
+ * Checks that a file is as it was at the cut. Partitions read at different times, so a retry would otherwise
+ * seal later records under the same cut.
+ */
+function expectAtCut(path: string, time: number): void {
+  const cut = new Date(time).toJSON();
+  const detail = { code: 'EXPORT_NOT_AT_CUT', cut } as const;
+  if (wallTime() <= time) {
+    throw bankError(
+      detail,
+      `the cut ${cut} has not passed yet. Check this machine’s clock, or run the epoch later`,
+    );
+  }
+  if (hasChangedSince(path, time)) {
+    throw bankError(
+      detail,
+      `${path} has changed since the cut ${cut}, by which all files must be complete. All banks must ${LATER_CUT_STEPS}`,
+    );
+  }
+}
+
+/** The default of `data.maxAgeSeconds`: one day. */
+const MAX_AGE_SECONDS = 86_400;
+
+/**
+ * Refuses a file that is too old, and returns the time after which it will be, or null for never. A
+ * partition's file is judged at its cut, because it must not be written again for a retry.
+ * @param cut the time of the cut, or 0 for none
+ * @throws `INPUT_UNREADABLE`
+ */
+function checkAge(file: string, modifiedAt: number, data: DataSettings, cut: number): number | null {
+  const { maxAgeSeconds = MAX_AGE_SECONDS } = data;
+  if (maxAgeSeconds === null) return null;
+  const expiresAt = Math.floor(modifiedAt) + 1000 * maxAgeSeconds;
+  if ((cut || wallTime()) > expiresAt) {
+    const fact = `it is older than ${maxAgeSeconds} seconds, because it dates from ${new Date(modifiedAt).toJSON()}`;
+    refusingAs('too-old', () => throwInputError(file, `${fact}. ${STALE_EXPORT_ADVICE}`));
+  }
+  return cut > 0 ? null : expiresAt;
+}
+
+/** The settings with which an export is found and read. */
+export interface ExportSettings extends ReadContext {
+  readonly bank: string;
+  readonly data?: DataSettings | undefined;
+  /** The path of the node's genesis manifest, by which a partition finds the others. */
+  readonly manifest?: string | undefined;
+}
+
+const sourceFor = ({ source }: DataSettings, epoch: number): string =>
+  source.replaceAll('{epoch}', String(epoch));
+
+/** Returns the path of the export for an epoch, or null if that is not a file. The file need not exist. */
+export function exportPath(data: DataSettings, epoch: number): string | null {
+  const from = unlessRefused(() => locate(sourceFor(data, epoch)).from);
+  return from === null || isUrl(from) ? null : from;
+}
+
+/**
+ * Returns whether the export for an epoch is a file that was written or replaced after a time, in Unix
+ * milliseconds.
+ */
+export function isExportNewer(data: DataSettings, epoch: number, time: number): boolean {
+  try {
+    const { from } = locate(sourceFor(data, epoch));
+    return !isUrl(from) && hasChangedSince(from, time);
+  } catch {
+    // A resumed run does not need the export, so it must not fail for it. The next read reports the cause.
+    return false;
+  }
+}
+
+/**
+ * Finds the bank's export for an epoch, with its dialect and the selection of rows. Call `expectUnchanged`
+ * after reading it.
+ * @throws `INPUT_UNREADABLE` if the export is too old, or its dialect is in doubt; `EXPORT_NOT_AT_CUT`
+ */
+export function locateExport(settings: ExportSettings, schema: Schema, epoch: number) {
+  const { data, bank, due } = settings;
+  if (!data) {
+    throwInputError(
+      'node.json',
+      'it has no "data", so this node takes part in no epoch. To take part, add "data": { "source": "PATH" } with the export’s path',
+    );
+  }
+  const asOf = resolveDay(data.asOf, settings);
+  const file = sourceFor(data, epoch);
+  const { from } = locate(file);
+  if (isUrl(from) && data.maxAgeSeconds) {
+    throwInputError(file, 'a database has no age. Leave "maxAgeSeconds" out');
+  }
+  const modifiedAt = () => (isUrl(from) ? undefined : statSync(from, { throwIfNoEntry: false })?.mtimeMs);
+  const before = modifiedAt();
+  const cut = schema.partition && !isUrl(from) ? scheduledTimeOf(due ?? 0) : 0;
+  const expiresAt = before === undefined ? null : checkAge(file, before, data, cut);
+  const isOld = (): boolean => expiresAt !== null && wallTime() > expiresAt;
+  if (cut > 0) expectAtCut(from, cut);
+  const files = [{ bank, file, ...refusingAs('dialect', () => dialectInForce(data, schema, epoch)) }];
+  return {
+    table: applySelection(files, schema, { asOf, where: data.where })[0]!,
+    modifiedAt: before,
+    isMissing: !isUrl(from) && before === undefined,
+    expiresAt,
+    isCurrent: (): boolean => before === undefined || (modifiedAt() === before && !isOld()),
+    expectUnchanged(): void {
+      if (modifiedAt() !== before) throwSourceChanged(file);
+      if (cut > 0) expectAtCut(from, cut);
+    },
+  };
+}
+
+/**
+ * Refuses an export that has lost its final line end, because a file that is cut within a line can still
+ * parse. Returns whether it has one, or null if that does not apply.
+ * @throws `INPUT_UNREADABLE`
+ */
+export async function checkLineEnd(
+  { file, dialect }: TableFile,
+  { data, hadLineEnd }: ExportSettings,
+): Promise<boolean | null> {
+  // The reader reports a file that cannot be opened.
+  const hasLineEnd = await endsWithLineEnd(file, dialect).catch(nullIfRefused);
+  const reason = [
+    'it seems cut short, because it lacks the final line end that the last export had.',
+    'Export it again.',
+    'If it is whole, set "data.allowMissingLineEnd" to true and restart the node',
+  ].join(' ');
+  if (hadLineEnd && hasLineEnd === false && !data?.allowMissingLineEnd) {
+    refusingAs('cut-short', () => throwInputError(file, reason));
+  }
+  return hasLineEnd;
+}
+
+/**
+ * Reads the bank's export for an epoch, with the same readers, dialects and checks as `concordat reconcile`.
+ * @throws the reader's errors; `INPUT_UNREADABLE` if the export is too old, cut short, or changed while it
+ * was read
+ */
+export async function readRecords(
+  settings: ExportSettings,
+  manifest: Pick<Manifest, 'proofs' | 'schema'>,
+  epoch: number,
+  onBadRow?: BadRowHandler,
+): Promise<WholeRecords> {
+  const located = locateExport(settings, manifest.schema, epoch);
+  await checkLineEnd(located.table, settings);
+  return readLocated(located, settings, manifest, onBadRow);
+}
+
+/** Reads an export that {@link locateExport} has found, like {@link readRecords}. */
+export async function readLocated(
+  { table, isMissing, expiresAt, isCurrent, expectUnchanged }: ReturnType<typeof locateExport>,
+  settings: ExportSettings,
+  manifest: Pick<Manifest, 'proofs' | 'schema'>,
+  onBadRow?: BadRowHandler,
+): Promise<WholeRecords> {
+  const { schema } = manifest;
+  if (isMissing) refusingAs('missing', () => throwInputError(table.file, 'no such file or directory'));
+  const readings = await readTableFiles(schema, [table], () => {}, settings.scratch);
+  expectUnchanged();
+  const { table: read, failure } = readings[0]!;
+  if (!read) throw failure;
+  for (const row of read.badRows) onBadRow?.(row);
+  const check = onBadRow ? null : '`concordat node check`';
+  refusingAs('bad-row', () => expectReadable(schema, readings, check));
+  refusingAs('repeated-row', () => expectNoRepeats(table.file, read.repeats));
+  const { dataset, hasIndependentRows, otherPartitionRows, noticeData: notices } = read;
+  refusingAs('other-partition', () => expectNoStrayRow(table.file, notices, settings, schema));
+  expectProvable(manifest, dataset);
+  return { dataset, hasIndependentRows, otherPartitionRows, isCurrent, expiresAt, notices };
+}
+
+/**
+ * Refuses a row of another partition if the partitions read differently, because that partition may not find
+ * it. The key is not quoted, because it may be sensitive.
+ * @throws `INPUT_UNREADABLE`
+ */
+function expectNoStrayRow(
+  file: string,
+  notices: readonly Notice[],
+  { manifest, data }: ExportSettings,
+  schema: Schema,
+): void {
+  const stray = notices.find(({ kind }) => kind === 'other-partition');
+  if (!stray || !manifest) return;
+  const difference = differenceInReading(manifest, schema, data!);
+  if (!difference) return;
+  const others = stray.count! > 1 ? ` (${stray.count} rows belong to other partitions)` : '';
+  throwInputError(
+    file,
+    [
+      `line ${stray.line} belongs to partition ${stray.partition}, not to ${schema.partition!.index}${others}.`,
+      `The partitions have different ${difference}, so the row may be compared nowhere.`,
+      difference === 'dialects' ? 'Give all partitions the same dialect' : selectionAdvice(schema),
+    ].join(' '),
+  );
+}
+
+/** Says how to give each partition exactly its own rows. */
+function selectionAdvice({ partition, fields, keyIndexes }: Schema): string {
+  if (partition!.bounds.length === 0) {
+    return 'Keys are divided by their hash, so give all partitions the same export';
+  }
+  const isText = ['string', 'enum'].includes(fields[keyIndexes[0]!]!.type);
+  return `Select the rows of each export by the bounds${isText ? ', with text ordered by its UTF-8 bytes' : ''}`;
+}

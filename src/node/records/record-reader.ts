@@ -1,0 +1,241 @@
+/**
+ * Reads a bank's records in the background: from the program's function or the source in `node.json`, and a
+ * feed.
+ */
+
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { Base, BaseStore } from '../../data/base/base.js';
+import { type Claims, rebase, tableSize } from '../../data/base/claims.js';
+import { Dataset, expectPlain } from '../../data/records/dataset.js';
+import type { RecordStorage } from '../../data/records/record-store.js';
+import { requestedRun } from '../../protocol/bank/barrier/time.js';
+import type { Break } from '../../protocol/model/outcome/outcome.js';
+import { paddingNotices } from '../../protocol/model/slices/padding.js';
+import { expectProvable } from '../../protocol/steps/shared/column-totals/rows.js';
+import type { ScratchOptions } from '../../sources/datasets/page-file.js';
+import { loadDataset } from '../../sources/datasets/read-dataset.js';
+import { SerialQueue } from '../../system/serial-queue.js';
+import { wallTime } from '../../system/time.js';
+import type { ServiceCalls } from '../service/job.js';
+import { errorFields } from '../service/logger.js';
+import type { RecordsFunction, RecordsRequest } from '../service/records-function.js';
+import { BreakTracker } from './break-tracker.js';
+import { claimsInBackground, type EpochRecords, ExportReader } from './export-reader.js';
+import { FedTable } from './fed-table.js';
+import type { Feed, FeedStatus } from './feed.js';
+import { callRecords } from './program-records.js';
+import type { RowWatch } from './row-watch.js';
+
+/** Returns the time of a run without the milliseconds that number its retries. Runs 0 and 1 name no time. */
+const timeOf = (run: number): Date => new Date(run > 1 ? run - (run % 1000) : wallTime());
+
+/** The default of `epochs.feedCheckMs`. */
+const FEED_CHECK_MS = 3_600_000;
+/** The size in bytes above which each of a read's temporary files moves from memory to disk. */
+const SCRATCH_MEMORY_BYTES = 2 ** 23;
+
+/** The parts of the service that a reader uses. */
+type ReaderDependencies = Pick<ServiceCalls, 'config' | 'isBatchRun' | 'log' | 'records' | 'report'>;
+
+/** Runs one read at a time under one manifest. A new read aborts the previous one. */
+export class RecordReader {
+  readonly #scratch: ScratchOptions;
+  readonly #exports: ExportReader;
+  readonly #breaks: BreakTracker;
+  #fed: FedTable | null = null;
+  #controller: AbortController | null = null;
+  /** The reads of `data.source`. They cannot be aborted, and each builds on the last. */
+  readonly #exportReads = new SerialQueue();
+  /** The latest epoch and base. A read that outlasts its epoch makes its claims against that base. */
+  #epoch = 0;
+  #base: Base | null = null;
+  /** The storage of the records that were read for the running epoch. */
+  #store: RecordStorage | null = null;
+  #isClosed = false;
+  /**
+   * The rows of other partitions in the last whole read, and the feed's count of their removals when it
+   * began.
+   */
+  #otherPartitions = { rows: 0, removals: 0 };
+
+  constructor(
+    private readonly manifest: Manifest,
+    private readonly dependencies: ReaderDependencies,
+    readonly rowWatch: RowWatch,
+  ) {
+    this.#scratch = { folder: dependencies.config.directory, memoryBytes: SCRATCH_MEMORY_BYTES };
+    this.#breaks = new BreakTracker(dependencies.config.bank);
+    this.#exports = new ExportReader(manifest, this.#scratch, !dependencies.isBatchRun);
+  }
+
+  /** The state of the feed, or null if there is none. */
+  get feed(): FeedStatus | null {
+    return this.#fed?.status ?? null;
+  }
+
+  /** Takes the records of all later reads from a feed, which the source only starts off and checks. */
+  follow(feed: Feed): void {
+    const { schema, parameters } = this.manifest;
+    const { gatherMs = 2 * parameters.delta, feedCheckMs = FEED_CHECK_MS } = this.dependencies.config.epochs;
+    if (this.#isClosed) return;
+    this.#fed ??= new FedTable(feed, {
+      schema,
+      // The report must come before the other banks go on without this one.
+      lateAfterMs: gatherMs / 2,
+      checkEveryMs: feedCheckMs,
+      readWhole: async (signal) => (await this.#readWhole(this.#epoch, 0, signal)).claims,
+      report: (error) => this.#reportFeed(error),
+    });
+  }
+
+  /**
+   * Reads the records for a run. Resolves with null as soon as the read is aborted, even if it never ends.
+   * @throws `RECORDS_FAILED`, `RECORDS_TOO_FEW`, `SCHEMA_MISMATCH`, `FEED_DRIFTED`, or the errors of
+   * `readRecords`
+   */
+  async read(epoch: number, run: number, base: Base): Promise<EpochRecords | null> {
+    this.abort('a later read replaces it');
+    const controller = new AbortController();
+    const { signal } = controller;
+    this.#controller = controller;
+    this.#epoch = epoch;
+    this.#base = base;
+    const aborted = new Promise<null>((resolve) => signal.addEventListener('abort', () => resolve(null)));
+    const reading = this.#fed
+      ? this.#readFeed(this.#fed, run, base, signal)
+      : this.#readWhole(epoch, run, signal);
+    try {
+      const read = await Promise.race([aborted, reading]);
+      if (!read) return null;
+      const claims = rebase(read.claims, base);
+      this.#store = claims.records.store;
+      this.rowWatch.accept(epoch, tableSize(claims) + read.otherPartitionRows, read.hasLineEnd);
+      const padding = paddingNotices(this.manifest.profile, claims.records, base.longestRecord || undefined);
+      return { ...read, claims, notices: [...read.notices, ...padding] };
+    } finally {
+      if (this.#controller === controller) this.#controller = null;
+    }
+  }
+
+  /**
+   * Reads the records ahead of an epoch. Resolves with null if that fails. A failure of the program's
+   * function is reported, whereas an export need not exist yet.
+   */
+  readAhead(epoch: number, run: number, base: Base): Promise<EpochRecords | null> {
+    return this.read(epoch, run, base).catch((error) => {
+      if (this.dependencies.records) this.dependencies.report(error);
+      return null;
+    });
+  }
+
+  /**
+   * Reads the whole source as it is now, without disturbing the read for a run.
+   * @throws as {@link RecordReader.read}
+   */
+  async readPresent(epoch: number, signal: AbortSignal): Promise<Claims> {
+    return (await this.#readWhole(epoch, requestedRun(wallTime()), signal)).claims;
+  }
+
+  /** Moves the table that is kept between reads to the base of the next epoch. Call it right after a seal. */
+  rebase(base: Base): void {
+    this.#base = base;
+    // The storage may outlive the epoch, and would keep every record that was ever contested as an object.
+    this.#store?.forgetEntries();
+    this.#store = null;
+    this.#exports.rebase(base);
+    this.#fed?.rebase(base);
+  }
+
+  /** Takes the breaks of a sealed epoch. A new one may be the fault of the feed, which is then checked. */
+  onBreaks(breaks: readonly Break[]): void {
+    if (this.#fed && this.#breaks.advance(breaks)) this.#fed.requestCheck();
+  }
+
+  /** Takes over the last export from the closed reader of an earlier manifest. */
+  takeOver(previous: RecordReader, bases: BaseStore): void {
+    this.#exports.takeOver(previous.#exports, bases);
+  }
+
+  /** Aborts the running read, if there is one. */
+  abort(reason: string): void {
+    this.#controller?.abort(new DOMException(`the records are not needed: ${reason}`, 'AbortError'));
+    this.#controller = null;
+  }
+
+  /**
+   * Aborts the running read, and waits until no export is being read. It does not wait for the program. With
+   * `keepsExport`, the last export stays for {@link RecordReader.takeOver}.
+   */
+  async close({ keepsExport = false } = {}): Promise<void> {
+    this.#isClosed = true;
+    this.abort('the bank closes');
+    await this.#fed?.close();
+    await this.#exportReads.settled();
+    if (!keepsExport) this.#exports.close();
+  }
+
+  async #readFeed(fed: FedTable, run: number, base: Base, signal: AbortSignal): Promise<EpochRecords> {
+    const { claims, isCurrent } = await fed.read(run, base, signal);
+    expectProvable(this.manifest, claims.records);
+    if (this.manifest.schema.partition && !this.dependencies.records) {
+      // Only a whole read can count the other partitions, so one is made if their removals could matter.
+      const fewestRows = tableSize(claims) + this.#fewestOtherRows(fed);
+      if (this.rowWatch.isAlarming(fewestRows)) await this.#readWhole(this.#epoch, 0, signal);
+    }
+    const otherPartitionRows = this.#fewestOtherRows(fed);
+    return { claims, otherPartitionRows, notices: [], isCurrent, expiresAt: null };
+  }
+
+  /**
+   * Returns a lower bound on the rows of other partitions. If a read were counted too high, a later one could
+   * be refused although it is no collapse.
+   */
+  #fewestOtherRows(fed: FedTable): number {
+    const { rows, removals } = this.#otherPartitions;
+    return Math.max(0, rows - (fed.otherPartitionRemovals - removals));
+  }
+
+  #readWhole(epoch: number, run: number, signal: AbortSignal): Promise<EpochRecords> {
+    const { records } = this.dependencies;
+    if (records) return this.#call(records, { epoch, run: timeOf(run), signal });
+    return this.#exportReads.run(async () => {
+      signal.throwIfAborted();
+      const removals = this.#fed?.otherPartitionRemovals ?? 0;
+      const read = await this.#exports.read(
+        { ...this.dependencies.config, due: run, hadLineEnd: this.rowWatch.hadLineEnd },
+        epoch,
+        () => this.#base!,
+      );
+      this.#otherPartitions = { rows: read.otherPartitionRows, removals };
+      if (read.noticeData) this.rowWatch.logNewNotices(epoch, read.noticeData);
+      return read;
+    });
+  }
+
+  async #call(records: RecordsFunction, request: Omit<RecordsRequest, 'schema'>): Promise<EpochRecords> {
+    const { manifest } = this;
+    const { signal } = request;
+    const dataset = await callRecords(records, request, manifest, async (rows) => {
+      const loaded =
+        rows instanceof Dataset
+          ? expectPlain(rows)
+          : await loadDataset(manifest.schema, rows, { ...this.#scratch, listed: records.schemas, signal });
+      expectProvable(manifest, loaded);
+      return loaded;
+    });
+    signal.throwIfAborted();
+    const claims = await claimsInBackground(this.#base!, dataset);
+    return { claims, otherPartitionRows: 0, notices: [], isCurrent: () => true, expiresAt: null };
+  }
+
+  #reportFeed(error: unknown): void {
+    const { code, reason } = errorFields(error);
+    // The message of any other error may quote a record.
+    const isQuotable =
+      ['FEED_LATE', 'FEED_DRIFTED', 'FEED_OVERFLOW'].includes(code) ||
+      (code === 'FEED_FAILED' && errorFields((error as Error).cause).code.startsWith('SOURCE_'));
+    const level = code === 'FEED_LATE' || code === 'FEED_OVERFLOW' ? 'warn' : 'error';
+    this.dependencies.log.alert(level, 'feed problem', { code, reason: isQuotable ? reason : code });
+    this.dependencies.report(error);
+  }
+}

@@ -1,4 +1,0 @@
-import { it } from 'vitest';
-import { ATTACKS } from '../../mutation/attacks/feeds.js';
-
-it.each(Object.entries(ATTACKS))('a bank votes only for its true table when %s', (_, attack) => attack());

@@ -1,8 +1,0 @@
-import { describe, expect, it } from 'vitest';
-import { engineAttacks } from '../mutation/attacks/engines.js';
-
-describe('the engines withstand', () => {
-  it.each(Object.entries(engineAttacks()))('%s', (_, attack) => {
-    expect(attack()).toEqual([]);
-  });
-});
