@@ -44,7 +44,7 @@ describe('the commands of the guide', () => {
       return `| \`${reference}\` | ${amountOf('ledger')} | ${amountOf('correspondent')} |`;
     });
     expect(rows).toEqual(
-      textOf('docs/guides/data-sources.md#reconcile-bank-statements').match(/^\| `[A-Z].*/gm),
+      textOf('docs/guides/data-sources.md#reconcile-bank-statements').match(/^\| `[A-Z]+-\d.*/gm),
     );
   });
 

@@ -216,7 +216,7 @@ it.each(found.filter(({ code }) => /\bper(Key|Field)\(/.test(code)))(
 );
 
 it('catches a function that trusts a sum or too few values, or on which one record makes the whole call throw', async () => {
-  const books = await exampleOf(found.find(({ place }) => place.includes('simulator.md'))!.code);
+  const books = await exampleOf(found.find(({ code }) => code.includes("name: 'balanced'"))!.code);
   const using = (run: concordat.ReconcileFunction['run']) =>
     attack({ ...books, reconcileFunction: { name: 'naive', version: 1, run } });
   const trustsSum = using((input) => books.reconcileFunction.run({ ...input, disputes: [] }));
