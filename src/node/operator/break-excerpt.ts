@@ -1,13 +1,19 @@
 /** Selects the breaks of an epoch that the operator page shows: first the bank's own, and then the others. */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { hasSensitive } from '../../data/schema/redaction.js';
+import { type KeyExplanation, rowFinder } from '../../protocol/model/outcome/explanations.js';
+import type { Break } from '../../protocol/model/outcome/outcome.js';
 import { firstBreaks } from '../../report/model/break-order.js';
 import type { NamedBreak } from '../../report/model/named-break.js';
-import { nameOutcome, type ReportedOutcome } from '../../report/model/outcome-details.js';
+import { nameReportedBreak } from '../../report/model/outcome-details.js';
+import { Redactor } from '../../report/model/redaction.js';
 import { concerns, type ShownBreak, shownBreak } from '../../report/model/shown-break.js';
 
 /** The most breaks of one group that are shown. */
 const MAX_BREAKS = 50;
+/** The most breaks of one group that are held before the less urgent ones are dropped. */
+const MAX_CANDIDATES = 1000;
 /** The characters of JSON after which a group takes no further break. The page is sent every second. */
 const MAX_CHARACTERS = 2 ** 17;
 
@@ -25,23 +31,53 @@ export interface BreakExcerpt {
   readonly others: BreakGroup;
 }
 
-/** Returns the excerpt of an outcome for a bank. It reads all breaks. */
-export function breakExcerpt(manifest: Manifest, bank: string, outcome: ReportedOutcome): BreakExcerpt {
-  const { breaks } = nameOutcome(manifest.schema, outcome);
-  return {
-    banks: manifest.banks.map(({ id }) => id),
-    own: groupOf(breaks.filter((each) => concerns(each, bank))),
-    others: groupOf(breaks.filter((each) => !concerns(each, bank))),
-  };
+/** The breaks and explanations of an outcome. A node streams them, so that it can pause between any two. */
+interface StreamedOutcome {
+  readonly breaks: AsyncIterable<Break> | Iterable<Break>;
+  readonly explanations: AsyncIterable<KeyExplanation> | Iterable<KeyExplanation>;
 }
 
-function groupOf(breaks: readonly NamedBreak[]): BreakGroup {
-  const first: ShownBreak[] = [];
-  let characters = 0;
-  for (const shown of firstBreaks(breaks, MAX_BREAKS).map(shownBreak)) {
-    first.push(shown);
-    characters += JSON.stringify(shown).length;
-    if (characters > MAX_CHARACTERS) break;
+/** Returns the excerpt of an outcome for a bank. It reads all breaks, but keeps only the most urgent. */
+export async function breakExcerpt(
+  { schema, banks }: Manifest,
+  bank: string,
+  outcome: StreamedOutcome,
+): Promise<BreakExcerpt> {
+  const explanations: KeyExplanation[] = [];
+  for await (const each of outcome.explanations) explanations.push(each);
+  const rowOf = rowFinder(explanations);
+  const redactor = hasSensitive(schema) ? new Redactor(schema) : null;
+
+  const own = new GroupCollector();
+  const others = new GroupCollector();
+  for await (const each of outcome.breaks) {
+    const named = nameReportedBreak(schema, each, rowOf);
+    const group = concerns(named, bank) ? own : others;
+    group.add(redactor?.redact(named) ?? named);
   }
-  return { count: breaks.length, first };
+  return { banks: banks.map(({ id }) => id), own: own.finish(), others: others.finish() };
+}
+
+/** Counts the breaks of a group, and keeps those that may be among the most urgent. */
+class GroupCollector {
+  #count = 0;
+  #candidates: NamedBreak[] = [];
+
+  add(named: NamedBreak): void {
+    this.#count++;
+    this.#candidates.push(named);
+    if (this.#candidates.length < MAX_CANDIDATES) return;
+    this.#candidates = firstBreaks(this.#candidates, MAX_BREAKS);
+  }
+
+  finish(): BreakGroup {
+    const first: ShownBreak[] = [];
+    let characters = 0;
+    for (const shown of firstBreaks(this.#candidates, MAX_BREAKS).map(shownBreak)) {
+      first.push(shown);
+      characters += JSON.stringify(shown).length;
+      if (characters > MAX_CHARACTERS) break;
+    }
+    return { count: this.#count, first };
+  }
 }

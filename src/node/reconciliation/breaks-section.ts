@@ -25,7 +25,10 @@ export function describeAbsence({ epoch, readFailure }: PastEpoch): string {
 }
 
 /** Returns the breaks of an epoch, or the sentences that say why this bank cannot show them. */
-function findBreaks(results: ResultReader, past: PastEpoch): BreakExcerpt | { readonly lack: string } {
+async function findBreaks(
+  results: ResultReader,
+  past: PastEpoch,
+): Promise<BreakExcerpt | { readonly lack: string }> {
   if (past.differs) {
     return { lack: 'This bank computed a different result from the sealed one, which indicates a fault.' };
   }
@@ -40,15 +43,19 @@ function findBreaks(results: ResultReader, past: PastEpoch): BreakExcerpt | { re
     return { lack: 'This bank has the seal, but neither the rows nor the breaks.' };
   }
   try {
-    return results.breaks(past);
+    return (await results.breaks(past)) ?? { lack: 'The node is still reading the breaks of this epoch.' };
   } catch (error) {
     return { lack: `The breaks cannot be shown: ${failureLine(error)}.` };
   }
 }
 
 /** Counts a bank's own breaks in an epoch. Returns null if it cannot know them. */
-export function countOwnBreaks(results: ResultReader, past: PastEpoch, bank: string): number | null {
-  const found = findBreaks(results, past);
+export async function countOwnBreaks(
+  results: ResultReader,
+  past: PastEpoch,
+  bank: string,
+): Promise<number | null> {
+  const found = await findBreaks(results, past);
   return 'lack' in found ? null : ownCount(found, past, bank);
 }
 
@@ -86,11 +93,11 @@ interface SectionOptions {
 }
 
 /** Renders the breaks of one epoch, and buttons for its files. */
-export function breaksSection(
+export async function breaksSection(
   results: ResultReader,
   past: PastEpoch | UnreadableEpoch | undefined,
   { bank, isChosen, isSensitive }: SectionOptions,
-): Html {
+): Promise<Html> {
   if (!past) return remark('Breaks appear with the first result.');
   const back = isChosen
     ? html`<button data-does="choose" name="breaks" value="">Follow the newest</button>`
@@ -98,7 +105,7 @@ export function breaksSection(
   if ('fault' in past) return html`${remark(past.fault)}${back}`;
 
   const uncompared = notComparedInWords(past.notCompared);
-  const found = findBreaks(results, past);
+  const found = await findBreaks(results, past);
   const parts = [
     html`${uncompared && html`<p class="callout">Not compared: ${uncompared}.</p>`}`,
     html`${past.readFailure ? html`<p class="cause">${withCode(describeAbsence(past))}.</p>` : ''}`,

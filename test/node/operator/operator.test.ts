@@ -6,6 +6,7 @@ import { register } from 'prom-client';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { replicationRoutes } from '../../../src/extensions/replication/node/replication-api.js';
 import { readToken, TICKET_MS } from '../../../src/node/operator/access.js';
+import { breakExcerpt } from '../../../src/node/operator/break-excerpt.js';
 import { MAX_LABELS, MAX_NOTICES, Monitor } from '../../../src/node/operator/monitor.js';
 import { type HttpRoute, json } from '../../../src/node/operator/panel.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
@@ -265,6 +266,30 @@ describe('the view', () => {
     const markup = await view();
     expect(markup).toMatch(/The breaks cannot be shown: .*it is damaged/);
     expect(markup).toMatch(/breaks of this bank<\/dt><dd[^>]*>–/);
+  });
+
+  it('answers while many breaks are still being read, and reads them once', async () => {
+    const { manifest, sealed } = bank;
+    const having = (wanted: string) => sealed.outcome!.breaks.find(({ state }) => state === wanted)!;
+    let finish = () => {};
+    async function* breaks() {
+      await new Promise<void>((resolve) => {
+        finish = resolve;
+      });
+      for (let i = 0; i <= 1500; i++) yield having(i === 700 ? 'unresolved' : 'divergent');
+    }
+    const read = vi
+      .spyOn(bank.options.store, 'breakExcerpt')
+      .mockClear()
+      .mockImplementation(() => breakExcerpt(manifest, 'bank-3', { ...sealed.outcome!, breaks: breaks() }));
+    onTestFinished(() => rmSync(bank.folder.at('000007'), { recursive: true }));
+    cpSync(bank.folder.at('000000'), bank.folder.at('000007'), { recursive: true });
+    expect(await view()).toMatch(/breaks of this bank<\/dt><dd[^>]*>–.*still reading the breaks/s);
+    finish();
+    const markup = await view();
+    expect(markup).toContain('This bank’s breaks (1,501)');
+    expect(markup.match(/(?<=<tr data-state=")\w+/g)).toEqual(['unresolved', ...Array(49).fill('divergent')]);
+    expect(read).toHaveBeenCalledOnce();
   });
 
   it('stays bounded under a flood, which pushes no error out', () => {
