@@ -7,6 +7,7 @@ import { extendChain, type SealedEpoch, sealedEpochCodec } from '../../model/sea
 import type { BankContext } from '../../steps/shared/context.js';
 import type { CheckpointOffer, HistoryRequestMessage, MessageOf } from '../../wire/messages.js';
 import { INCARNATION_LENGTH, PAGE_EPOCHS } from '../../wire/statements.js';
+import { answerTimeout } from './answer-timeout.js';
 import { selectCheckpoint } from './checkpoints.js';
 
 /** The timer that fires when a peer has not answered a request for sealed epochs. */
@@ -78,6 +79,8 @@ export class HistorySync {
    */
   #checkpointPoll: { readonly since: number; readonly offers: Map<number, CheckpointOffer> } | null = null;
   #hasAmnesia = false;
+  /** The number of times that a bank with amnesia has repeated its requests. Each doubles the next wait. */
+  #repeats = 0;
 
   constructor(
     private readonly deps: Omit<BankContext, 'wal'> & {
@@ -95,6 +98,7 @@ export class HistorySync {
   /** Asks every peer: all at once if this bank lost its log, and otherwise one at a time. */
   queryAll(hasAmnesia: boolean): void {
     this.#hasAmnesia = hasAmnesia;
+    this.#repeats = 0;
     this.#finished.clear();
     this.#pending.clear();
     for (let bank = 0; bank < this.deps.manifest.size; bank++) {
@@ -114,14 +118,19 @@ export class HistorySync {
   /** Cancels all requests at the end of a recovery from amnesia. */
   end(): void {
     this.#hasAmnesia = false;
+    this.#repeats = 0;
     this.#toQuery.clear();
     this.#pending.clear();
     this.deps.outbox.timer(HISTORY_TIMER, null);
   }
 
-  /** Moves on from the peers that did not answer in time. A bank with amnesia asks them again. */
+  /**
+   * Moves on from the peers that did not answer in time. A bank with amnesia asks them again, at growing
+   * intervals, because on a slow link each request brings another copy of the page.
+   */
   onTimer(): void {
     this.#prompted.clear();
+    if (this.#hasAmnesia) this.#repeats++;
     for (const bank of this.#pending.keys()) if (this.#hasAmnesia) this.#toQuery.add(bank);
     this.#pending.clear();
     this.#sendQueries();
@@ -264,7 +273,7 @@ export class HistorySync {
       this.#pending.set(bank, epoch);
       this.#unanswered.set(bank, (this.#unanswered.get(bank) ?? 0) + 1);
       sender.send(bank, { type: 'history-request', epoch, incarnation: this.#incarnation });
-      outbox.timer(HISTORY_TIMER, 4 * manifest.parameters.delta);
+      outbox.timer(HISTORY_TIMER, answerTimeout(manifest, this.#repeats));
     }
   }
 }

@@ -303,6 +303,16 @@ describe('a bank that lost its log', () => {
       .flatMap(({ send }) => send.map(({ bytes }) => fixture.decode(bytes)))
       .filter(({ type }) => uniqueTypes.has(type));
 
+  it('repeats its requests at intervals that double from 4Δ to 32Δ', () => {
+    const alone = lost();
+    const steps = [
+      alone.step({ type: 'catch-up' }),
+      ...Array.from({ length: 4 }, () => alone.step({ type: 'timer', id: HISTORY_TIMER })),
+    ];
+    const waits = steps.map(({ timers }) => timers.findLast(({ id }) => id === HISTORY_TIMER)!.after!);
+    expect(waits.map((wait) => wait / fixture.manifest.parameters.delta)).toEqual([4, 8, 16, 32, 32]);
+  });
+
   it('starts no epoch and answers no request until enough peers have sent their full history', () => {
     const alone = lost();
     alone.step({ type: 'start', dataset: fixture.datasets[0]! });
