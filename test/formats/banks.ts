@@ -12,6 +12,12 @@ export const PASSWORD = 'only for tests';
 /** The banks that reconcile a table under the `private` profile, and run a log and decisions. */
 export const TABLE_BANKS = ['north', 'south', 'east', 'west'];
 
+/** The banks of the fixtures that need only two. */
+export const PAIR = ['north', 'south'];
+
+/** The PIN of the fixtures' hardware token. */
+export const TOKEN_PIN = '123456';
+
 /** Opens the banks whose folders are in `folder`, with links in memory. Without `rowsOf`, they read the `data` of `node.json`. */
 export function openBanks(
   folder: string,

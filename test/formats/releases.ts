@@ -11,6 +11,12 @@ export const RELEASES = readdirSync(FOLDER)
   .sort((a, b) => sortKeyOf(a).localeCompare(sortKeyOf(b), 'en', { numeric: true }))
   .map((version) => ({ version, folder: join(FOLDER, version) }));
 
+/** Returns the paths of all files in a folder and its subfolders. */
+export const filesOf = (folder: string): string[] =>
+  readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map((entry) => join(entry.parentPath, entry.name));
+
 /** Returns a manifest's document with another protocol version, which follows the two bytes of the body's length. */
 export function withProtocol(manifest: Record<string, string>, protocol: number) {
   const canonical = manifest.canonical!;
