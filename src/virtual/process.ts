@@ -3,7 +3,7 @@
  * disk, and crash where a scenario says so.
  *
  * `BankProcess` in this folder runs the reconciliation protocol, for the dry run and for the simulator.
- * The processes of the log and the decisions are in `sim/replication`.
+ * The processes of the log and the decisions are in `extensions/replication/sim`.
  */
 
 import { DeterministicEnvironment } from '../host/deterministic-environment.js';

@@ -61,7 +61,7 @@ it('every named codec that src decodes has a hash', () => {
     resolve(ROOT, IN_THE_RESULT_LIST),
   ]);
   const decoded = readdirSync(join(ROOT, 'src'), { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.ts') && !/^(sim|crypto.public)\b/.test(name))
+    .filter((name) => name.endsWith('.ts') && !/^(sim|extensions.\w+.sim|crypto.public)\b/.test(name))
     .flatMap((name) => namesIn(join(ROOT, 'src', name), /\b(?:decode\w*\(|state\.get\(.*, )(\w+Codec)\b/g));
   expect(decoded.length).toBeGreaterThan(60);
   expect(decoded.filter((each) => !hashed.has(each))).toEqual([]);
