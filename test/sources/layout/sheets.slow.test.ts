@@ -30,6 +30,15 @@ it('every way of reading finds a table that begins in B4, below titles', async (
   expect(await byInference(files)).toEqual(expected);
 });
 
+it('the first sheet needs no name if the others are empty', async () => {
+  const sheet = sheetOf(TABLE.map((row) => row.map((text) => cellOf('integer', text))));
+  const beside = (other: string) => [
+    writeWorkbook(folder.at('two.xlsx'), sheet, 0, '', [], { otherSheets: { Sheet2: other } }),
+  ];
+  expect((await bySchema(beside(sheetOf([])), schema))[0]).toHaveLength(2);
+  await expect(bySchema(beside(sheet), schema)).rejects.toThrow('name a sheet after a #');
+});
+
 it('a record above the header is refused', async () => {
   const files = [workbookOf([['C', 'Cy', '9'], ...TABLE])];
   await expect(bySchema(files, schema)).rejects.toThrow(
