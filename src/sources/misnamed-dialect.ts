@@ -10,7 +10,7 @@ import { stemOf } from './locate.js';
  * Splits a file's name into that of a source and a word, before the endings that editors and browsers add. A
  * backup, such as `b.dialect.json.bak`, does not match.
  */
-const NAME = /^(.+?)[-_. ]([a-z]{6,11})(?: \(\d+\))?(?:\.(?:js[a-z\d]{1,3}|txt|rtf|ya?ml))*$/i;
+const NAME = /^(.+?)[-_. ]([a-z]{6,11})(?: \(\d+\))?(?:[. ]+(?:js[a-z\d]{1,3}|txt|rtf|ya?ml))*[. ]*$/i;
 
 const isNearDialect = (word: string): boolean =>
   editDistance(word.toLowerCase().replace(/json$/, ''), 'dialect') <= (word.length < 7 ? 1 : 2);

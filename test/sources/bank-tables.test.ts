@@ -39,6 +39,8 @@ describe('a file beside bank-b.csv', () => {
     'bank-b.csv.dialect.json.json',
     'bank-b.dialect',
     'bank-b.dialect.jsn',
+    'bank-b.dialect..json',
+    'bank-b.dialect json',
     'bank-b.dialect (1).json',
     'bank-b-dialect.json',
     'bank-b.dialectjson',

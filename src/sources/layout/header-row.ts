@@ -48,22 +48,28 @@ export function countNamed({ cells }: SourceRow, { columns }: ExpectedHeader): n
 const filledCells = ({ cells }: SourceRow): string[] => cells.filter((cell) => cell.trim() !== '');
 const countFilled = (row: SourceRow): number => filledCells(row).length;
 
+/** Returns the number of a row's cells that are expected names. */
+const countNames = (row: SourceRow, expected: ExpectedHeader): number =>
+  filledCells(row).filter((cell) => countNamed({ ...row, cells: [cell] }, expected) > 0).length;
+
 /** Returns whether a row has a number or a day, as most records have and few headers. */
 export const hasNumber = ({ cells }: SourceRow): boolean =>
   cells.some((cell) => /^[-+(]?[0-9][-0-9.,:/ ]*\)?$/.test(cell.trim()));
 
 /**
  * Returns how well a row suits as the header, or 0 if it has no expected name. The number of such names
- * counts most. Among equals, a title such as `Account` or `Account,4711` gives way to a row of several names.
+ * counts most. Among equals, a title such as `Account` or `Account,Main` gives way to a row of more names.
  */
 export function rankByNames(row: SourceRow, expected: ExpectedHeader): number {
   const named = countNamed(row, expected);
-  return named === 0 ? 0 : 2 * named + Number(countFilled(row) > 1 && !hasNumber(row));
+  if (named === 0 || hasNumber(row)) return 3 * named;
+  const filled = countFilled(row);
+  return 3 * named + Number(filled > 1) + Number(filled > 2 || countNames(row, expected) > 1);
 }
 
 /** Returns whether no later row could suit better as the header. */
 export const isEvidentHeader = (row: SourceRow, expected: ExpectedHeader): boolean =>
-  rankByNames(row, expected) === 2 * expected.columns.length + 1;
+  rankByNames(row, expected) === 3 * expected.columns.length + 2;
 
 /** Returns the first row with the most expected names or, if no row has any, the header by its shape. */
 export function findHeader<Row extends SourceRow>(
@@ -103,13 +109,13 @@ function headerByShape<Row extends SourceRow>(rows: readonly Row[]): Row | undef
 
 /**
  * Returns a notice about the rows above the header, if any of them has content.
- * @throws `CSV_MALFORMED` if one has as many filled cells as a record, because it might be one
+ * @throws `CSV_MALFORMED` if one might be a record, or the header of an earlier part of the table
  */
 export function titleNotices(
   file: string,
   rows: readonly SourceRow[],
   header: SourceRow,
-  { mayQuote }: ExpectedHeader,
+  expected: ExpectedHeader,
 ): Notice[] {
   const filled = rows.filter((row) => !isFillerRow(row));
   const titles = filled.filter(({ line }) => line < header.line);
@@ -117,10 +123,12 @@ export function titleNotices(
 
   const sizes = filled.filter(({ line }) => line >= header.line).map(countFilled);
   const median = sizes.sort((a, b) => a - b)[(sizes.length - 1) >> 1]!;
-  const record = titles.find((row) => countFilled(row) >= median);
+  const rival = titles.find((row) => 2 * countNames(row, expected) > Math.max(2, countFilled(header)));
+  const record = titles.find((row) => countFilled(row) >= median) ?? rival;
   if (record) {
+    const sign = record === rival ? 'has most of the expected names too' : 'has as many cells as a record';
     const reason = [
-      `line ${record.line} has as many cells as a record, but stands above the header in line ${header.line}.`,
+      `line ${record.line} ${sign}, but stands above the header in line ${header.line}.`,
       `If no line above the header is a record, declare "skipLines": ${header.line - 1} in a dialect.`,
       'Those lines are then not compared',
     ].join(' ');
@@ -129,7 +137,6 @@ export function titleNotices(
 
   const text = titles.map((row) => filledCells(row).join(' ').trim()).join(' / ');
   const shortened = text.length > MAX_TEXT_LENGTH ? `${text.slice(0, MAX_TEXT_LENGTH)}…` : text;
-  return [
-    { kind: 'titles', line: titles[0]!.line, count: titles.length, cell: mayQuote ? shortened : REDACTED },
-  ];
+  const cell = expected.mayQuote ? shortened : REDACTED;
+  return [{ kind: 'titles', line: titles[0]!.line, count: titles.length, cell }];
 }

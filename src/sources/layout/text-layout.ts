@@ -78,6 +78,16 @@ export function layoutOf(file: string, text: string, dialect: Dialect, expected:
   };
 }
 
+/** Returns a header without the empty names at its end for which none of the first records has a cell. */
+export function trimHeader(header: CsvRow, text: string, delimiter: string, dialect: Dialect): CsvRow {
+  const named = header.cells.findLastIndex((name) => name.trim() !== '') + 1;
+  if (named === header.cells.length) return header;
+  const lines = text.slice(0, SCANNED_LENGTH).split(/\r\n?|\n/, header.line + SCANNED_ROWS);
+  const [, ...rows] = scanRows(lines, header.line - 1, delimiter, dialect, SCANNED_ROWS);
+  const width = Math.max(...rows.filter((row) => !isFillerRow(row)).map(({ cells }) => cells.length));
+  return width < named ? header : { ...header, cells: header.cells.slice(0, width) };
+}
+
 /** Returns the reading whose header has the most expected names or, without any, whose rows are most even. */
 function bestReading(
   file: string,

@@ -43,9 +43,39 @@ describe('lines above the header', () => {
     expect(read(sorted, { skipLines: 2 })).toEqual({ rows: ADA, notices: [] });
   });
 
+  it('are refused if they are an earlier part of the table, with fewer columns', () => {
+    const joined = 'id,owner\n2,Bob\nid,owner,city\n1,Ada,Bern\n';
+    const fields = { id: { type: 'integer' }, owner: { type: 'string' }, city: { type: 'string' } };
+    const schema = parseSchema({ name: 'x', version: 1, absence: 'vote', key: ['id'], fields });
+    expect(() => readCsv(schema, Buffer.from(joined), { file: 'b.csv' })).toThrow(
+      /line 1 has most of the expected names too.*header in line 3/,
+    );
+  });
+
+  it('may name the key and its value, in every file', async () => {
+    const files = [folder.write('a.csv', 'Account,Main\naccount,owner,city\nA,Ada,Bern\n')];
+    expect(await byKey(files, 'account')).toEqual([[{ account: 'A', owner: 'Ada', city: 'Bern' }]]);
+  });
+
+  it('are blamed if they name another delimiter', () => {
+    expect(() => read('sep=;\nid,owner\n1,Ada\n')).toThrow('correct or remove the "sep=" in line 1');
+  });
+
   it('do not hide which column the header lacks', () => {
     expect(() => read('Title\nid;name\n1;Ada\n')).toThrow(/b\.csv:2: no column for "owner".*"name"/);
   });
+});
+
+it('a delimiter that ends only the header is passed over', async () => {
+  const text = 'id,owner,\n1,Ada\n';
+  expect(read(text)).toEqual({ rows: ADA, notices: [] });
+  const files = [folder.write('a.csv', text)];
+  expect(await byKey(files, 'id')).toEqual([[{ id: '1', owner: 'Ada' }]]);
+  expect(await byInference(files)).toEqual([[{ id: '1', owner: 'Ada' }]]);
+});
+
+it('a misspelt notation of negative numbers gets the right word', () => {
+  expect(() => read('', { negative: ['trailing', 'Parenthesis'] })).toThrow('did you mean "parentheses"?');
 });
 
 describe('a declared setting wins', () => {
