@@ -57,7 +57,7 @@ export interface BlstModule {
 const decodedKeys = new WeakMap<BlstModule, WeakMap<ProvenKey, BlstPoint>>();
 
 /**
- * Implements {@link Bls} with the native blst library. Signing takes about 0.4 ms and verifying about 1 ms.
+ * Implements {@link Bls} with the native blst library.
  *
  * blst derives public keys and signs in C and assembly that is written to run in constant time. The
  * JavaScript checks and copies around it have no such guarantee.

@@ -54,8 +54,8 @@ const weightedSum: WeightedSum = (signatures, weights) => {
 };
 
 /**
- * The JavaScript implementation of {@link Bls}, which also runs in browsers. Signing takes about 18 ms and
- * verifying about 26 ms. Not constant-time.
+ * The JavaScript implementation of {@link Bls}, which also runs in browsers. It is many times slower than
+ * blst, and not constant-time.
  */
 export const nobleBls: Bls = {
   name: 'noble',

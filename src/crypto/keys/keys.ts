@@ -339,8 +339,8 @@ export function expectRandomMnemonic(mnemonic: string): string {
 }
 
 /**
- * Derives all secrets of a bank from its mnemonic, along {@link KEY_PATHS}. Takes about 30 ms. It erases the
- * seed and its temporary copies, but cannot reach the intermediate nodes inside the libraries.
+ * Derives all secrets of a bank from its mnemonic, along {@link KEY_PATHS}. It erases the seed and its
+ * temporary copies, but cannot reach the intermediate nodes inside the libraries.
  *
  * A wrong passphrase gives different keys, not an error.
  * @param mnemonic 24 English words in lower case, separated by single spaces
