@@ -2,10 +2,9 @@
  * Runs one bank's decisions in a process: it signs with the bank's identity key, makes each vote durable
  * before it is sent, and keeps the certificates.
  *
- * The voting protocol is in src/extensions/replication/core/decisions. The host adds two things, because people vote hours
- * apart. Every message carries its question, so a bank learns of a question from the first vote on it. And
- * the host keeps resending votes and certificates in rotation, so a bank that was restarted meanwhile gets
- * them again.
+ * The voting protocol is in `../core/decisions`. The host adds two things, because people vote hours apart.
+ * Every message carries its question, so a bank learns of a question from the first vote on it. And the host
+ * keeps resending votes and certificates in rotation, so a bank that was restarted meanwhile gets them again.
  *
  * One log serves all manifests. A change of manifest is therefore only a restart, and no crash can interrupt
  * it halfway. The host then carries the messages of the handover. Only these request anything, and their
