@@ -15,7 +15,7 @@ const FIELD_WEIGHTS = { title: 2, alias: 2, heading: 2, text: 1 };
 
 /** Guides answer most questions. Generated tables, and the many members of types, have their words by chance. */
 const ENTRY_WEIGHTS = { guide: 1, background: 0.7, declaration: 0.6, member: 0.3 };
-const BACKGROUND = /^(docs\/generated\/|docs\/decisions|CHANGELOG|CONTRIBUTING)/;
+const BACKGROUND = /^(docs\/generated\/|CHANGELOG|CONTRIBUTING)/;
 
 const ERRORS_PAGE = 'docs/generated/errors';
 
@@ -99,9 +99,9 @@ function declarationEntry(declaration, router) {
 const articleOf = (page) =>
   /<div class="tsd-panel tsd-typography">(.*?)(<nav class="onward"|<div class="col-sidebar">)/s.exec(page)[1];
 
-/** Splits an article at its headings of the first three levels. */
+/** Splits an article at its headings of the first four levels. */
 function sectionsOf(article) {
-  return [...article.matchAll(/<h([123]) id="([^"]+)"[^>]*>(.*?)<\/h\1>.*?(?=<h[123] id=|$)/gs)].map(
+  return [...article.matchAll(/<h([1-4]) id="([^"]+)"[^>]*>(.*?)<\/h\1>.*?(?=<h[1-4] id=|$)/gs)].map(
     ([html, level, anchor, heading]) => ({
       anchor,
       level: Number(level),
