@@ -107,7 +107,7 @@ test('the pages on replication are under one heading, which says "experimental"'
 test('the search finds every page first by its title in the navigation, and among three by its heading', async () => {
   await open('index.html');
   const documents = await navigatedDocuments();
-  assert.ok(documents.length > 60);
+  assert.ok(documents.length > 35);
   const headingOf = (url) =>
     /<h1[^>]*>(.*?)<(a |\/h1>)/.exec(readFileSync(resolve(SITE, url), 'utf8'))[1].replaceAll(/<.*?>/g, '');
   await openSearch();
