@@ -72,8 +72,8 @@ describe('names, choices and assignments', () => {
     expect(() => assignments('a=silent', assignments('a=falsify'))).toThrow('already'));
 
   it('refuse what is not a choice, and name the choices', () => {
-    expect(oneOf(['wan', 'lossy'])('wan')).toBe('wan');
-    for (const text of ['', 'WAN', 'wan ', 'constructor'])
+    for (const text of ['wan', 'WAN']) expect(oneOf(['wan', 'lossy'])(text)).toBe('wan');
+    for (const text of ['', 'lan', 'constructor'])
       expect(() => oneOf(['wan', 'lossy'])(text)).toThrow('one of wan, lossy');
   });
 });

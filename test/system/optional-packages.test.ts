@@ -19,8 +19,8 @@ const [bundle] = buildSync({
       export { importOptional } from './sources/import-optional.js';
       export { loadSqlite } from './host/storage/sqlite.js';
       export { Token } from './host/pkcs11/token.js';
-      export { withPackages } from './node/temporal/sdk.js';
-      export { peerFolder } from './zk/tools/peers.js';`,
+      export { withPackages } from './extensions/temporal/sdk.js';
+      export { peerFolder } from './extensions/zk/tools/peers.js';`,
     resolveDir: join(ROOT, 'src'),
   },
   bundle: true,
