@@ -1,6 +1,7 @@
-// Prints one line for each comparison of BLS signatures and of Shamir sharing.
+// Prints one line for each comparison of BLS signatures and of Shamir sharing, and the cost of a guess.
 //
 //   npm run bench -- primitives
+import { measureGuess } from './guess.js';
 import { describeMachine } from './machine.js';
 import { SUBJECTS } from './subjects.js';
 import { line, type Row } from './table.js';
@@ -26,3 +27,6 @@ for (const subject of [SUBJECTS.bls, SUBJECTS.shamir]) {
     }
   }
 }
+
+const { median } = await measureGuess();
+console.log(`\nUnder \`shared\` and \`guarded\`, a member tests one guess of an IBAN in ${median}.`);
