@@ -158,7 +158,7 @@ describe('nodes in service', () => {
     expect(await world.sealed('abcd', 0)).toEqual(COMPLETE);
     expect(world.table('a', 0)).toBe('k,v\n1,confidential\n');
     const stored = readdirSync(world.at('a/state/from-0')).filter((name) => !name.startsWith('bases'));
-    expect(stored.sort()).toEqual(['history', 'lock', 'log']);
+    expect(stored.sort()).toEqual(['fetching.json', 'history', 'lock', 'log']);
   });
 
   it('go on without a bank that cannot read its records, which fetches the rows; a jump of the clock makes one epoch', async () => {
