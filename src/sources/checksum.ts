@@ -40,10 +40,7 @@ export class Checksum {
   }
 }
 
-/** Adds two checksums exactly, so that a sum of many does not depend on their order. */
-export const sumOfChecksums = (a: number, b: number): number => (a + b) % 2 ** 52;
-
-/** Adds a checksum to the sum that a map has for a key. */
+/** Adds a checksum to the sum that a map has for a key. The sum is exact, so the order does not matter. */
 export function addToSum<K>(sums: Map<K, number>, key: K, checksum: number): void {
-  sums.set(key, sumOfChecksums(sums.get(key) ?? 0, checksum));
+  sums.set(key, ((sums.get(key) ?? 0) + checksum) % 2 ** 52);
 }

@@ -1,7 +1,11 @@
 // A reader sees only its own file, so some of its notices turn out to be harmless once the other files are
 // known.
 
-import { countDisputedDetails, type StatementDetails } from '../../data/records/statement-details.js';
+import {
+  countDisputedDetails,
+  type StatementDetails,
+  scopeOfElement,
+} from '../../data/records/statement-details.js';
 import type { BankTables } from '../bank-tables.js';
 import { type Notice, remark } from '../notice.js';
 import type { ReadTable } from '../table/table-loader.js';
@@ -41,17 +45,29 @@ export function withoutHarmlessNotices(
 const isTypedEverywhere = (field: string, tables: readonly ReadTable[]): boolean =>
   tables.every(({ columns }) => columns.some((column) => column.field === field && column.isTyped));
 
-/** Names the details in which a file of statements differs from another, if `notCompared` will list any. */
+/**
+ * Names the elements that another file of statements never writes, and the details in which the files differ,
+ * if `notCompared` will list any.
+ */
 function aboutDisputedDetails(
   own: StatementDetails | undefined,
   all: readonly (StatementDetails | undefined)[],
 ): Notice[] {
-  if (!own || countDisputedDetails(own, all) === 0) return [];
+  if (!own) return [];
+  const writes = ({ format, sumsByScope }: StatementDetails, name: string): boolean =>
+    sumsByScope.has(scopeOfElement(format, name));
+  const omits = (name: string, peer: StatementDetails | undefined): boolean =>
+    peer?.format === own.format && writes(own, name) && !writes(peer, name);
   const differs = (name: string, peer: StatementDetails | undefined): boolean =>
     !!peer &&
+    !omits(name, peer) &&
     (peer.format === own.format || name === 'value_date') &&
     peer.sumByName.get(name) !== own.sumByName.get(name);
-  const names = [...own.sumByName.keys()].filter((name) => all.some((peer) => differs(name, peer))).sort();
-  const text = `details that are not compared differ between the files, or belong to entries that differ: ${names.join(', ')}`;
-  return names.length === 0 ? [] : [remark(text)];
+  const about = (holds: typeof differs, text: string): Notice[] => {
+    const names = [...own.sumByName.keys()].filter((name) => all.some((peer) => holds(name, peer))).sort();
+    return names.length === 0 ? [] : [remark(`details that are not compared ${text}: ${names.join(', ')}`)];
+  };
+  const omitted = about(omits, 'occur nowhere in another file');
+  if (countDisputedDetails(own, all) === 0) return omitted;
+  return [...about(differs, 'differ between the files, or belong to entries that differ'), ...omitted];
 }

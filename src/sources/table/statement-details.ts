@@ -4,7 +4,7 @@
  * break therefore meets no other, and does not count a second time.
  */
 
-import type { StatementDetails } from '../../data/records/statement-details.js';
+import { type StatementDetails, scopeOfElement } from '../../data/records/statement-details.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
 import { unlessRefused } from '../../errors/error.js';
@@ -19,6 +19,11 @@ import type { RowFilter } from './row-filter.js';
 const STATEMENT_COLUMNS = ['account', 'currency', 'booked'];
 /** The columns that a schema leaves out to pair entries in another way, or to keep balances private. */
 const MAIN_COLUMNS = [...STATEMENT_COLUMNS, 'amount', 'reference', BALANCE_COLUMN];
+/**
+ * The unread details that count even against a file without any: they may be money, or stand for many names.
+ * A program may never write any other one, which is no difference between the statements.
+ */
+const REQUIRED_DETAILS = ['pending', 'remarks', 'others'];
 /** The limit on the entries that are told apart. Further ones share one sum, which bounds the memory. */
 const MAX_ENTRIES = 2 ** 22;
 
@@ -27,6 +32,7 @@ export class DetailWatch {
   readonly #sumByEntry = new Map<number, number>();
   readonly #undatedByEntry = new Map<number, number>();
   readonly #sumByName = new Map<string, number>();
+  readonly #sumsByElement: ReadonlyMap<string, Map<number, number>>;
   #hasDates = false;
   /** The fields in which any difference is a break. */
   readonly #exactFields: readonly number[];
@@ -41,6 +47,8 @@ export class DetailWatch {
     private readonly read: (field: number, row: SourceRow) => Value,
   ) {
     const { names, columnOf } = header;
+    const optional = [...statements.sumByName.keys()].filter((name) => !REQUIRED_DETAILS.includes(name));
+    this.#sumsByElement = new Map(optional.map((name) => [name, new Map()]));
     this.#exactFields = fields.flatMap(({ empty, tolerance, occurrence }, field) =>
       empty === 'abstain' || tolerance || occurrence ? [] : field,
     );
@@ -55,14 +63,13 @@ export class DetailWatch {
   /** Adds an entry that the dialect's conditions keep. */
   add(row: SourceRow): void {
     const { names } = this.header;
-    const { unread = 0 } = row;
     const identity = this.#sumByEntry.size < MAX_ENTRIES ? this.#identityOf(row, this.#exactFields) : 0;
     const texts = this.#detailColumns.flatMap((column) => {
       const text = row.cells[column];
       if (text) addToSum(this.#sumByName, names[column]!, Checksum.of(text, String(identity)));
       return text ? [names[column]!, text] : [];
     });
-    addToSum(this.#sumByEntry, identity, texts.length > 0 ? Checksum.of(String(unread), ...texts) : unread);
+    this.#addUnread(identity, row, texts.length > 0 ? Checksum.of(...texts) : 0);
 
     // A schema lets a ledger abstain on value dates, so the loss of one is no break.
     const isDated = row.cells[names.indexOf('value_date')] !== '';
@@ -80,13 +87,23 @@ export class DetailWatch {
     const columns = STATEMENT_COLUMNS.map((name) => names.indexOf(name));
     const fields = this.#exactFields.filter((field) => columns.includes(columnOf[field]!));
     for (const row of rows.filter((each) => filter.keepsBy(columns, each))) {
-      addToSum(this.#sumByEntry, this.#identityOf(row, fields, ...row.cells.slice(0, 2)), row.unread ?? 0);
+      this.#addUnread(this.#identityOf(row, fields, ...row.cells.slice(0, 2)), row);
     }
 
     const sumsByScope = new Map([[format, this.#sumByEntry]]);
+    for (const [name, sums] of this.#sumsByElement) sumsByScope.set(scopeOfElement(format, name), sums);
     // Against other formats, a file without any value dates abstains. So does BAI2, which needs none.
     if (this.#hasDates && format !== 'bai2') sumsByScope.set('value dates', this.#undatedByEntry);
     return { format, sumsByScope, sumByName: new Map([...sumByName, ...this.#sumByName]) };
+  }
+
+  #addUnread(identity: number, { unread = {} }: SourceRow, ofColumns = 0): void {
+    addToSum(this.#sumByEntry, identity, ofColumns);
+    for (const [name, checksum] of Object.entries(unread)) {
+      // The other texts tell apart the entries of one identity, which could otherwise swap an element.
+      const bound = Checksum.of(String(checksum), String(ofColumns));
+      addToSum(this.#sumsByElement.get(name) ?? this.#sumByEntry, identity, bound);
+    }
   }
 
   #identityOf(row: SourceRow, fields: readonly number[], ...others: string[]): number {

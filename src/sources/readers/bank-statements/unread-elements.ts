@@ -1,4 +1,4 @@
-import { addToSum, Checksum, sumOfChecksums } from '../../checksum.js';
+import { addToSum, Checksum } from '../../checksum.js';
 import { type Dialect, ignoresDetail, PLAIN_DIALECT } from '../../dialects/dialect.js';
 import type { Notice } from '../../notice.js';
 
@@ -14,7 +14,7 @@ export class UnreadElements {
   readonly #checksumByName = new Map<string, Checksum>();
   readonly #names = new Set<string>();
   readonly #namesInEntries = new Set<string>();
-  #ofStatement = 0;
+  readonly #ofStatement = new Map<string, number>();
 
   constructor(private readonly dialect: Dialect = PLAIN_DIALECT) {}
 
@@ -33,19 +33,18 @@ export class UnreadElements {
   }
 
   /**
-   * Returns the sum of the current entry's texts, and starts the next entry.
+   * Returns the checksums of the current entry's texts by name, and starts the next entry.
    * @param labels tell the entry from others, so that a name's sum changes if two entries swap its texts
    */
-  endEntry(...labels: string[]): number {
-    let sum = 0;
+  endEntry(...labels: string[]): Record<string, number> {
+    const sums = Object.fromEntries([...this.#checksumByName].map(([name, { value }]) => [name, value]));
     for (const [name, checksum] of this.#checksumByName) {
-      sum = sumOfChecksums(sum, checksum.value);
       for (const label of labels) checksum.addText(label);
       addToSum(this.sumByName, name, checksum.value);
       this.#namesInEntries.add(name);
     }
     this.#checksumByName.clear();
-    return sum;
+    return sums;
   }
 
   /** Counts an entry that is left out as one text of its statement. */
@@ -59,15 +58,15 @@ export class UnreadElements {
   addToStatement(name: string, ...texts: string[]): void {
     if (ignoresDetail(this.dialect, name)) return;
     const checksum = Checksum.of(name, ...texts);
-    this.#ofStatement = sumOfChecksums(this.#ofStatement, checksum);
+    addToSum(this.#ofStatement, name, checksum);
     addToSum(this.sumByName, name, checksum);
   }
 
-  /** Returns the sum of the current statement's own details, and starts the next statement. */
-  endStatement(): number {
-    const sum = this.#ofStatement;
-    this.#ofStatement = 0;
-    return sum;
+  /** Returns the sums of the current statement's own details by name, and starts the next statement. */
+  endStatement(): Record<string, number> {
+    const sums = Object.fromEntries(this.#ofStatement);
+    this.#ofStatement.clear();
+    return sums;
   }
 
   /** One notice that names the elements of entries, or none if there are no such elements. */
