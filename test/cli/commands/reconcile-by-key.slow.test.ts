@@ -128,11 +128,7 @@ describe('reconcile --key', () => {
     ['b.csv', 'id\n1\n', 'b.csv: it lacks the column "v" of a.csv'],
     ['b.csv', 'no,v\n1,a\n', '--key "id" is not among "no", "v"'],
     ['b.csv', '2,b\nid,v\n1,a\n', '"skipLines": 1 in a dialect. Those lines are then not compared'],
-    [
-      'b.json',
-      '{"rows":[{"id":1,"v":"a"}]}',
-      'name their "array" in a dialect, the file b.json.dialect.json',
-    ],
+    ['b.json', '{"rows":[]}', 'name their "array" in a dialect, the file b.json.dialect.json'],
     ['b.sta', ':20:1\n:25:A\n:28C:1\n:60F:C260302EUR1,\n:62F:C260302EUR1,\n-\n', 'schema ready statement'],
     ['b.csv', 'id,v\n1,a,b\n', 'the row has 3 cells'],
     [

@@ -110,7 +110,7 @@ test.each([
   ['a.json', `{"data":[],"x":${'['.repeat(50_000)}`, /nested too deeply/, { array: 'data' }],
   ['a.json', '{\n"data":[\n{"reference":1,"amount":"x"}]}', /a.json:3: /, { array: 'data' }],
   ['a.csv', 'reference,amount', /"array" does not apply/, { array: 'data' }],
-  ['a.json', '{"data":[{"reference":1}]}', /wraps the records/, {}],
+  ['a.json', '{"data":[]}', /wraps the records/, {}],
   ['a.json', '{"reference":1,"amount":1}{"reference":2,"amount":{}}', /is a JSON object/, {}],
   ['a.bai.gz', gzipSync(bai2([5n])), /unpack the file/, {}],
   ['a.csv.gz', gzipSync(Buffer.alloc(2 ** 21)), /unpacks to more/, {}],

@@ -45,10 +45,10 @@ it.each([
   expect(await noticesOf(json, array)).toEqual([]);
 });
 
-function sourceOf(content: string | Buffer) {
+function sourceOf(content: string | Buffer, options = {}) {
   const bytes = Buffer.from(content);
   const read = (from: number, to: number) => bytes.subarray(from, to);
-  return jsonSource({ name: 'a.json', size: bytes.length, read, close() {} }, {});
+  return jsonSource({ name: 'a.json', size: bytes.length, read, close() {} }, options);
 }
 
 async function tableOf(content: string | Buffer) {
@@ -140,4 +140,36 @@ it('an empty object is a bad row, and not a filler', async () => {
   const fields = { id: { type: 'string' } } as const;
   const schema = defineSchema({ name: 't', version: 1, absence: 'vote', key: ['id'], fields });
   await expect(readSource(schema, await sourceOf('{"id":"a"}\n{}'))).rejects.toThrow('is empty');
+});
+
+it.each([
+  { data: items },
+  { tags: [1], errors: [], data: { items }, account: 7, total: 1, has_more: false, links: { next: null } },
+])('the only array of objects holds the records of %j', async (json) => {
+  expect((await tableOf(JSON.stringify(json))).cells).toEqual([['1', 'EUR']]);
+});
+
+it('the members beside an array that no dialect names get a notice too', async () => {
+  expect(await noticesOf({ day: 4, items }, null)).toEqual([expect.stringContaining('"day"')]);
+});
+
+it.each([
+  [{ data: items, more: { rows: items } }, '"data" and "more.rows" may each hold the records'],
+  [{ data: [{ id: 'x'.repeat(600_000) }, { id: 'y'.repeat(600_000) }], late: items }, '"data" and "late"'],
+  [{ data: items, has_more: true }, '"has_more" suggests'],
+  [{ links: { next: '/2' }, data: items }, '"links.next" suggests'],
+  [{ data: items, total: 2 }, 'declare "array": "data"'],
+  [{ data: [...items, ...items], total_pages: 2 }, '"total_pages" suggests'],
+])('a wrapper with a second table or further pages is refused (%#)', async (json, reason) => {
+  await expect(sourceOf(JSON.stringify(json))).rejects.toThrow(reason);
+});
+
+it('a record with an array of objects is no wrapper', async () => {
+  const record = JSON.stringify({ ref: 'A', items });
+  const fields = { ref: { type: 'string' } } as const;
+  const schema = defineSchema({ name: 'x', version: 1, absence: 'vote', key: ['ref'], fields });
+  for (const options of [{ schema }, { columnNames: ['ref'] }]) {
+    expect((await sourceOf(record, options)).header.cells).toEqual(['ref', 'items']);
+  }
+  expect((await tableOf(`${record}\n${record}`)).names).toEqual(['ref', 'items']);
 });
