@@ -23,6 +23,8 @@ import {
 const SCANNED_LENGTH = 65_536;
 /** The first line by which a file tells a spreadsheet its delimiter. */
 const SEPARATOR_LINE = /^"?sep=(.)"?\s*$/i;
+/** Matches a line of empty cells, under any delimiter, once the pairs of quotes are removed. */
+const EMPTY_ROW = new RegExp(`^[\\s${DELIMITERS.join('')}]*$`);
 
 /** The way in which a text is divided into a header and rows. */
 export interface TextLayout {
@@ -51,7 +53,7 @@ interface Reading {
  */
 export function layoutOf(file: string, text: string, dialect: Dialect, expected: ExpectedHeader): TextLayout {
   const isHeaderPlaced = dialect.skipLines !== null || dialect.columns !== null;
-  const lines = text.slice(0, SCANNED_LENGTH).split(/\r\n?|\n/, (dialect.skipLines ?? 0) + 2 * SCANNED_ROWS);
+  const lines = text.slice(0, SCANNED_LENGTH).split(/\r\n?|\n/);
   const announced = DELIMITERS.find((each) => each === SEPARATOR_LINE.exec(lines[0]!)?.[1]);
   const skipLines = dialect.skipLines ?? (announced ? 1 : 0);
   const given = dialect.delimiter ?? announced;
@@ -82,7 +84,7 @@ export function layoutOf(file: string, text: string, dialect: Dialect, expected:
 export function trimHeader(header: CsvRow, text: string, delimiter: string, dialect: Dialect): CsvRow {
   const named = header.cells.findLastIndex((name) => name.trim() !== '') + 1;
   if (named === header.cells.length) return header;
-  const lines = text.slice(0, SCANNED_LENGTH).split(/\r\n?|\n/, header.line + SCANNED_ROWS);
+  const lines = text.slice(0, SCANNED_LENGTH).split(/\r\n?|\n/);
   const [, ...rows] = scanRows(lines, header.line - 1, delimiter, dialect, SCANNED_ROWS);
   const width = Math.max(...rows.filter((row) => !isFillerRow(row)).map(({ cells }) => cells.length));
   return width < named ? header : { ...header, cells: header.cells.slice(0, width) };
@@ -121,7 +123,8 @@ function countEvenRows({ rows, first }: Reading, width = first.cells.length): nu
 }
 
 /**
- * Returns up to `limit` rows. A title need not be valid CSV, so such a line is only split at its delimiters.
+ * Returns up to `limit` rows, of which only the first may be empty. A title need not be valid CSV, so such a
+ * line is only split at its delimiters.
  */
 export function scanRows(
   lines: readonly string[],
@@ -133,7 +136,7 @@ export function scanRows(
   const rows: ScannedRow[] = [];
   for (let at = skipLines; at < lines.length && rows.length < limit; at++) {
     const text = lines[at]!;
-    if (text === '') continue;
+    if (text === '' || (rows.length > 0 && EMPTY_ROW.test(text.replaceAll('""', '')))) continue;
     const isSpaced = dialect.columns === null && hasSpacedDelimiters(text, delimiter, dialect);
     let last = at;
     const more = (): string | null => (++last < lines.length ? `${lines[last]}\n` : null);

@@ -37,6 +37,13 @@ describe('lines above the header', () => {
     expect(read('sep=;\n;\nid;owner\n1;Ada\n')).toEqual({ rows: ADA, notices: [] });
   });
 
+  it.each([',', '"",""', ''])('do not hide the header if 1,500 of them are %j', async (row) => {
+    const padded = `${`${row}\n`.repeat(1500)}id,owner\n1,Ada\n`;
+    expect(read(padded)).toEqual({ rows: ADA, notices: [] });
+    expect(read(`Accounts\n${padded}`).rows).toEqual(ADA);
+    expect(await headerOf(padded)).toEqual(['id', 'owner']);
+  });
+
   it('are refused if one might be a record, until "skipLines" passes over them', () => {
     const sorted = 'Title\n2,Bob\nid,owner\n1,Ada\n';
     expect(() => read(sorted)).toThrow(/b\.csv:2: .*as many cells as a record.*"skipLines": 2/);
