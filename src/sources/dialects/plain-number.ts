@@ -12,6 +12,9 @@ const THOUSANDTHS = /^0[.,][0-9]{3}$/;
 /** The notations of a minus that mean nothing else, and so apply unless a dialect declares its own. */
 const CERTAIN_SIGNS: Dialect['negative'] = ['parentheses', 'trailing'];
 
+/** The dash that stands for no cents in the Swiss `5.-` and the German `5,–`. */
+const NO_CENTS = /(?<=\d[.,])(?:--?|[–—])$/;
+
 const DIRECTION_SUFFIX = /(?<![a-z])(CR|DR)\.?$/i;
 
 /** Returns the `CR` or `DR` that follows an amount, in any case and perhaps with a point, or null. */
@@ -27,6 +30,9 @@ export function directionSuffix(text: string): 'CR' | 'DR' | null {
  */
 export function plainNumber(dialect: Dialect, text: string): string | null {
   if (dialect.decimal === '.' && /^-?[0-9]+(?:\.[0-9]+)?$/.test(text)) return text;
+  if (NO_CENTS.test(text) && !dialect.negative.includes('trailing')) {
+    return plainNumber(dialect, text.replace(NO_CENTS, '00'));
+  }
   let digits = text;
   let sign = '';
   const negative = dialect.negative.length > 0 ? dialect.negative : CERTAIN_SIGNS;

@@ -6,6 +6,7 @@ import { spelledDay } from '../dialects/spelled-day.js';
 import { CONTROL } from '../table/cell.js';
 import { flagPairOf, floatScale, TELLING_FORMS, writtenOut } from './column.js';
 import {
+  isAccountingZero,
   isCurrencyCode,
   isMissingValue,
   MAX_PARSED_LENGTH,
@@ -94,6 +95,7 @@ export class OutlierWatch {
       `${mark} ${decimals?.length}`,
       isFlag && text.toLowerCase(),
       currency,
+      isAccountingZero(text) && text,
       this.#days !== 0 && kindOfTime(timeParts(text)),
       ...TELLING_FORMS.map((form) => form.test(rest)),
     ];

@@ -64,6 +64,8 @@ describe('an amount', () => {
   it.each([
     ['(7.25)', '-7.250'],
     ['7.25-', '-7.250'],
+    ['5.-', '5.000'],
+    ['-1’250.–', '-1250.000'],
     [' (1,250.50) ', '-1250.500'],
     ['1,250,000', '1250000.000'],
     ['1,23,456.00', '123456.000'],
@@ -78,6 +80,9 @@ describe('an amount', () => {
 
   it('follows the declared notation', () => {
     expect(read('sum', '(1.250,50)', { decimal: ',' })).toBe('-1250.500');
+    expect(read('sum', '5,--', { decimal: ',' })).toBe('5.000');
+    expect(() => read('sum', '1.250.-')).toThrow('"sum"');
+    expect(() => read('sum', '5.-', { negative: ['trailing'] })).toThrow('is not a number');
     expect(() => read('sum', '1.250', { decimal: ',' })).toThrow('is not a number');
     expect(() => read('sum', '(7)', { negative: ['DR'] })).toThrow('is not a number');
     expect(() => read('sum', '1,250.00', { thousands: "'" })).toThrow('is not a number');
@@ -105,6 +110,28 @@ describe('inference', () => {
       '-4533.75',
       '1250.00',
     ]);
+  });
+
+  it.each([
+    [
+      ['$7.25', '$-', ' $ -   '],
+      ['7.25', '0.00', '0.00'],
+    ],
+    [
+      ['7,25 €', '- €'],
+      ['7.25', '0.00'],
+    ],
+    [
+      ['$7.25', '$-', '-'],
+      ['7.25', '0.00', ''],
+    ],
+    [
+      ['7.25', '5.-'],
+      ['7.25', '5.00'],
+    ],
+  ])('reads the dashes of %j', async (cells, amounts) => {
+    const [rows] = await byInference([fileOf(...cells)]);
+    expect(rows!.map(({ amount }) => amount ?? '').sort()).toEqual(amounts.sort());
   });
 
   it.each(['03/04/2026', '1,250'])('keeps %s a text', async (text) => {
