@@ -29,11 +29,12 @@ export function expectNoMisnamedDialect(source: string): void {
   const folded = (name: string): string => name.normalize('NFC').toLowerCase();
 
   for (const name of names) {
-    const [, owner, word = ''] = NAME.exec(name) ?? [];
+    const [, owner, word = ''] = NAME.exec(name.replace(/(?<=[^-_. ])dialect/i, '.$&')) ?? [];
     if (!owner || !isNearDialect(word) || inUse.map(folded).includes(folded(name))) continue;
     const spellings = owner.includes('#') ? [owner] : [owner, stemOf(owner)];
     if (!spellings.some((each) => own.map(looseForm).includes(looseForm(each)))) continue;
-    const isOfAnother = !own.includes(owner) && names.some((other) => [other, stemOf(other)].includes(owner));
+    const isOfAnother =
+      !own.includes(owner) && names.some((other) => other !== name && [other, stemOf(other)].includes(owner));
     if (isOfAnother) continue;
     const remedy = inUse[0] ? `Move its settings into ${inUse[0]}` : `Rename it to ${own[1]}.dialect.json`;
     throwInputError(

@@ -43,6 +43,8 @@ describe('a file beside bank-b.csv', () => {
     'bank-b.dialect json',
     'bank-b.dialect (1).json',
     'bank-b-dialect.json',
+    'bank-bdialect.json',
+    'bank-b.json.dialect',
     'bank-b.dialectjson',
     'bank-b.dialects.json',
     'bank-b.dailect.json',
