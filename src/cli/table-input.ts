@@ -36,7 +36,7 @@ export const TABLE_FORMS = 'CSV, .xlsx, .parquet, .duckdb, postgres://…#table 
  * @param rejectsFile the file in which the command lists the rows that it leaves out, if it writes one
  */
 export function addTableOptions(command: Command, rejectsFile?: string): Command {
-  const listing = rejectsFile ? ` and list them in ${rejectsFile}` : '';
+  const listing = rejectsFile ? ` and list them in ${rejectsFile}; not under "absence": "vote"` : '';
   return command
     .option(
       '--key <column,…>',
@@ -48,7 +48,7 @@ export function addTableOptions(command: Command, rejectsFile?: string): Command
     .addOption(encodingOption())
     .addOption(asOfOption())
     .addOption(whereOption())
-    .option('--skip-bad-rows', `leave out unreadable rows${listing}; not under "absence": "vote"`)
+    .option('--skip-bad-rows', `leave out unreadable rows${listing}`)
     .option(
       '--max-bad-rows <N|P%>',
       'fail if more rows than this are left out (default: no limit)',
@@ -65,8 +65,11 @@ export interface ReadOptions {
   readonly onProgress: (text: string) => void;
   /** The only bank whose bad and repeated rows are kept. */
   readonly reader?: string | undefined;
-  /** Whether the files are those of only some banks, so that a schema may have dialects for others. */
-  readonly isPartial?: boolean;
+  /**
+   * Whether one table is read as a model for simulated copies. A schema may then have dialects for other
+   * banks, and rows may be skipped whatever their absence means.
+   */
+  readonly isSample?: boolean;
 }
 
 /** The tables that a command has read. */
@@ -85,16 +88,16 @@ export async function readTables(
   files: readonly string[],
   banks: readonly string[],
   flags: TableFlags,
-  { onProgress, reader, isPartial = false }: ReadOptions,
+  { onProgress, reader, isSample = false }: ReadOptions,
 ): Promise<TableInput> {
-  const { schema, isCheckable, ...given } = await inputsOf(files, banks, flags, isPartial);
+  const { schema, isCheckable, ...given } = await inputsOf(files, banks, flags, isSample);
   const { skipBadRows = false, maxBadRows = () => false, encoding, asOf, where } = flags;
   const inputs = applySelection(given.files, schema, flags);
   const results = await readTableFiles(schema, inputs, onProgress, {}, readerOfSimilarFiles(inputs));
   const read = collectTables(
     schema,
     results,
-    { skipBadRows, isTooMany: maxBadRows, isByKey: flags.key !== undefined, reader },
+    { skipBadRows, isTooMany: maxBadRows, isByKey: flags.key !== undefined, isSample, reader },
     isCheckable ? commandLine('check', { schema: flags.schema, encoding, asOf, where }, files) : null,
   );
   const tables = { ...read, notices: [...given.notices, ...read.notices] };
@@ -109,7 +112,7 @@ async function inputsOf(
   files: readonly string[],
   banks: readonly string[],
   flags: TableFlags,
-  isPartial: boolean,
+  isSample: boolean,
 ): Promise<RunInputs & { readonly isCheckable: boolean }> {
   if ((flags.key === undefined) === (flags.schema === undefined)) {
     throwUsageError('give either --key, to compare every column as text, or --schema');
@@ -122,7 +125,7 @@ async function inputsOf(
     throwUsageError('--ignore needs --key: a schema ignores every column for which it has no field');
   }
   const source = readSchemaFile(flags.schema!);
-  const applies = ([bank]: [string, unknown]): boolean => !isPartial || bank === '*' || banks.includes(bank);
+  const applies = ([bank]: [string, unknown]): boolean => !isSample || bank === '*' || banks.includes(bank);
   const dialects = Object.fromEntries(Object.entries(source.dialects).filter(applies));
   return {
     schema: source.schema,

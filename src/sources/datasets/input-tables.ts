@@ -13,6 +13,8 @@ import type { TableReadResult } from './tables.js';
 export interface BadRowPolicy {
   /** Whether such rows may be skipped. It is undefined for a node, which cannot skip rows. */
   readonly skipBadRows?: boolean;
+  /** Whether the one table is only a model for simulated copies, so that a skipped row casts no vote. */
+  readonly isSample?: boolean;
   /** Whether the files are compared by `--key`, which has remedies of its own. */
   readonly isByKey?: boolean;
   /**
@@ -71,7 +73,7 @@ export function expectReadable(
   check: string | null,
   policy: Partial<BadRowPolicy> = {},
 ): void {
-  const maySkip = policy.skipBadRows && schema.absence === 'abstain';
+  const maySkip = policy.skipBadRows && (schema.absence === 'abstain' || policy.isSample);
   const bad = maySkip ? [] : results.flatMap(({ table }) => table?.badRows ?? []);
   const failed = results.filter(({ table }) => table === null);
   const errors = failed.length + bad.length;

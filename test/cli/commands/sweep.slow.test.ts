@@ -88,7 +88,10 @@ describe('concordat sweep', () => {
     );
     expect([untidy.code, untidy.stdout]).toEqual([0, clean.stdout]);
     expect(untidy.stderr).toContain('skipped 1 bad row');
-    expect(JSON.parse((await run('funds.csv --key id')).stdout).table.records).toBe(100);
+    // The schema of --key has "absence": "vote".
+    folder.write('ragged.csv', `${FUNDS}100;One;Too many\n`);
+    const byKey = await run('ragged.csv --key id --skip-bad-rows');
+    expect(JSON.parse(byKey.stdout).table).toEqual({ name: 'ragged', records: 100 });
   });
 
   it.each(['funds.csv', 'schema.json'])('does not overwrite its input %s', async (input) => {
