@@ -49,16 +49,19 @@ const paid = (amount) => [{ payment: 1, amount, currency: 'EUR' }];
 const datasets = { a: paid('1.00'), b: paid('2.00'), c: paid('3.00'), d: paid('4.00') };
 await concordat.reconcile({ schema, datasets, reconcileFunction });`;
 
-/** Runs a program up to its call of `reconcile`, and returns the options. A program of another form fails the test. */
+/** Runs a program up to its call of `reconcile` or `Simulation.create`, and returns the options. A program of another form fails the test. */
 function exampleOf(code: string): Promise<Example> {
   expect(code.match(RUN), 'an example has one function').toHaveLength(1);
   const source = code.replace(/^export default (.*)/ms, `const reconcileFunction = $1${CALLER}`);
   const module = transformSync(source, { loader: 'ts' }).code;
-  const body = module.replace(/import (\{[^}]*\}) from "concordat"/, 'const $1 = concordat');
+  const body = module.replaceAll(/import (\{[^}]*\}) from "concordat(?:\/sim)?"/g, 'const $1 = concordat');
   const program = new Function('concordat', `return (async () => {${body}})()`);
   return new Promise((resolve, reject) => {
     const reconcile = (options: Example) => new Promise(() => resolve(options));
-    program({ ...concordat, reconcile }).then(() => reject(new Error('reconcile is not called')), reject);
+    program({ ...concordat, reconcile, Simulation: { create: reconcile } }).then(
+      () => reject(new Error('reconcile is not called')),
+      reject,
+    );
   });
 }
 

@@ -82,23 +82,26 @@ export class Simulation<S extends Schema = Schema, Result = SimulationResult<S>>
    *
    * @example
    * ```ts
-   * import { generateDatasets, Simulation } from 'concordat/sim';
+   * import { Dataset, defineSchema, perField } from 'concordat';
+   * import { Simulation } from 'concordat/sim';
    *
-   * const { schema, datasets, truth } = generateDatasets({
-   *   banks: ['a', 'b', 'c', 'd'], records: 50, disputed: 0.1,
-   * });
+   * const fields = { id: { type: 'integer' }, score: { type: 'integer' } } as const;
+   * const scored = (score: number) => [{ id: 1, score }];
+   * const schema = defineSchema({ name: 'scores', version: 1, absence: 'vote', key: ['id'], fields });
    * const simulation = await Simulation.create({
    *   schema,
-   *   datasets,
+   *   datasets: { north: scored(99), south: scored(98), east: scored(97), west: scored(1) },
    *   reconcileFunction: {
-   *     name: 'refer',
+   *     name: 'prudent',
    *     version: 1,
-   *     run: ({ disputes }) => disputes.map(({ key }) => ({ key, unresolved: 'ask the back office' })),
+   *     run: perField('score', (scores, { faults }) =>
+   *       scores.length > 2 * faults ? scores[faults] : undefined,
+   *     ),
    *   },
    * });
    * const monday = await simulation.runEpoch();
-   * const tuesday = await simulation.runEpoch({ a: truth, b: truth, c: truth, d: truth });
-   * console.log(monday.report.keys.unresolved, tuesday.report.keys.unresolved); // 5 0
+   * const tuesday = await simulation.runEpoch({ east: Dataset.fromObjects(schema, scored(90)) });
+   * console.log(monday.rows[0]?.score, tuesday.rows[0]?.score); // 97n 90n
    * ```
    */
   static create<S extends Schema>(

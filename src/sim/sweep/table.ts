@@ -52,11 +52,8 @@ export function tableOption(schema: Schema | undefined, table: unknown): Dataset
  * not depend on the other sizes of the grid, nor on the order of the rows in a file.
  * @throws `OPTION_INVALID` if the table has fewer rows, because repeated rows would compress far too well
  */
-export function sampleTable(
-  { schema, store, rows, size }: Dataset,
-  records: number,
-  seed: number,
-): SweepTable {
+export function sampleTable(dataset: Dataset, records: number, seed: number): SweepTable {
+  const { schema, store, rows, size } = dataset;
   if (records > size) {
     throwOptionError(
       'records',
