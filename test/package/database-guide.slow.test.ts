@@ -175,7 +175,7 @@ describe.each([
     expectRows(['A|a\n\\.\nb|1.00|-|false']);
   });
 
-  it.runIf(programs)('exports JSON that keeps its backslashes, as read-files.md advises', async () => {
+  it.runIf(programs)('exports JSON that keeps its backslashes, as the guide advises', async () => {
     const { folder, shell, sql } = await createMirror();
     sql(`CREATE TABLE t AS SELECT 'A' AS account, 'a\\b\n"c"' AS owner, 1 AS balance;`);
     folder.write('schema.json', SCHEMA);
