@@ -90,7 +90,7 @@ it('nodes serve every metric and label that the rules use', async () => {
     'concordat_export_collapse_timestamp_seconds{previous="3",rows="1"} 17672256',
   );
   // Prometheus itself makes the metric `up` and its label.
-  for (const rule of RULES.filter((each) => !each.includes('expr: up{'))) {
+  for (const rule of RULES.filter((each) => !each.includes('up{job='))) {
     const names = rule.match(/concordat_\w+/g)!;
     const samples = names.map((name) => lines.find((line) => line.split(/[{ ]/)[0] === name));
     expect(samples, rule).not.toContain(undefined);
