@@ -12,6 +12,11 @@ export function once<T>(create: () => T): () => T {
   return () => (value ??= create());
 }
 
+/** Throws a violation unless a condition holds. */
+export function ensure(holds: unknown, violation: string): void {
+  if (!holds) throw new Error(violation);
+}
+
 /**
  * Returns the attack with this title, or else the one whose title begins so.
  * @throws if there is not exactly one, because a mutation would otherwise run an attack that was added later

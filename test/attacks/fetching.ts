@@ -15,7 +15,8 @@ import { Mirror, trueTableOf } from '../node/fetching/mirror.js';
 import { ScriptedFetcher } from '../node/fetching/scripted-fetcher.js';
 import { ScriptedSync } from '../node/fetching/scripted-sync.js';
 import { DELTA, FetchingWorld } from '../node/fetching/world.js';
-import { attackTitled } from './attack.js';
+import { attackTitled, ensure } from './attack.js';
+import { SEAL_ATTACKS } from './fetching-seals.js';
 
 const ABSTAINING = defineSchema({
   name: 'accounts',
@@ -24,15 +25,6 @@ const ABSTAINING = defineSchema({
   absence: 'abstain',
   fields: { k: { type: 'integer' }, v: { type: 'integer' } },
 });
-
-function ensure(holds: unknown, violation: string): void {
-  if (!holds) throw new Error(violation);
-}
-
-async function ensureEveryTable(world: FetchingWorld, banks: string): Promise<void> {
-  const difference = await world.difference(banks);
-  ensure(!difference, `every table: ${difference}`);
-}
 
 /** Bank d misses two epochs. On its return it reaches only the Byzantine bank a, until its folders are written. */
 const returnBeside = (strategy: ResultStrategy): Promise<void> =>
@@ -56,7 +48,7 @@ const returnBeside = (strategy: ResultStrategy): Promise<void> =>
     ensure(!hasRows, 'validity: d stores a result from the Byzantine bank');
     world.cluster.network.heal();
     await world.wait(40);
-    await ensureEveryTable(world, 'bcd');
+    await world.ensureEveryTable('bcd');
   });
 
 /** The source of d fails, and the Byzantine bank a is among those that it asks. */
@@ -66,7 +58,7 @@ const failBeside = (strategy: ResultStrategy): Promise<void> =>
     world.failing = 'd';
     for (let night = 0; night < 2; night++) {
       await world.night();
-      await ensureEveryTable(world, 'bcd');
+      await world.ensureEveryTable('bcd');
     }
   });
 
@@ -99,7 +91,7 @@ const showCertificateToOne = (): Promise<void> =>
     world.crash('a');
     await world.start('ab');
     await world.wait(40);
-    await ensureEveryTable(world, 'abc');
+    await world.ensureEveryTable('abc');
   });
 
 /** Peer 1 answers, gets a certificate and announces it, while the Byzantine peer 3 keeps the round open. */
@@ -189,7 +181,7 @@ const begForEarlierBase = (): Promise<void> =>
       ensure(isEmpty, `privacy: ${from} sends e a ${message.type} of the table from before it joined`);
     }
     ensure(toNewcomer.length === 4, 'the attack has not run');
-    await ensureEveryTable(world, 'abcd');
+    await world.ensureEveryTable('abcd');
   });
 
 /** All peers lack the rows of six epochs when they are first asked. They may fetch or restore them at any time. */
@@ -224,14 +216,14 @@ async function offerImpossibleLength(): Promise<void> {
   ensure(script.requests.length === 1, 'exhaustion: the bank takes a list that the epoch cannot have made');
 }
 
-/** Bank d has found all its results complete, and then loses one file of its state between two nights. */
+/** Bank d has found all its results complete, and then loses one file or folder between two nights. */
 const loseStore = (file: string): Promise<void> =>
   FetchingWorld.run({}, async (world) => {
     for (let night = 0; night < 3; night++) await world.night();
     const d = world.node('d');
-    d.computer.operate(() => rmSync(d.path(file)));
+    d.computer.operate(() => rmSync(d.path(file), { recursive: true }));
     await world.night();
-    await ensureEveryTable(world, 'abcd');
+    await world.ensureEveryTable('abcd');
   });
 
 /** Bank d fetches three missed tables from the newest down, and then prunes its results one by one. */
@@ -314,9 +306,12 @@ export const FETCHING_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
   'the peers get the rows after they have answered': gainRowsAfterAnswering,
   'a bank loses its stored table between two nights': () => loseStore('state/from-0/bases'),
   'a bank loses its stored breaks between two nights': () => loseStore('state/breaks/node.sqlite'),
+  'a bank loses the file of one old result': () => loseStore('results/000000/list.json'),
+  'a bank loses the folder of one old result': () => loseStore('results/000001'),
   'a bank prunes results that it has fetched out of order': pruneAfterFetching,
   'an outage votes out a tied key': loseTiedKey,
   'a program mirrors a late certificate': mirrorLateCertificate,
+  ...SEAL_ATTACKS,
 };
 
 export const attack = (title: string): Promise<void> => attackTitled(FETCHING_ATTACKS, title)();

@@ -27,7 +27,12 @@ import type { Scenario } from './epochs/scenario.js';
 import { ledgerCampaign } from './ledger/run.js';
 import { loadCryptography, speedUpKeyGeneration } from './nodes/cryptography.js';
 import { drawFullScenario, MIN_GUARDED_COVERAGE, MIN_NODE_COVERAGE, runNodes } from './nodes/run.js';
-import { type NodeScenario, smallerNodeScenarios, withCalmStart } from './nodes/scenario.js';
+import {
+  type NodeScenario,
+  smallerNodeScenarios,
+  withAbsenceAtChange,
+  withCalmStart,
+} from './nodes/scenario.js';
 import { withWeek } from './nodes/week-scenario.js';
 import { ENGINES } from './replication/engines.js';
 import { runReconfiguration } from './replication/reconfiguration/run.js';
@@ -137,10 +142,10 @@ async function nodes(banks?: number, isGuarded = false): Promise<Campaign<NodeSc
   await speedUpKeyGeneration();
   const cryptography = await loadCryptography();
   return {
-    draw: (seed) =>
-      withWeek(
-        withCalmStart(drawFullScenario(seed, banks ?? largeSize(seed) ?? drawSize(seed, 0.4), isGuarded)),
-      ),
+    draw(seed) {
+      const drawn = drawFullScenario(seed, banks ?? largeSize(seed) ?? drawSize(seed, 0.4), isGuarded);
+      return withWeek(withAbsenceAtChange(withCalmStart(drawn)));
+    },
     run: (scenario) => runNodes(scenario, cryptography),
     smaller: smallerNodeScenarios,
     maxShrinkRuns: 15,

@@ -13,6 +13,8 @@ import {
   bestSealFile,
   epochFolder,
   folderWithSeal,
+  hasLateSeal,
+  LATE_SEAL_FILE,
   OBSERVATIONS_FILE,
   observationsFolder,
   sealedEpochs,
@@ -100,6 +102,7 @@ function copyEpochs(ledger: Ledger, target: string): void {
     for (const epoch of sealedEpochs(results).filter((each) => each <= ledger.epoch)) {
       const folder = folderWithSeal(results, epoch);
       const files = new Map<string, FileContent>([['seal.json', [readInput(bestSealFile(folder))]]]);
+      if (hasLateSeal(folder)) files.set(LATE_SEAL_FILE, '');
       const changedIn = copyObservations(folder, epoch);
       if (changedIn !== null) files.set(OBSERVATIONS_FILE, withChecksum(jsonText({ version: 1, changedIn })));
       replaceDirectory(epochFolder(target, epoch), files);

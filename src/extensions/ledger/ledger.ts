@@ -17,6 +17,7 @@ import {
   epochFolder,
   epochsIn,
   folderWithSeal,
+  hasLateSeal,
   observationsFolder,
   sealedEpochs,
 } from '../../node/storage/result-folders.js';
@@ -128,6 +129,11 @@ export class Ledger {
   readonly #gaps: { readonly first: number; last: number }[] = [];
   readonly #read = new Set<string>();
   readonly #epochs = new Map<number, { readonly manifest: Manifest; readonly seal: Seal }>();
+  /**
+   * The seals that were fetched after later ones. They are only verified, because statements may refer to the
+   * entry that lists their epochs as missing.
+   */
+  readonly #lateEpochs = new Map<number, { readonly manifest: Manifest; readonly seal: Seal }>();
   readonly #observations: LineHistory;
   #secret: string | undefined;
   /** The content of {@link MISSED_IDS_FILE}, if this is an auditor's copy. */
@@ -195,6 +201,10 @@ export class Ledger {
     const { epoch } = json;
     const manifest = this.options.manifestAt(epoch);
     const seal = readSeal(json, manifest);
+    if (hasLateSeal(folder)) {
+      if (!this.use.isForCounting) this.#lateEpochs.set(epoch, { manifest, seal });
+      return;
+    }
     if (epoch <= this.epoch) {
       throwLedgerError('its seal is out of order. Stop the node, and restore this folder');
     }
@@ -518,7 +528,8 @@ export class Ledger {
   verify(): LedgerAudit {
     const { suite, isSkipped = () => false } = this.options;
     const parents = new Map<number, string>();
-    for (const [epoch, { manifest, seal }] of this.#epochs) {
+    const epochs = new Map([...this.#epochs, ...this.#lateEpochs].sort(([a], [b]) => a - b));
+    for (const [epoch, { manifest, seal }] of epochs) {
       const { parent, next } = checkSeal(manifest, seal, suite);
       if (parents.has(epoch) && parents.get(epoch) !== parent) {
         throwLedgerError(
@@ -535,9 +546,9 @@ export class Ledger {
     }
     let expected = 0;
     for (let epoch = 0; epoch <= this.epoch; epoch++) {
-      if (this.#epochs.has(epoch) || !isSkipped(epoch)) expected++;
+      if (epochs.has(epoch) || !isSkipped(epoch)) expected++;
     }
-    const seals = this.#epochs.size;
+    const seals = epochs.size;
     return {
       dryRun: this.manifest.dryRun,
       seals,

@@ -11,6 +11,7 @@ import { missedDaysFolder } from '../storage/missed-days.js';
 import {
   bestSealFile,
   epochFolder,
+  LATE_SEAL_FILE,
   OBSERVATIONS_FILE,
   observationsFolder,
   sealsFolder,
@@ -47,6 +48,12 @@ export class ResultPruner {
   noteFolder(epoch: number): void {
     // A node that has lost its state file may fill a gap among its older results.
     this.#rowlessBefore = Math.min(this.#rowlessBefore, epoch);
+  }
+
+  /** Returns whether a folder of this epoch would be among the newest `keepResults`. */
+  wouldKeep(epoch: number): boolean {
+    const { keepResults = Number.POSITIVE_INFINITY } = this.config;
+    return this.index.allFrom(epoch + 1, keepResults).length < keepResults;
   }
 
   /** Notes that an epoch has got a late result, which may need another base. */
@@ -174,6 +181,7 @@ export class ResultPruner {
     const folder = epochFolder(results, epoch);
     const sources = {
       'seal.json': bestSealFile(folder),
+      [LATE_SEAL_FILE]: join(folder, LATE_SEAL_FILE),
       [OBSERVATIONS_FILE]: join(folder, OBSERVATIONS_FILE),
     };
     const files = new Map<string, FileContent>();

@@ -37,6 +37,15 @@ export function bestSealFile(folder: string): string {
   return join(existsSync(late) && hasCertifiedSeal(late) ? late : folder, 'seal.json');
 }
 
+/**
+ * The empty file that marks the folder of a seal that was fetched after later folders had been written. Its
+ * name is part of the on-disk format.
+ */
+export const LATE_SEAL_FILE = 'late-seal';
+
+/** Returns whether a folder's seal came so late that the ledger may have listed its epoch as missing. */
+export const hasLateSeal = (folder: string): boolean => existsSync(join(folder, LATE_SEAL_FILE));
+
 /** The file with the ledger's observations of an epoch. Its name is part of the on-disk format. */
 export const OBSERVATIONS_FILE = 'observations.json';
 

@@ -38,9 +38,10 @@ export class ResultIndex {
     return this.#existing(() => this.#epochs[this.countBefore(epoch)]);
   }
 
-  /** Returns the epochs that are not before the given one, in ascending order. */
-  allFrom(epoch: number): number[] {
-    return this.#epochs.slice(this.countBefore(epoch));
+  /** Returns the epochs that are not before the given one, in ascending order, up to `limit` of them. */
+  allFrom(epoch: number, limit = Number.POSITIVE_INFINITY): number[] {
+    const start = this.countBefore(epoch);
+    return this.#epochs.slice(start, start + limit);
   }
 
   /** Counts the epochs before the given one, by binary search. */

@@ -16,6 +16,7 @@ import type { Seal } from '../model/seal/seal.js';
 import type { CheckpointOffer } from '../wire/messages.js';
 import type { ProofAnswer, ProofRequest, ProofStatus } from '../wire/proofs.js';
 import type { ResultRequestMessage } from '../wire/result-messages.js';
+import type { SealRequestMessage } from '../wire/seal-messages.js';
 
 /**
  * An event that the host passes to {@link Bank.step}, told apart by `type`.
@@ -137,6 +138,21 @@ export interface KeptResult {
   readonly earlierBases?: Pick<BaseStore, 'get'>;
 }
 
+/** @internal Consecutive epochs of one manifest, whose seals a bank is to fetch from the last one down. */
+export interface WantedSeals {
+  /** The manifest that has sealed them. */
+  readonly manifest: Manifest;
+  readonly first: number;
+  readonly last: number;
+  /** The verified hash that links the last of them to the rest of the chain. */
+  readonly link: Uint8Array;
+}
+
+/** @internal Another bank's request for seals. */
+export interface SealRequest extends SealRequestMessage {
+  readonly to: number;
+}
+
 /** The inputs that only `concordat/node` sends. All are internal, so the published interface is empty. */
 interface NodeInputs {
   /**
@@ -172,6 +188,14 @@ interface NodeInputs {
     readonly request: ResultRequest;
     readonly kept: KeptResult | null;
   };
+  /** @internal Asks one peer for a page of seals. The output `seal-round` follows. */
+  readonly fetchSeals: { readonly type: 'fetch-seals'; readonly wanted: WantedSeals; readonly peer: number };
+  /** @internal The answer to a `seal-request` output: the encoded seals that the peer may have. */
+  readonly sealResponse: {
+    readonly type: 'seal-response';
+    readonly request: SealRequest;
+    readonly seals: readonly Uint8Array[];
+  };
   /** @internal Whether a quorum consents to a successor, so that the bank votes to stop before this epoch. */
   readonly wantStop: { readonly type: 'want-stop'; readonly epoch: number; readonly isWanted: boolean };
   /** @internal The answer to a `prove` or `verify` output. */
@@ -204,6 +228,17 @@ interface NodeOutputs {
     readonly answers: readonly { readonly peer: number; readonly isCertified: boolean }[];
     /** The peers that were late, have lied, or have not supplied the base. */
     readonly failed: readonly number[];
+  };
+  /** @internal Another bank asks for seals. The host must answer with `seal-response`. */
+  readonly sealRequest: { readonly type: 'seal-request'; readonly request: SealRequest };
+  /** @internal The end of the round that `fetch-seals` began. */
+  readonly sealRound: {
+    readonly type: 'seal-round';
+    /** The last of the wanted epochs. */
+    readonly epoch: number;
+    readonly peer: number;
+    /** The verified seals from that epoch downwards, or null if the peer was late or has lied. */
+    readonly seals: readonly Seal[] | null;
   };
   /** @internal Consensus has decided to stop before this epoch. */
   readonly stopDecided: { readonly type: 'stop-decided'; readonly epoch: number };

@@ -1,7 +1,7 @@
 /** Judges whether banks hold the same table for every epoch, by the answers of their handles. */
 
 import type { EpochResult } from '../../../src/node/bank/types.js';
-import { epochsIn } from '../../../src/node/storage/result-folders.js';
+import { epochsIn, sealedEpochs } from '../../../src/node/storage/result-folders.js';
 import type { SimulatedNode } from '../../../src/testing/cluster.js';
 
 /** Returns a result's whole and partial rows as text, with the root under which the bank holds them. */
@@ -43,6 +43,39 @@ export async function differenceInTables(
       if (read.value !== tables[0])
         return `${name} has ${read.value} in epoch ${epoch}, and ${nodes[0]!.name} ${tables[0]}`;
     }
+  }
+  return null;
+}
+
+/** Returns whether a bank has the rows of an epoch. */
+async function hasRows(node: SimulatedNode, epoch: number): Promise<boolean> {
+  return (await differenceInTables([node], [epoch])) === null;
+}
+
+/**
+ * Returns the first way in which the banks that have been members since one of these epochs differ on it, or null.
+ * Banks that prune must still have its seal.
+ * @param membersAt returns those banks
+ * @param firstIntact the first epoch after more than f banks have lost data. An earlier one counts only if one of the
+ * banks still has its rows.
+ */
+export async function differenceInHistory(
+  membersAt: (epoch: number) => readonly SimulatedNode[],
+  epochs: readonly number[],
+  { prunes, firstIntact }: { readonly prunes: boolean; readonly firstIntact: number },
+): Promise<string | null> {
+  for (const epoch of epochs) {
+    const nodes = membersAt(epoch);
+    if (epoch < firstIntact) {
+      const holders = await Promise.all(nodes.map((node) => hasRows(node, epoch)));
+      if (!holders.includes(true)) continue;
+    }
+    const lacking = nodes.find(
+      (node) => !node.computer.operate(() => sealedEpochs(node.path('results'))).includes(epoch),
+    );
+    if (lacking) return `${lacking.name} has no seal of epoch ${epoch}`;
+    const difference = await differenceInTables(nodes, [epoch], prunes);
+    if (difference) return difference;
   }
   return null;
 }

@@ -7,6 +7,7 @@ import { Random } from '../../../src/virtual/random.js';
 import type { DeadEnd } from './dead-end.js';
 import type { Night } from './night.js';
 import { RESULT_ADVERSARIES, type ResultStrategy } from './result-attacks.js';
+import { SEAL_ADVERSARIES, type SealStrategy } from './seal-attacks.js';
 import { smallerWeeks, type Week } from './week-scenario.js';
 
 export const DELTA = 200;
@@ -69,7 +70,7 @@ export interface NodeScenario {
   readonly skewsMs: readonly number[];
   readonly byzantine: {
     readonly bank: string;
-    readonly strategy: BuiltInName | ResultStrategy | 'forge-stop';
+    readonly strategy: BuiltInName | ResultStrategy | SealStrategy | 'forge-stop';
   } | null;
   /** The honest bank that has a wrong value in epoch 1, if any. */
   readonly mistaken: string | null;
@@ -242,6 +243,35 @@ export function withProtocol(scenario: NodeScenario): NodeScenario {
     forMs: healMs - PERIOD_MS,
   };
   return { ...scenario, byzantine: { ...byzantine, strategy }, faults: [...faults, absence] };
+}
+
+/**
+ * In half of the scenarios with a change of manifest under protocol 13, keeps an honest bank down for the two epochs
+ * before that change, so that it must fetch a seal. Where f allows it, a Byzantine bank often attacks that fetch.
+ */
+export function withAbsenceAtChange(scenario: NodeScenario): NodeScenario {
+  const { seed, banks, changes, faults, byzantine, mistaken, deadEnd } = scenario;
+  const random = new Random(seed).fork('absence at change');
+  const [change, ...later] = changes;
+  if (!change || scenario.protocol === 12 || !random.chance(0.5)) return scenario;
+  const staying = banks.filter((bank) => !change.remove?.includes(bank));
+  const losesLog = faults.some(({ type }) => type === 'lost-disk' || type === 'restored-backup');
+  const mayAttack = byzantine !== null || !(losesLog || deadEnd);
+  const attacker = byzantine?.bank ?? mistaken ?? random.pick(staying);
+  const strategy = random.pick(Object.keys(SEAL_ADVERSARIES) as SealStrategy[]);
+
+  const healMs = 5 * PERIOD_MS;
+  const victim = random.pick(staying.filter((bank) => bank !== attacker));
+  return {
+    ...scenario,
+    healMs,
+    changes: [
+      { ...change, delaysMs: change.delaysMs.map((ms) => 3 * PERIOD_MS + (ms % PERIOD_MS)) },
+      ...later,
+    ],
+    faults: [...faults, { type: 'shutdown', bank: victim, atMs: random.int(PERIOD_MS), forMs: healMs }],
+    byzantine: mayAttack && random.chance(0.7) ? { bank: attacker, strategy } : byzantine,
+  };
 }
 
 /** Gives every third seed links on which a broadcast of a draft with disputes takes longer than Δ. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { decodeFrame, encodeFrame } from '../../../src/host/transport/channels.js';
-import type { CompleteEpoch, EpochResult } from '../../../src/node/bank/types.js';
+import type { CompleteEpoch } from '../../../src/node/bank/types.js';
 import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/bank/barrier/status.js';
 import { lingerMs } from '../../../src/protocol/bank/sync/epoch-sync.js';
 import { PART_BYTES, STEP_HEIGHT } from '../../../src/protocol/wire/base-messages.js';
@@ -23,15 +23,6 @@ const { run } = FetchingWorld;
 /** Checks a mirror against the banks' own records of a day. */
 function expectDay({ table, doubtful }: Mirror, day: number): void {
   expect([table, doubtful]).toEqual([trueTableOf(day), new Set()]);
-}
-
-/** Returns what `results()` yields for the epochs so far. */
-async function streamOf(world: FetchingWorld, bank: string): Promise<EpochResult[]> {
-  const results = [];
-  for await (const result of world.node(bank).handle!.results()) {
-    if (results.push(result) === world.day) break;
-  }
-  return results;
 }
 
 /** Records how long each bank stays after its seal, in Δ. */
@@ -113,15 +104,19 @@ describe('nightly programs', () => {
       expect(requestsIn(world)).toEqual([]);
     }));
 
-  it('give a bank the last night before a change of manifest, for which it was down', () =>
+  it('give a bank the three nights before a change of manifest, for which it was down', () =>
     run({}, async (world) => {
-      await world.night();
-      await world.night('abc');
+      const mirror = new Mirror();
+      await mirror.apply((await world.night()).d);
+      for (let night = 0; night < 3; night++) await world.night('abc');
       await world.start('abc');
       await world.changeManifest('abc', { rotate: ['a'] }, { emptyStart: true });
       world.crash('abc');
-      await world.night();
+      const { d } = await world.night();
       expect(await world.difference()).toBeNull();
+      expect(d).toMatchObject({ epoch: 4, changesSince: 0, isFetched: false });
+      await mirror.apply(d);
+      expectDay(mirror, 4);
     }));
 
   it('stay no longer than before for a bank that only says that it fetches', () =>
@@ -162,7 +157,7 @@ describe('a service', () => {
       await world.wait(10);
       await world.seal(1);
 
-      const results = (await streamOf(world, 'd')) as CompleteEpoch[];
+      const results = (await world.streamOf('d')) as CompleteEpoch[];
       expect(results.map(({ isFetched }) => isFetched)).toEqual([false, true, true, true, false]);
       expect(results.map(({ changesSince }) => changesSince)).toEqual([null, 0, 1, 2, 3]);
       const mirror = new Mirror();
@@ -179,17 +174,17 @@ describe('a service', () => {
       world.onLog = (bank, event) => bank === 'd' && event === 'epoch sealed' && world.cut('d');
       await world.start('d');
       await world.until('d writes no folder', () => world.hasFile('d', 2));
-      const yielded = JSON.stringify(await streamOf(world, 'd'));
+      const yielded = JSON.stringify(await world.streamOf('d'));
       expect(await world.result('d', 1)).toMatchObject({ state: 'seal-only' });
 
       world.onLog = () => {};
       world.cluster.network.heal();
       await world.wait(20);
       expect(await world.difference()).toBeNull();
-      expect(JSON.stringify(await streamOf(world, 'd'))).toBe(yielded);
+      expect(JSON.stringify(await world.streamOf('d'))).toBe(yielded);
       await world.seal(1);
       const mirror = new Mirror();
-      for (const result of await streamOf(world, 'd')) await mirror.apply(result);
+      for (const result of await world.streamOf('d')) await mirror.apply(result);
       expectDay(mirror, 3);
     }));
 
@@ -237,7 +232,7 @@ describe('a service', () => {
       expect(await world.difference('bcde')).toBeNull();
       expect(await world.result('d', 1)).toMatchObject({ isFetched: true, changesSince: 0 });
       const mirror = new Mirror();
-      for (const result of await streamOf(world, 'd')) await mirror.apply(result);
+      for (const result of await world.streamOf('d')) await mirror.apply(result);
       expect(mirror.table.get(DISPUTED_KEY)).toBe(resolvedValueOf(2));
     }),
   );
@@ -287,34 +282,13 @@ it.each(['service', 'program'])(
   'a %s gets every table although it loses power at each write of a fetch',
   (role) =>
     run({ profile: 'shared' }, async (world) => {
-      const { computer } = world.node('d');
       await world.start();
       await world.seal(1);
       world.crash('d');
       await world.seal(2, 'abc');
 
-      // Each start gets a little further than the last. A new epoch renews the allowances of the peers.
-      let crashes = 0;
-      for (let hasCrashed = true; hasCrashed; ) {
-        let changesLeft = Number.POSITIVE_INFINITY;
-        hasCrashed = false;
-        world.onLog = (bank, event) => {
-          if (bank === 'd' && event === 'in service') changesLeft = crashes;
-        };
-        computer.onDiskChange = () => {
-          if (changesLeft-- > 0) return;
-          hasCrashed = true;
-          computer.crash('power');
-        };
-        await world
-          .node('d')
-          .start({ once: role === 'program' })
-          .catch(() => {});
-        await world.wait(12);
-        crashes += Number(hasCrashed);
-      }
-      computer.onDiskChange = () => {};
-      expect(crashes).toBeGreaterThan(5);
+      expect(await world.crashAtEachWrite('d', role === 'program')).toBeGreaterThan(5);
+      // A new epoch renews the allowances of the peers.
       await world.start('d');
       await world.seal(1);
       await world.wait(20);

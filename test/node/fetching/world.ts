@@ -11,7 +11,7 @@ import { createMessageReader } from '../../../src/sim/network/message-reader.js'
 import { Cluster, type ClusterOptions, type SimulatedNode } from '../../../src/testing/cluster.js';
 import { createConsortium } from '../../../src/virtual/consortium.js';
 import { Random } from '../../../src/virtual/random.js';
-import { once } from '../../attacks/attack.js';
+import { ensure, once } from '../../attacks/attack.js';
 import { loadCryptography } from '../../campaign/nodes/cryptography.js';
 import { differenceInTables } from '../../campaign/nodes/every-table.js';
 import { ResultPrivacyChecker } from '../../campaign/nodes/result-privacy.js';
@@ -122,6 +122,15 @@ export class FetchingWorld {
     return this.node(bank).handle!.result(epoch);
   }
 
+  /** Returns what a bank's `results()` yields for the epochs so far. */
+  async streamOf(bank: string): Promise<EpochResult[]> {
+    const results = [];
+    for await (const result of this.node(bank).handle!.results()) {
+      if (results.push(result) === this.day) break;
+    }
+    return results;
+  }
+
   hasFile(bank: string, epoch: number, name = 'seal.json'): boolean {
     return this.node(bank).read(`${epochFolder('results', epoch)}/${name}`) !== null;
   }
@@ -183,6 +192,31 @@ export class FetchingWorld {
     this.cluster.network.heal();
   }
 
+  /**
+   * Starts a bank again and again, and cuts its power one write later each time, until it has written all that it
+   * fetches. Returns the number of crashes.
+   */
+  async crashAtEachWrite(bank: string, once = false): Promise<number> {
+    const node = this.node(bank);
+    let crashes = 0;
+    for (let hasCrashed = true; hasCrashed; crashes += Number(hasCrashed)) {
+      let changesLeft = Number.POSITIVE_INFINITY;
+      hasCrashed = false;
+      this.onLog = (name, event) => {
+        if (name === bank && event === 'in service') changesLeft = crashes;
+      };
+      node.computer.onDiskChange = () => {
+        if (changesLeft-- > 0) return;
+        hasCrashed = true;
+        node.computer.crash('power');
+      };
+      await node.start({ once }).catch(() => {});
+      await this.wait(12);
+    }
+    node.computer.onDiskChange = () => {};
+    return crashes;
+  }
+
   /** Lets these services consent to a successor, and waits until they have switched to it. */
   async changeManifest(banks: string, ...successor: Parameters<Cluster['prepareSuccessor']>): Promise<void> {
     const { length } = this.cluster.firstEpochs;
@@ -198,6 +232,12 @@ export class FetchingWorld {
       [...banks].map((bank) => this.node(bank)),
       epochs,
     );
+  }
+
+  /** Rejects with the first way in which these banks' tables differ. */
+  async ensureEveryTable(banks: string): Promise<void> {
+    const difference = await this.difference(banks);
+    ensure(!difference, `every table: ${difference}`);
   }
 
   #read(bank: string): Table {

@@ -4,10 +4,14 @@ import type { ResultWriter } from '../result-writer.js';
 import type { SearchState, StoreMark } from './gaps.js';
 import type { OwnResults } from './own-results.js';
 
+/** The number of kept epochs that are examined again after each seal. */
+const RECHECKED_PER_SEAL = 8;
+
 /**
  * Knows which epochs have yet to be examined for a gap. A node keeps its results without limit, and a nightly
  * job starts every night, so a start goes on from where the last session stopped. All results are examined
- * again only if the store of their rows or of their breaks has been lost.
+ * again at once only if the store of their rows or of their breaks has been lost. Otherwise a few are, in
+ * turn, after each seal, so that damage to a single folder is found too.
  */
 export class GapSearch {
   /** The epochs that wait. The last ones are taken first, so the newest come last. */
@@ -18,6 +22,8 @@ export class GapSearch {
   #checkedAt: number | null = null;
   /** The first epoch that this session does not answer for, or null until it has checked the stores. */
   #before: number | null = null;
+  /** The epoch from which kept results are next examined again. */
+  #recheckFrom: number;
 
   /**
    * @param stored the state that an earlier session has left
@@ -30,6 +36,7 @@ export class GapSearch {
     gaps: readonly number[],
   ) {
     this.#mark = stored?.mark ?? null;
+    this.#recheckFrom = stored?.recheckFrom ?? 0;
     // A node that has lost its state file writes old epochs again.
     const newer = this.#keptFrom(Math.min(stored?.before ?? 0, results.progress.published));
     const oldest = unlessRefused(() => results.index.firstFrom(0)) ?? Number.POSITIVE_INFINITY;
@@ -48,11 +55,20 @@ export class GapSearch {
     if (this.#before === null) return null;
     // A fetched result has closed its gap, but a crash may lose it until it is written.
     const except = [...this.#unexamined, ...this.results.lateEpochs];
-    return { before: this.#before, except, mark: this.#mark! };
+    return { before: this.#before, except, mark: this.#mark!, recheckFrom: this.#recheckFrom };
   }
 
   add(epoch: number): void {
     this.#unexamined.push(epoch);
+  }
+
+  /** Adds the next few of the kept epochs, unless others still wait. After the newest, it starts again. */
+  recheck(): void {
+    if (this.size > 0) return;
+    const epochs =
+      unlessRefused(() => this.results.index.allFrom(this.#recheckFrom, RECHECKED_PER_SEAL)) ?? [];
+    this.#unexamined = epochs;
+    this.#recheckFrom = epochs.length < RECHECKED_PER_SEAL ? 0 : epochs.at(-1)! + 1;
   }
 
   /** Removes and returns up to `count` of the newest epochs that wait. */

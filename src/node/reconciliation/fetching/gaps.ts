@@ -39,7 +39,13 @@ const markShape = v.object({
 /** Some contents of a node's stores, whose absence shows that a store has been lost. */
 export type StoreMark = v.InferOutput<typeof markShape>;
 
-const searchShape = v.object({ before: naturalNumber, except: v.array(naturalNumber), mark: markShape });
+const searchShape = v.object({
+  before: naturalNumber,
+  except: v.array(naturalNumber),
+  mark: markShape,
+  /** The epoch from which kept results are next examined again. */
+  recheckFrom: v.optional(naturalNumber),
+});
 
 /** The extent of the search for gaps: all epochs before `before`, apart from those in `except`. */
 export type SearchState = v.InferOutput<typeof searchShape>;

@@ -17,7 +17,13 @@ import { type ConsortiumConfiguration, tableEpochOf } from '../../service/reconf
 import { LineHistory } from '../../storage/line-history.js';
 import { bestFolder, epochFolder } from '../../storage/result-folders.js';
 import type { ResultWriter } from '../result-writer.js';
-import { breaksFolder, readListFile, StoredResults } from '../stored-result.js';
+import {
+  breaksFolder,
+  encodedListOf,
+  type ResultReference,
+  readListFile,
+  StoredResults,
+} from '../stored-result.js';
 import { EarlierTables } from './earlier-tables.js';
 import type { StoreMark } from './gaps.js';
 
@@ -72,10 +78,7 @@ export class OwnResults {
     if (!stored) return null;
     const reference = stored.file?.result;
     const hasBase = reference !== undefined && this.#findBase(epoch, fromHex(reference.base), bases) !== null;
-    return {
-      seal: stored.seal,
-      hasList: hasBase && (reference.wholeList !== undefined || this.#hasLines(reference.changedIn)),
-    };
+    return { seal: stored.seal, hasList: hasBase && this.#hasItems(reference) };
   }
 
   /** Returns the store into which an epoch's base is fetched, or null if it cannot be opened. */
@@ -154,6 +157,12 @@ export class OwnResults {
         stored.close();
       }
     });
+  }
+
+  /** Returns whether the items of a result's list can be read. A late result has them in a file of its own. */
+  #hasItems(reference: ResultReference): boolean {
+    if (!reference.wholeListPath) return this.#hasLines(reference.changedIn);
+    return unlessRefused(() => encodedListOf(reference)) !== null;
   }
 
   /** Returns whether the history of breaks, which holds the items of a list, has a version. */

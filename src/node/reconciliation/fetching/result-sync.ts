@@ -4,13 +4,14 @@
  *
  * This folder decides which result to fetch and when, stores it, and answers the requests of other banks. The
  * bank's `ResultFetcher` makes each attempt and verifies what arrives, and its `ResultServer` limits what
- * peers draw.
+ * peers draw. If the node lacks a result's seal too, `SealSync` fetches that first.
  */
 
 import { join } from 'node:path';
+import type { ChainState } from '../../../consortium/manifest/chain.js';
 import { unlessRefused } from '../../../errors/error.js';
 import type { StatusBoard } from '../../../protocol/bank/barrier/status.js';
-import { gracePeriodOf } from '../../../protocol/bank/sync/epoch-sync.js';
+import { gracePeriodOf, missedEpochOutput } from '../../../protocol/bank/sync/epoch-sync.js';
 import type {
   FetchedResult,
   Output,
@@ -19,8 +20,8 @@ import type {
   WantedResult,
 } from '../../../protocol/effects/effects.js';
 import { configurationAt } from '../../../protocol/model/seal/reconfiguration-document.js';
-import { needsResolution } from '../../../protocol/model/seal/seal.js';
-import { monotonicTime } from '../../../system/time.js';
+import { needsResolution, type Seal } from '../../../protocol/model/seal/seal.js';
+import { inTurns, monotonicTime } from '../../../system/time.js';
 import type { Node } from '../../epochs/node.js';
 import { storeFolder } from '../../service/config.js';
 import { type ConsortiumConfiguration, tableEpochOf } from '../../service/reconfiguration.js';
@@ -28,7 +29,10 @@ import type { SessionDependencies } from '../connected-bank.js';
 import { GapSearch } from './gap-search.js';
 import { GAPS_FILE, Gaps, type Need } from './gaps.js';
 import { OwnResults } from './own-results.js';
+import { OwnSeals } from './own-seals.js';
+import { PeerPauses } from './peer-pauses.js';
 import { ResultSupplier } from './result-supplier.js';
+import { SealSync } from './seal-sync.js';
 
 /** The number of epochs that one tick examines, so that years of results do not delay an epoch. */
 const EXAMINED_PER_TICK = 32;
@@ -38,23 +42,15 @@ const MAX_GAPS = 10_000;
 const EPOCHS_PER_SAVE = 256;
 /** The number of epochs without rows about which all peers are asked again after a seal. */
 const REOPENED_PER_SEAL = 4;
-/** The first pause for a peer that has failed, in Δ. Each further failure doubles it. */
-const PAUSE_DELTAS = 4;
-/** The pause doubles at most this often. */
-const MAX_DOUBLINGS = 10;
 
 type RoundEnd = Extract<Output, { type: 'result-round' }>;
-
-/** The time until which a peer is not asked, on the monotonic clock, and the number of its failures. */
-interface Pause {
-  readonly until: number;
-  readonly failures: number;
-}
 
 /** Fetches and serves the results of one session. */
 export class ResultSync {
   readonly #own: OwnResults;
+  readonly #ownSeals: OwnSeals;
   readonly #supplier: ResultSupplier;
+  readonly #sealSync: SealSync;
   readonly #gaps: Gaps;
   readonly #search: GapSearch;
   /** The number of epochs that have been examined or sealed since the last save. */
@@ -63,7 +59,7 @@ export class ResultSync {
   #hasNewSeal = false;
   /** The end of the wait, on the monotonic clock, of each epoch whose folder waits for its rows. */
   readonly #deadlineByHeldEpoch = new Map<number, number>();
-  readonly #pauseByPeer = new Map<number, Pause>();
+  readonly #pauses: PeerPauses;
   /** The round that the bank is running, or that it has ended since the last tick. */
   #round: RoundEnd | 'running' | null = null;
   /** The requests whose senders say that they have a certificate, until the next tick. */
@@ -72,24 +68,31 @@ export class ResultSync {
   #asked: { readonly epoch: number; readonly announcers: Set<number> } | null = null;
   /** The epoch below which the search for the next round goes on. */
   #cursor = Number.POSITIVE_INFINITY;
-  #linked: readonly number[] = [];
 
   constructor(
     private readonly consortium: ConsortiumConfiguration,
     private readonly dependencies: SessionDependencies,
     private readonly board: StatusBoard,
   ) {
-    const { config, results } = dependencies;
+    const { config, results, attempt, log } = dependencies;
     const { manifest, chain } = consortium;
     this.#own = new OwnResults(consortium, config, results);
-    this.#supplier = new ResultSupplier(this.#own, manifest.size);
+    this.#ownSeals = new OwnSeals(consortium, config.results, results, this.#own);
+    this.#supplier = new ResultSupplier(this.#own, this.#ownSeals, manifest.size);
+    this.#pauses = new PeerPauses(manifest.parameters.delta);
+    this.#sealSync = new SealSync(this.#own, this.#pauses, board, {
+      store: (seals, heldUntil) => attempt('seals not stored', () => this.#storeSeals(seals, heldUntil)),
+      onUnavailable: ({ first, last }) =>
+        log.alert('warn', 'epochs skipped', { from: first, next: last + 1 }),
+    });
     this.#gaps = new Gaps(join(storeFolder(config.directory, chain.epoch), GAPS_FILE));
     this.#search = new GapSearch(this.#own, results, this.#gaps.searched, this.#gaps.epochs);
   }
 
   /** Whether a linked bank is being asked or is about to be, so that the banks should stay for this one. */
   get isFetching(): boolean {
-    return this.#round !== null || this.#gaps.epochs.some((epoch) => this.#peersToAsk(epoch).length > 0);
+    if (this.#round !== null || this.#sealSync.isFetching) return true;
+    return this.#gaps.epochs.some((epoch) => this.#peersToAsk(epoch).length > 0);
   }
 
   /** Whether a base may be arriving to which no folder refers yet, so that none may be pruned. */
@@ -97,15 +100,31 @@ export class ResultSync {
     return this.#round !== null;
   }
 
-  /** The first epoch whose folder waits for its rows, or infinity. All later folders wait for that one. */
+  /** The first epoch whose folder waits for its seal or its rows, or infinity. All later folders wait for that one. */
   get firstHeldEpoch(): number {
     const now = monotonicTime();
-    let first = Number.POSITIVE_INFINITY;
+    let first = this.#sealSync.firstHeldEpoch;
     for (const [epoch, deadline] of this.#deadlineByHeldEpoch) {
       if (now >= deadline) this.#deadlineByHeldEpoch.delete(epoch);
       else first = Math.min(first, epoch);
     }
     return first;
+  }
+
+  /** Returns whether the folders wait for the seal of this epoch or of an earlier one. */
+  awaitsSealUpTo(epoch: number): boolean {
+    return this.#sealSync.firstHeldEpoch <= epoch;
+  }
+
+  /**
+   * Looks for missing seals, after the bank has resumed or has skipped epochs.
+   * @param chain the state at its first unsealed epoch
+   */
+  findMissingSeals(chain: ChainState): void {
+    const { results, isBatchRun } = this.dependencies;
+    const deadline = monotonicTime() + gracePeriodOf(this.consortium.manifest);
+    const missing = unlessRefused(() => this.#ownSeals.findMissing(chain)) ?? [];
+    this.#sealSync.want(missing, ({ last }) => (isBatchRun || results.hasPassed(last) ? 0 : deadline));
   }
 
   /**
@@ -119,9 +138,9 @@ export class ResultSync {
     this.#unsavedEpochs++;
     if (this.#own.peersOf(epoch).length === 0) return;
     // A seal renews the allowances of the peers that have stopped answering.
-    this.#pauseByPeer.clear();
+    this.#pauses.clear();
     // A crash would lose the bank's own breaks, so they never wait for an earlier epoch.
-    if (outcome) this.#deadlineByHeldEpoch.clear();
+    if (outcome) this.#releaseAll();
 
     const unwritten = results.unwrittenAt(epoch);
     if (!unwritten) {
@@ -142,8 +161,14 @@ export class ResultSync {
     if (event.type === 'result-round') {
       this.#round = event;
     } else if (event.type === 'result-request') {
-      this.#supplier.add(event.request);
+      this.#supplier.add(event);
       if (event.request.isCertified) this.#announcements.push(event.request);
+    } else if (event.type === 'seal-round') {
+      this.#sealSync.onRound(event);
+    } else if (event.type === 'seal-request') {
+      this.#supplier.add(event);
+    } else if (event.type === 'skipped') {
+      this.findMissingSeals(event.chain);
     } else return;
     this.dependencies.wake();
   }
@@ -153,15 +178,17 @@ export class ResultSync {
    * @param mayBegin whether a round may begin. During an epoch, its parts would delay the epoch's messages.
    */
   async tick(node: Node, linked: readonly number[], mayBegin: boolean): Promise<void> {
-    for (const peer of linked) if (!this.#linked.includes(peer)) this.#pauseByPeer.delete(peer);
-    this.#linked = linked;
+    this.#pauses.onLinks(linked);
     this.#search.checkStores(node.bases);
     if (this.#hasNewSeal) {
       // Rule 2: a peer that lacked the rows may have fetched or restored them since.
       this.#gaps.reopen(REOPENED_PER_SEAL);
+      this.#sealSync.reopen();
+      this.#search.recheck();
       this.#own.closeRemovedStores();
       this.#hasNewSeal = false;
     }
+    await this.#sealSync.tick(node);
 
     // A certificate must not be forgotten in a crash once it has been stored, or its sender has an answer.
     const isNews = this.#announcements.length > 0;
@@ -174,7 +201,7 @@ export class ResultSync {
       await this.dependencies.attempt('answers of peers not stored', () => this.#save());
     }
 
-    this.#supplier.serve(node.bases, (request, kept) => node.add({ type: 'result-response', request, kept }));
+    this.#supplier.serve(node.bases, (answer) => node.add(answer));
     this.#examineSome(node);
     this.#releaseHolds();
     if (mayBegin && !this.#round) this.#beginRound(node);
@@ -182,7 +209,7 @@ export class ResultSync {
 
   /** Stores the search and the answers. Failing that, the next session repeats some of that work. */
   close(): void {
-    this.#deadlineByHeldEpoch.clear();
+    this.#releaseAll();
     unlessRefused(() => this.#save());
     this.#own.close();
   }
@@ -246,11 +273,15 @@ export class ResultSync {
   #peersToAsk(epoch: number): number[] {
     const gap = this.#gaps.get(epoch);
     if (!gap) return [];
-    const isPaused = (peer: number): boolean => monotonicTime() < (this.#pauseByPeer.get(peer)?.until ?? 0);
-    const unasked = this.#linked.filter((peer) => !gap.answered.has(peer) && !isPaused(peer));
+    const unasked = this.#pauses.availableExcept(gap.answered);
     if (unasked.length === 0) return [];
     const entitled = new Set(this.#own.peersOf(epoch));
     return unasked.filter((peer) => entitled.has(peer));
+  }
+
+  #releaseAll(): void {
+    this.#deadlineByHeldEpoch.clear();
+    this.#sealSync.release();
   }
 
   /** Lets the folders be written for which nothing more can be expected. */
@@ -288,7 +319,7 @@ export class ResultSync {
     const bases = this.#own.storeFor(epoch, node.bases);
     if (!bases) {
       // The pause keeps the node from trying the store at every tick.
-      for (const peer of peers) this.#pause(peer);
+      for (const peer of peers) this.#pauses.pause(peer);
       return;
     }
 
@@ -302,7 +333,7 @@ export class ResultSync {
   #endRound({ epoch, result, answers, failed }: RoundEnd, node: Node): void {
     const { faults } = this.consortium.manifest;
     this.#round = null;
-    for (const peer of failed) this.#pause(peer);
+    for (const peer of failed) this.#pauses.pause(peer);
     const gap = this.#gaps.get(epoch);
     if (!gap) return;
 
@@ -324,6 +355,34 @@ export class ResultSync {
     }
   }
 
+  /**
+   * Queues or writes the folders of fetched seals, whose rows are then fetched like any others.
+   * @throws `OUTPUT_FAILED`
+   */
+  async #storeSeals(seals: readonly Seal[], heldUntil: number): Promise<void> {
+    const { results, config, log, wake } = this.dependencies;
+    const epochs = seals.map(({ header }) => header.epoch);
+    for (const epoch of epochs) this.#search.add(epoch);
+    // After a crash, the search would otherwise overlook a folder that has appeared among the examined ones.
+    this.#save();
+
+    for (const seal of seals) {
+      const { epoch } = seal.header;
+      const consortium = configurationAt(this.consortium, epoch);
+      const context = { manifest: consortium.manifest, bank: config.bank };
+      if (results.hasPassed(epoch)) {
+        await inTurns(results.addLateSeal({ ...context, seal }));
+        continue;
+      }
+      const sealed = missedEpochOutput(seal);
+      results.add({ ...context, sealed, tableEpoch: tableEpochOf(consortium), consortium }, null);
+      this.#note(epoch, { seal, hasList: false });
+      this.#deadlineByHeldEpoch.set(epoch, heldUntil);
+    }
+    log.write('info', 'seals fetched', { from: epochs.at(-1), next: epochs[0]! + 1 });
+    wake();
+  }
+
   /** Queues a result for writing, unless the base was all that its folder lacked. */
   #store(result: FetchedResult, node: Node): void {
     const { results, config, log, wake } = this.dependencies;
@@ -338,12 +397,5 @@ export class ResultSync {
     this.#supplier.forget(epoch);
     log.write('info', 'result fetched', { epoch });
     wake();
-  }
-
-  #pause(peer: number): void {
-    const failures = this.#pauseByPeer.get(peer)?.failures ?? 0;
-    const deltas = PAUSE_DELTAS * 2 ** Math.min(failures, MAX_DOUBLINGS);
-    const until = monotonicTime() + deltas * this.consortium.manifest.parameters.delta;
-    this.#pauseByPeer.set(peer, { until, failures: failures + 1 });
   }
 }

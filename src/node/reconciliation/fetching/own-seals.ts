@@ -1,0 +1,99 @@
+/** Finds out which seals a node holds: in its folders, pruned or not, or among the results that wait for one. */
+
+import type { ChainState } from '../../../consortium/manifest/chain.js';
+import { firstSkippedEpoch } from '../../../consortium/reconfiguration/recovery.js';
+import { encode } from '../../../crypto/encoding/encoding.js';
+import { unlessRefused } from '../../../errors/error.js';
+import type { SealRequest, WantedSeals } from '../../../protocol/effects/effects.js';
+import { readSeal } from '../../../protocol/model/seal/documents.js';
+import {
+  configurationAt,
+  configurationsUpTo,
+} from '../../../protocol/model/seal/reconfiguration-document.js';
+import { type Seal, sealCodec } from '../../../protocol/model/seal/seal.js';
+import { readJson } from '../../../system/input.js';
+import type { ConsortiumConfiguration } from '../../service/reconfiguration.js';
+import { bestSealFile, epochsIn, folderWithSeal, sealsFolder } from '../../storage/result-folders.js';
+import type { ResultWriter } from '../result-writer.js';
+import type { OwnResults } from './own-results.js';
+
+/** Epochs of one manifest. The link is null unless the chain state after the last of them is known. */
+type Span = Omit<WantedSeals, 'link'> & { readonly link: Uint8Array | null };
+
+/** A node's seals since it joined. */
+export class OwnSeals {
+  /** @param folder the node's folder of results */
+  constructor(
+    private readonly consortium: ConsortiumConfiguration,
+    private readonly folder: string,
+    private readonly writer: Pick<ResultWriter, 'index' | 'pending' | 'progress' | 'unwrittenAt'>,
+    private readonly own: Pick<OwnResults, 'peersOf'>,
+  ) {}
+
+  /**
+   * Returns the runs of epochs that have no seal here, and that the bank's chain will not bring. It lists the
+   * folders, and opens only the seal after each run.
+   * @param chain the state at the bank's first unsealed epoch
+   * @throws `INPUT_UNREADABLE` if the folders cannot be listed
+   */
+  findMissing(chain: ChainState): WantedSeals[] {
+    const { index, pending } = this.writer;
+    const epochs = [...epochsIn(sealsFolder(this.folder)), ...index.allFrom(0), ...pending];
+    epochs.sort((a, b) => a - b);
+    const spans = this.#spansBefore(chain).filter(({ first }) => this.own.peersOf(first).length > 0);
+    return spans.flatMap((span) => this.#missingIn(span, epochs));
+  }
+
+  /** Returns the encoded seals that answer a request. They end before the first that the peer may not have. */
+  forPeer({ to, epoch: last, count }: SealRequest): Uint8Array[] {
+    const seals: Uint8Array[] = [];
+    for (let epoch = last; epoch > last - count; epoch--) {
+      const seal = this.own.peersOf(epoch).includes(to) && this.#find(epoch);
+      if (!seal) break;
+      seals.push(encode(sealCodec(configurationAt(this.consortium, epoch).manifest.size), seal));
+    }
+    return seals;
+  }
+
+  /** Returns the sealed epochs of each manifest. Those that a recovery has skipped belong to none. */
+  #spansBefore(chain: ChainState): Span[] {
+    const spans: Span[] = [];
+    for (const { previous, link, chain: start } of configurationsUpTo(this.consortium)) {
+      if (!previous || !link) continue;
+      const first = previous.chain.epoch;
+      const end = link.recovery ? firstSkippedEpoch(link.recovery, first) : start.epoch;
+      spans.push({ manifest: previous.manifest, first, last: end - 1, link: start.parent });
+    }
+
+    // A bank that has lost its log goes through its epochs again, but writes none that it has passed before.
+    const end = Math.max(chain.epoch, this.writer.progress.published);
+    const { manifest, chain: start } = this.consortium;
+    const link = end === chain.epoch ? chain.parent : null;
+    return [...spans, { manifest, first: start.epoch, last: end - 1, link }];
+  }
+
+  /** @param epochs the epochs that have a seal, in ascending order */
+  #missingIn(span: Span, epochs: readonly number[]): WantedSeals[] {
+    const missing: WantedSeals[] = [];
+    const within = epochs.filter((epoch) => epoch >= span.first && epoch <= span.last);
+    let first = span.first;
+    for (const next of [...within, span.last + 1]) {
+      if (first < next) {
+        const link = next > span.last ? span.link : this.#find(next)?.header.parent;
+        if (link) missing.push({ manifest: span.manifest, first, last: next - 1, link });
+      }
+      first = next + 1;
+    }
+    return missing;
+  }
+
+  /** Returns an epoch's seal, or null if it is missing or damaged. */
+  #find(epoch: number): Seal | null {
+    const unwritten = this.writer.unwrittenAt(epoch);
+    if (unwritten) return unwritten.seal;
+    const { manifest } = configurationAt(this.consortium, epoch);
+    return unlessRefused(() =>
+      readSeal(readJson(bestSealFile(folderWithSeal(this.folder, epoch))), manifest),
+    );
+  }
+}
