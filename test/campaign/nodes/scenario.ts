@@ -246,17 +246,20 @@ export function withProtocol(scenario: NodeScenario): NodeScenario {
 }
 
 /**
- * In half of the scenarios with a change of manifest under protocol 13, keeps an honest bank down for the two epochs
- * before that change, so that it must fetch a seal. Where f allows it, a Byzantine bank often attacks that fetch.
+ * In most scenarios with a change of manifest under protocol 13, keeps an honest bank down for the two epochs
+ * before that change, so that it must fetch a seal. Where f allows it, a Byzantine bank attacks that fetch, unless it
+ * already aims at the change or at results.
  */
 export function withAbsenceAtChange(scenario: NodeScenario): NodeScenario {
   const { seed, banks, changes, faults, byzantine, mistaken, deadEnd } = scenario;
   const random = new Random(seed).fork('absence at change');
   const [change, ...later] = changes;
-  if (!change || scenario.protocol === 12 || !random.chance(0.5)) return scenario;
+  if (!change || scenario.protocol === 12 || !random.chance(0.7)) return scenario;
   const staying = banks.filter((bank) => !change.remove?.includes(bank));
   const losesLog = faults.some(({ type }) => type === 'lost-disk' || type === 'restored-backup');
-  const mayAttack = byzantine !== null || !(losesLog || deadEnd);
+  const isAimed =
+    byzantine && (byzantine.strategy === 'forge-stop' || byzantine.strategy in RESULT_ADVERSARIES);
+  const mayAttack = byzantine ? !isAimed : !(losesLog || deadEnd);
   const attacker = byzantine?.bank ?? mistaken ?? random.pick(staying);
   const strategy = random.pick(Object.keys(SEAL_ADVERSARIES) as SealStrategy[]);
 
@@ -270,7 +273,7 @@ export function withAbsenceAtChange(scenario: NodeScenario): NodeScenario {
       ...later,
     ],
     faults: [...faults, { type: 'shutdown', bank: victim, atMs: random.int(PERIOD_MS), forMs: healMs }],
-    byzantine: mayAttack && random.chance(0.7) ? { bank: attacker, strategy } : byzantine,
+    byzantine: mayAttack ? { bank: attacker, strategy } : byzantine,
   };
 }
 
