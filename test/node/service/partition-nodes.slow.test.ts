@@ -16,7 +16,7 @@ const schemaOf = (type: string) => ({
 
 /** Sets up a consortium of one bank, which is named after the table of the guide. */
 async function bankOf(keyType: string, bounds: readonly string[], suffix: string) {
-  const bank = new PartitionedConsortium(['accounts'], { profile: 'shared', partitions: bounds });
+  const bank = new PartitionedConsortium(['accounts'], { profile: 'shared', partitions: bounds, delta: 100 });
   onTestFinished(() => bank.remove());
   await bank.setUp(schemaOf(keyType), suffix);
   /** Returns the complaint of `node check` about a partition, or null. */

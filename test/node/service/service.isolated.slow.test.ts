@@ -185,6 +185,8 @@ describe('nodes in service', () => {
     rmSync(world.at('d/results'), { recursive: true });
     setPublished('d/state', 1);
     await world.start('d');
+    // A stop ends the wait for rows, which no peer is there to supply.
+    await world.halt('d');
     await world.sealed('ad', 1);
     expect(readdirSync(world.at('d/results'))).toEqual(['000001']);
   });
