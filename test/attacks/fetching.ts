@@ -8,7 +8,6 @@ import { STEP_HEIGHT } from '../../src/protocol/wire/base-messages.js';
 import type { Message } from '../../src/protocol/wire/messages.js';
 import { defineAdversary } from '../../src/sim/adversaries/adversary.js';
 import { count, rewriteMessages, toOthers } from '../../src/sim/adversaries/toolkit/attack-steps.js';
-import { rmSync } from '../../src/system/files.js';
 import { RESULT_ADVERSARIES, type ResultStrategy } from '../campaign/nodes/result-attacks.js';
 import { DISPUTED_KEY, resolvedValueOf } from '../campaign/nodes/tables.js';
 import { Mirror, trueTableOf } from '../node/fetching/mirror.js';
@@ -217,12 +216,14 @@ async function offerImpossibleLength(): Promise<void> {
 }
 
 /** Bank d has found all its results complete, and then loses one file or folder between two nights. */
-const loseStore = (file: string): Promise<void> =>
-  FetchingWorld.run({}, async (world) => {
-    for (let night = 0; night < 3; night++) await world.night();
-    const d = world.node('d');
-    d.computer.operate(() => rmSync(d.path(file), { recursive: true }));
+const loseStore = (file: string, nights = 1): Promise<void> =>
+  FetchingWorld.run({ profile: 'shared' }, async (world) => {
+    // These are more results than a bank examines again after one seal.
+    await world.start();
+    await world.seal(9);
     await world.night();
+    world.remove('d', file);
+    for (let night = 0; night < nights; night++) await world.night();
     await world.ensureEveryTable('abcd');
   });
 
@@ -306,7 +307,7 @@ export const FETCHING_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
   'the peers get the rows after they have answered': gainRowsAfterAnswering,
   'a bank loses its stored table between two nights': () => loseStore('state/from-0/bases'),
   'a bank loses its stored breaks between two nights': () => loseStore('state/breaks/node.sqlite'),
-  'a bank loses the file of one old result': () => loseStore('results/000000/list.json'),
+  'a bank loses the file of one old result': () => loseStore('results/000000/list.json', 2),
   'a bank loses the folder of one old result': () => loseStore('results/000001'),
   'a bank prunes results that it has fetched out of order': pruneAfterFetching,
   'an outage votes out a tied key': loseTiedKey,

@@ -60,7 +60,10 @@ export function storedEpoch(
   const { manifest } = configurationAt(consortium, epoch);
   const folder = bestFolder(epochFolder(config.results, epoch));
   if (!existsSync(folder)) {
-    throwInputError(config.results, `it has no epoch ${epoch}, which is not sealed yet or is no longer kept`);
+    throwInputError(
+      config.results,
+      `it has no epoch ${epoch}, which is not sealed yet, not fetched yet, or no longer kept`,
+    );
   }
   const file = join(folder, 'seal.json');
   const document = readJson(file);

@@ -53,7 +53,8 @@ export class ResultPruner {
   /** Returns whether a folder of this epoch would be among the newest `keepResults`. */
   wouldKeep(epoch: number): boolean {
     const { keepResults = Number.POSITIVE_INFINITY } = this.config;
-    return this.index.allFrom(epoch + 1, keepResults).length < keepResults;
+    const newer = this.index.countBefore(Number.POSITIVE_INFINITY) - this.index.countBefore(epoch + 1);
+    return newer < keepResults;
   }
 
   /** Notes that an epoch has got a late result, which may need another base. */

@@ -1,4 +1,8 @@
+import { join } from 'node:path';
+import * as v from 'valibot';
 import { scheduledTimeOf } from '../../consortium/signing/run.js';
+import { throwInputError } from '../../system/errors.js';
+import { readJson } from '../../system/input.js';
 
 /** The details in `epoch.json` about an epoch that this node began, or for which it tried to read. */
 export interface EpochInfo {
@@ -25,4 +29,16 @@ export interface EpochInfo {
 export function runFields(run: number): { run: number; scheduled: string | null } {
   const time = scheduledTimeOf(run);
   return { run, scheduled: time > 0 ? new Date(time).toJSON() : null };
+}
+
+const stateShape = v.object({ state: v.picklist(['complete', 'seal-only', 'differs']) });
+
+/**
+ * Reads the state of a result from the `epoch.json` in its folder.
+ * @throws `INPUT_UNREADABLE`
+ */
+export function readEpochState(folder: string): v.InferOutput<typeof stateShape>['state'] {
+  const file = join(folder, 'epoch.json');
+  const details = readJson(file);
+  return v.is(stateShape, details) ? details.state : throwInputError(file, 'it has no valid "state"');
 }

@@ -23,6 +23,9 @@ async function expectExactStream(world: FetchingWorld): Promise<(number | null)[
   return results.map(({ changesSince }) => changesSince);
 }
 
+/** Returns the keys of the ledger's entries for missed epochs. */
+const missedIn = (ledger: Ledger) => ledger.breaks().flatMap(({ key }) => (/^epoch/.test(key) ? key : []));
+
 /** Starts bank d without links, until it has stopped waiting for the seals that it has missed. */
 async function returnAlone(world: FetchingWorld): Promise<void> {
   await missChange(world);
@@ -88,11 +91,11 @@ it('a service gets several pages of the epochs that the others have dropped from
     await expectExactStream(world);
   }));
 
-it('seals that come late change nothing that was yielded, and no changes start from them', () =>
+it('seals that come late are awaited, change nothing that was yielded, and no changes start from them', () =>
   run({}, async (world) => {
     await returnAlone(world);
     const { handle } = world.node('d');
-    await expect(handle!.result(1)).rejects.toMatchObject({ detail: { code: 'RESULT_PRUNED', next: 3 } });
+    const awaited = Promise.all([handle!.result(1), handle!.results({ after: 0 }).next()]);
     const lastYielded = async () => JSON.stringify((await handle!.results({ after: 2 }).next()).value);
     const yielded = await lastYielded();
 
@@ -100,6 +103,7 @@ it('seals that come late change nothing that was yielded, and no changes start f
     await world.wait(20);
     expect(await world.difference()).toBeNull();
     expect(await lastYielded()).toBe(yielded);
+    expect(await awaited).toMatchObject([{ epoch: 1 }, { value: { epoch: 1, state: 'seal-only' } }]);
     await world.seal(1);
     expect(await expectExactStream(world)).toEqual([null, null, null, null, 0]);
   }));
@@ -108,8 +112,6 @@ it('a running ledger, pruning and the auditor’s folder keep the entry for epoc
   run({ config: { keepResults: 2 } }, async (world) => {
     await returnAlone(world);
     const d = world.node('d');
-    const missedIn = (ledger: Ledger) =>
-      ledger.breaks().flatMap(({ key }) => (/^epoch/.test(key) ? key : []));
     const ledger = await ledgerOf(world);
     expect(missedIn(ledger)).toEqual(['epochs 1 to 2', 'epoch 3']);
 
@@ -145,12 +147,63 @@ it('a service gets every table although it loses power at each write of late sea
     expect(await world.difference()).toBeNull();
   }));
 
-it('a late result whose list is damaged is fetched again', () =>
+it('a bank warns once if its linked peers lack a seal, lets its readers go on, and gets it from a bank that returns', () =>
+  run({}, async (world) => {
+    await missChange(world);
+    world.crash('c');
+    for (const bank of 'ab') world.remove(bank, 'results/000002');
+    const warnings: object[] = [];
+    world.onLog = (bank, event, fields) =>
+      bank === 'd' && event === 'epochs skipped' && warnings.push(fields);
+    await world.start('d');
+    await expect(world.result('d', 1)).rejects.toMatchObject({ detail: { code: 'RESULT_PRUNED', next: 3 } });
+    await world.seal(2, 'abd');
+    await world.wait(60);
+    expect(warnings).toMatchObject([{ from: 1, next: 3 }]);
+
+    await world.start('c');
+    await world.wait(20);
+    expect(await world.difference('cd')).toBeNull();
+  }));
+
+it.each([
+  ['after its return', returnAlone],
+  ['before its return', missChange],
+])(
+  'seals that the operator has copied %s get their rows, and keep their entries in the ledger',
+  (_, prepare) =>
+    run({}, async (world) => {
+      await prepare(world);
+      const d = world.node('d');
+      for (const name of ['000001', '000002']) {
+        d.write(`results/seals/${name}/seal.json`, world.node('a').read(`results/${name}/seal.json`)!);
+      }
+      world.cluster.network.heal();
+      await world.start('d');
+      await world.wait(20);
+      expect(await world.difference()).toBeNull();
+      expect(missedIn(await ledgerOf(world))).toEqual(['epoch 1', 'epoch 2', 'epoch 3']);
+    }),
+);
+
+it('a bank fetches the seals before one that is damaged', () =>
+  run({}, async (world) => {
+    await world.start();
+    await world.seal(3);
+    world.remove('d', 'results/000000');
+    world.node('d').write('results/000001/seal.json', 'damaged');
+    await world.start('d');
+    await world.wait(20);
+    expect(await world.difference('ad', [0, 2])).toBeNull();
+  }));
+
+it.each(['list.bin', 'epoch.json'])('a late result whose %s is damaged is fetched again', (name) =>
   run({}, async (world) => {
     await world.night('abc');
     await world.night();
-    world.node('d').write('results/000000/late/list.bin', 'damaged');
+    world.node('d').write(`results/000000/late/${name}`, 'damaged');
     await expect(world.result('d', 0)).rejects.toMatchObject({ code: 'INPUT_UNREADABLE' });
     await world.night();
     expect(await world.difference()).toBeNull();
-  }));
+  }),
+);

@@ -8,6 +8,7 @@ import type { LogFields } from '../../../src/node/service/logger.js';
 import { epochFolder } from '../../../src/node/storage/result-folders.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
+import { rmSync } from '../../../src/system/files.js';
 import { Cluster, type ClusterOptions, type SimulatedNode } from '../../../src/testing/cluster.js';
 import { createConsortium } from '../../../src/virtual/consortium.js';
 import { Random } from '../../../src/virtual/random.js';
@@ -133,6 +134,12 @@ export class FetchingWorld {
 
   hasFile(bank: string, epoch: number, name = 'seal.json'): boolean {
     return this.node(bank).read(`${epochFolder('results', epoch)}/${name}`) !== null;
+  }
+
+  /** Deletes a file or a folder of a bank, as its operator might. */
+  remove(bank: string, name: string): void {
+    const node = this.node(bank);
+    node.computer.operate(() => rmSync(node.path(name), { recursive: true }));
   }
 
   async start(banks = this.banks): Promise<void> {

@@ -7,6 +7,7 @@ import { runOf } from '../../../consortium/signing/run.js';
 import type { Steps } from '../../../data/steps.js';
 import { notComparedIn } from '../../../protocol/model/outcome/not-compared.js';
 import { sealDocument } from '../../../protocol/model/seal/documents.js';
+import { existsSync } from '../../../system/files.js';
 import { jsonText } from '../../../system/json-file.js';
 import { type FileContent, replaceDirectoryInSteps } from '../../../system/output.js';
 import { wallTime } from '../../../system/time.js';
@@ -24,11 +25,11 @@ export type LateSeal = Pick<LateResult, 'manifest' | 'bank' | 'seal'>;
  */
 export function writeLateSeal(results: string, { manifest, bank, seal }: LateSeal, isKept: boolean): Steps {
   const { epoch } = seal.header;
-  const files = new Map<string, FileContent>([
-    ['seal.json', jsonText(sealDocument(manifest, seal))],
-    [LATE_SEAL_FILE, ''],
-  ]);
-  if (!isKept) return replaceDirectoryInSteps(epochFolder(sealsFolder(results), epoch), files);
+  const pruned = epochFolder(sealsFolder(results), epoch);
+  const files = new Map<string, FileContent>([['seal.json', jsonText(sealDocument(manifest, seal))]]);
+  // If the operator has copied this seal, the ledger has listed its epoch like any other.
+  if (!existsSync(pruned)) files.set(LATE_SEAL_FILE, '');
+  if (!isKept) return replaceDirectoryInSteps(pruned, files);
 
   const about = {
     version: 1,

@@ -14,6 +14,7 @@ import { existsSync } from '../../../system/files.js';
 import { readJson } from '../../../system/input.js';
 import type { NodeConfig } from '../../service/config.js';
 import { type ConsortiumConfiguration, tableEpochOf } from '../../service/reconfiguration.js';
+import { readEpochState } from '../../storage/epoch-info.js';
 import { LineHistory } from '../../storage/line-history.js';
 import { bestFolder, epochFolder } from '../../storage/result-folders.js';
 import type { ResultWriter } from '../result-writer.js';
@@ -141,7 +142,10 @@ export class OwnResults {
     const { manifest } = configurationAt(this.consortium, epoch);
     return unlessRefused(() => ({
       seal: readSeal(readJson(join(folder, 'seal.json')), manifest),
-      file: unlessRefused(() => readListFile(folder)),
+      file: unlessRefused(() => {
+        readEpochState(folder);
+        return readListFile(folder);
+      }),
     }));
   }
 

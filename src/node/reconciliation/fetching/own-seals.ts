@@ -26,19 +26,24 @@ export class OwnSeals {
   constructor(
     private readonly consortium: ConsortiumConfiguration,
     private readonly folder: string,
-    private readonly writer: Pick<ResultWriter, 'index' | 'pending' | 'progress' | 'unwrittenAt'>,
+    private readonly writer: Pick<
+      ResultWriter,
+      'index' | 'pending' | 'progress' | 'unwrittenAt' | 'hasCopiedSeal'
+    >,
     private readonly own: Pick<OwnResults, 'peersOf'>,
   ) {}
 
   /**
    * Returns the runs of epochs that have no seal here, and that the bank's chain will not bring. It lists the
-   * folders, and opens only the seal after each run.
+   * folders, and opens only the seal after each run. A seal that the operator has copied counts as missing,
+   * because nobody has verified it, and its epoch has no folder for the rows.
    * @param chain the state at the bank's first unsealed epoch
    * @throws `INPUT_UNREADABLE` if the folders cannot be listed
    */
   findMissing(chain: ChainState): WantedSeals[] {
     const { index, pending } = this.writer;
-    const epochs = [...epochsIn(sealsFolder(this.folder)), ...index.allFrom(0), ...pending];
+    const pruned = epochsIn(sealsFolder(this.folder)).filter((epoch) => !this.writer.hasCopiedSeal(epoch));
+    const epochs = [...pruned, ...index.allFrom(0), ...pending];
     epochs.sort((a, b) => a - b);
     const spans = this.#spansBefore(chain).filter(({ first }) => this.own.peersOf(first).length > 0);
     return spans.flatMap((span) => this.#missingIn(span, epochs));
@@ -80,7 +85,9 @@ export class OwnSeals {
     for (const next of [...within, span.last + 1]) {
       if (first < next) {
         const link = next > span.last ? span.link : this.#find(next)?.header.parent;
-        if (link) missing.push({ manifest: span.manifest, first, last: next - 1, link });
+        // A damaged seal has no link, so the run goes on to the next whole one.
+        if (!link) continue;
+        missing.push({ manifest: span.manifest, first, last: next - 1, link });
       }
       first = next + 1;
     }

@@ -18,6 +18,7 @@ import type {
   ResultRequest,
   SealedOutput,
   WantedResult,
+  WantedSeals,
 } from '../../../protocol/effects/effects.js';
 import { configurationAt } from '../../../protocol/model/seal/reconfiguration-document.js';
 import { needsResolution, type Seal } from '../../../protocol/model/seal/seal.js';
@@ -80,7 +81,7 @@ export class ResultSync {
     this.#ownSeals = new OwnSeals(consortium, config.results, results, this.#own);
     this.#supplier = new ResultSupplier(this.#own, this.#ownSeals, manifest.size);
     this.#pauses = new PeerPauses(manifest.parameters.delta);
-    this.#sealSync = new SealSync(this.#own, this.#pauses, board, {
+    this.#sealSync = new SealSync(manifest.faults, this.#own, this.#pauses, board, {
       store: (seals, heldUntil) => attempt('seals not stored', () => this.#storeSeals(seals, heldUntil)),
       onUnavailable: ({ first, last }) =>
         log.alert('warn', 'epochs skipped', { from: first, next: last + 1 }),
@@ -109,6 +110,11 @@ export class ResultSync {
       else first = Math.min(first, epoch);
     }
     return first;
+  }
+
+  /** The runs of epochs whose seals the node lacks, and still expects from its peers. */
+  get expectedSeals(): readonly WantedSeals[] {
+    return this.#sealSync.expected;
   }
 
   /** Returns whether the folders wait for the seal of this epoch or of an earlier one. */
@@ -360,7 +366,7 @@ export class ResultSync {
    * @throws `OUTPUT_FAILED`
    */
   async #storeSeals(seals: readonly Seal[], heldUntil: number): Promise<void> {
-    const { results, config, log, wake } = this.dependencies;
+    const { results, config, log, monitor, wake } = this.dependencies;
     const epochs = seals.map(({ header }) => header.epoch);
     for (const epoch of epochs) this.#search.add(epoch);
     // After a crash, the search would otherwise overlook a folder that has appeared among the examined ones.
@@ -379,6 +385,7 @@ export class ResultSync {
       this.#note(epoch, { seal, hasList: false });
       this.#deadlineByHeldEpoch.set(epoch, heldUntil);
     }
+    monitor.end('epochs skipped');
     log.write('info', 'seals fetched', { from: epochs.at(-1), next: epochs[0]! + 1 });
     wake();
   }

@@ -21,6 +21,8 @@ interface Hole {
   readonly answered: Set<number>;
   /** The time until which the folders of later epochs wait for it, on the monotonic clock. */
   heldUntil: number;
+  /** Whether the node no longer expects the seal of its last epoch, although it goes on asking. */
+  isUnavailable: boolean;
 }
 
 /** The calls through which the outcome of a round reaches the node. */
@@ -30,7 +32,7 @@ interface SealCalls {
    * @param heldUntil the time until which their folders may wait for their rows
    */
   store(seals: readonly Seal[], heldUntil: number): Promise<boolean>;
-  /** Reports epochs of which every peer has said that it lacks the last seal. */
+  /** Reports a hole whose last seal the node no longer expects. */
   onUnavailable(wanted: WantedSeals): void;
 }
 
@@ -43,7 +45,9 @@ export class SealSync {
   /** The peer that was asked last. */
   #lastPeer = -1;
 
+  /** @param faults the number of peers that may never answer */
   constructor(
+    private readonly faults: number,
     private readonly own: Pick<OwnResults, 'peersOf'>,
     private readonly pauses: PeerPauses,
     private readonly board: StatusBoard,
@@ -62,12 +66,22 @@ export class SealSync {
     return Math.min(...held.map(({ wanted }) => wanted.first));
   }
 
+  /** The runs of epochs whose seals the node still expects. */
+  get expected(): WantedSeals[] {
+    return this.#holes.flatMap(({ wanted, isUnavailable }) => (isUnavailable ? [] : wanted));
+  }
+
   /**
    * Names all missing seals.
    * @param heldUntil returns the time until which later folders wait for those
    */
   want(missing: readonly WantedSeals[], heldUntil: (wanted: WantedSeals) => number): void {
-    this.#holes = missing.map((wanted) => ({ wanted, answered: new Set(), heldUntil: heldUntil(wanted) }));
+    this.#holes = missing.map((wanted) => ({
+      wanted,
+      answered: new Set(),
+      heldUntil: heldUntil(wanted),
+      isUnavailable: false,
+    }));
   }
 
   /** Lets all folders be written without the missing seals. */
@@ -77,6 +91,7 @@ export class SealSync {
 
   /** Forgets the answers about the hole that has waited longest, because a peer may have got its seals since. */
   reopen(): void {
+    for (const hole of this.#holes) this.#noteIfUnavailable(hole);
     this.#holes.find(({ answered }) => answered.size > 0)?.answered.clear();
   }
 
@@ -123,17 +138,26 @@ export class SealSync {
     if (!hole) return;
     if (seals?.length === 0) {
       hole.answered.add(peer);
-      if (hole.answered.size < this.own.peersOf(epoch).length) return;
-      hole.heldUntil = 0;
-      this.calls.onUnavailable(hole.wanted);
     } else if (seals && (await this.calls.store(seals, hole.heldUntil))) {
       const { header } = seals.at(-1)!;
       hole.wanted = { ...hole.wanted, last: header.epoch - 1, link: header.parent };
       hole.answered.clear();
+      hole.isUnavailable = false;
       this.#holes = this.#holes.filter(({ wanted }) => wanted.first <= wanted.last);
+      return;
     } else {
       // If the disk has failed, the pause keeps the node from fetching the page at every tick.
       this.pauses.pause(peer);
     }
+    this.#noteIfUnavailable(hole);
+  }
+
+  /** Stops expecting a seal that all but f peers have said they lack, if no linked one is left to ask. */
+  #noteIfUnavailable(hole: Hole): void {
+    const unanswered = this.own.peersOf(hole.wanted.last).length - hole.answered.size;
+    if (hole.isUnavailable || unanswered > this.faults || this.#peersToAsk(hole).length > 0) return;
+    hole.isUnavailable = true;
+    hole.heldUntil = 0;
+    this.calls.onUnavailable(hole.wanted);
   }
 }
