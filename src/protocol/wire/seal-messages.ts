@@ -5,7 +5,7 @@
  */
 
 import { bytes, list, struct, varint } from '../../crypto/encoding/encoding.js';
-import { MAX_SEALED_EPOCH_BYTES } from './statements.js';
+import { MAX_SEALED_EPOCH_BYTES } from '../model/seal/sealed-epoch.js';
 
 /** The most seals in one page. */
 export const PAGE_SEALS = 16;

@@ -29,6 +29,9 @@ export interface SealedEpoch {
   readonly seal: Seal;
 }
 
+/** The most bytes of an encoded sealed epoch. */
+export const MAX_SEALED_EPOCH_BYTES = 1 << 17;
+
 /** Returns the canonical encoding of a sealed epoch in a consortium of `banks` banks. */
 export function sealedEpochCodec(banks: number): Codec<SealedEpoch> {
   return struct<SealedEpoch>({ seal: sealCodec(banks) });
