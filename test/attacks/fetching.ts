@@ -219,9 +219,7 @@ async function offerImpossibleLength(): Promise<void> {
 const loseStore = (file: string, nights = 1): Promise<void> =>
   FetchingWorld.run({ profile: 'shared' }, async (world) => {
     // These are more results than a bank examines again after one seal.
-    await world.start();
-    await world.seal(9);
-    await world.night();
+    for (let night = 0; night < 4; night++) await world.night();
     world.remove('d', file);
     for (let night = 0; night < nights; night++) await world.night();
     await world.ensureEveryTable('abcd');

@@ -16,7 +16,7 @@ import {
   observationsFolder,
   sealsFolder,
 } from '../storage/result-folders.js';
-import type { ResultIndex } from '../storage/result-index.js';
+import { ResultIndex } from '../storage/result-index.js';
 import { basesPath } from '../storage/store.js';
 import { KeptBases, type OrderedStore } from './kept-bases.js';
 import type { NodeProgress } from './node-progress.js';
@@ -25,6 +25,8 @@ import { breaksFolder, type ListFile, readListFile } from './stored-result.js';
 
 /** Deletes the result folders beyond `keepResults`, and then the bases and breaks that only they needed. */
 export class ResultPruner {
+  /** The epochs among the kept seals. Whatever adds one must tell it. */
+  readonly sealIndex: ResultIndex;
   #isSwept = false;
   #prunedAt = 0;
   readonly #keptBases: KeptBases;
@@ -41,6 +43,7 @@ export class ResultPruner {
     private readonly progress: Readonly<NodeProgress>,
     private readonly hasUnwritten: () => boolean,
   ) {
+    this.sealIndex = new ResultIndex(sealsFolder(config.results));
     this.#keptBases = new KeptBases(config.results);
   }
 
@@ -77,8 +80,12 @@ export class ResultPruner {
       missedDaysFolder(results),
       breaksFolder(directory),
     ];
+    const indexByFolder = new Map([
+      [results, this.index],
+      [sealsFolder(results), this.sealIndex],
+    ]);
     for (const folder of folders.filter((each) => existsSync(each) && statSync(each).isDirectory())) {
-      const names = folder === results ? this.index.takeOtherNames() : readdirSync(folder);
+      const names = indexByFolder.get(folder)?.takeOtherNames() ?? readdirSync(folder);
       for (const name of names) {
         if (/^(\d+((\.\w+)?\.json)?|node\.sqlite)\.tmp-[\da-f]{12}$/.test(name)) {
           rmSync(join(folder, name), { recursive: true, force: true });
@@ -191,6 +198,7 @@ export class ResultPruner {
     }
     if (files.has('seal.json')) {
       replaceDirectory(epochFolder(sealsFolder(results), epoch), files);
+      this.sealIndex.add(epoch);
     }
   }
 }

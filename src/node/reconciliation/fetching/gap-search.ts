@@ -5,7 +5,7 @@ import type { SearchState, StoreMark } from './gaps.js';
 import type { OwnResults } from './own-results.js';
 
 /** The number of kept epochs that are examined again after each seal. */
-const RECHECKED_PER_SEAL = 8;
+const RECHECKED_PER_SEAL = 3;
 
 /**
  * Knows which epochs have yet to be examined for a gap. A node keeps its results without limit, and a nightly
@@ -65,10 +65,11 @@ export class GapSearch {
   /** Adds the next few of the kept epochs, unless others still wait. After the newest, it starts again. */
   recheck(): void {
     if (this.size > 0) return;
-    const epochs =
-      unlessRefused(() => this.results.index.allFrom(this.#recheckFrom, RECHECKED_PER_SEAL)) ?? [];
+    const next = (epoch: number): number[] =>
+      unlessRefused(() => this.results.index.allFrom(epoch, RECHECKED_PER_SEAL)) ?? [];
+    const epochs = [...new Set([...next(this.#recheckFrom), ...next(0)])].slice(0, RECHECKED_PER_SEAL);
+    this.#recheckFrom = (epochs.at(-1) ?? -1) + 1;
     this.#unexamined = epochs;
-    this.#recheckFrom = epochs.length < RECHECKED_PER_SEAL ? 0 : epochs.at(-1)! + 1;
   }
 
   /** Removes and returns up to `count` of the newest epochs that wait. */

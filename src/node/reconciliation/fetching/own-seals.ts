@@ -1,4 +1,4 @@
-/** Finds out which seals a node holds: in its folders, pruned or not, or among the results that wait for one. */
+/** Finds out which seals a node holds, in its folders or among the results that wait to be written. */
 
 import type { ChainState } from '../../../consortium/manifest/chain.js';
 import { firstSkippedEpoch } from '../../../consortium/reconfiguration/recovery.js';
@@ -13,7 +13,7 @@ import {
 import { type Seal, sealCodec } from '../../../protocol/model/seal/seal.js';
 import { readJson } from '../../../system/input.js';
 import type { ConsortiumConfiguration } from '../../service/reconfiguration.js';
-import { bestSealFile, epochsIn, folderWithSeal, sealsFolder } from '../../storage/result-folders.js';
+import { bestSealFile, folderWithSeal } from '../../storage/result-folders.js';
 import type { ResultWriter } from '../result-writer.js';
 import type { OwnResults } from './own-results.js';
 
@@ -28,21 +28,21 @@ export class OwnSeals {
     private readonly folder: string,
     private readonly writer: Pick<
       ResultWriter,
-      'index' | 'pending' | 'progress' | 'unwrittenAt' | 'hasCopiedSeal'
+      'index' | 'pruner' | 'pending' | 'progress' | 'unwrittenAt' | 'hasCopiedSeal'
     >,
     private readonly own: Pick<OwnResults, 'peersOf'>,
   ) {}
 
   /**
-   * Returns the runs of epochs that have no seal here, and that the bank's chain will not bring. It lists the
-   * folders, and opens only the seal after each run. A seal that the operator has copied counts as missing,
+   * Returns the runs of epochs that have no seal here, and that the bank's chain will not bring. It opens only
+   * the seal after each run. A seal that the operator has copied counts as missing,
    * because nobody has verified it, and its epoch has no folder for the rows.
    * @param chain the state at the bank's first unsealed epoch
    * @throws `INPUT_UNREADABLE` if the folders cannot be listed
    */
   findMissing(chain: ChainState): WantedSeals[] {
-    const { index, pending } = this.writer;
-    const pruned = epochsIn(sealsFolder(this.folder)).filter((epoch) => !this.writer.hasCopiedSeal(epoch));
+    const { index, pruner, pending } = this.writer;
+    const pruned = pruner.sealIndex.allFrom(0).filter((epoch) => !this.writer.hasCopiedSeal(epoch));
     const epochs = [...pruned, ...index.allFrom(0), ...pending];
     epochs.sort((a, b) => a - b);
     const spans = this.#spansBefore(chain).filter(({ first }) => this.own.peersOf(first).length > 0);

@@ -101,7 +101,7 @@ export class ResultSync {
     return this.#round !== null;
   }
 
-  /** The first epoch whose folder waits for its seal or its rows, or infinity. All later folders wait for that one. */
+  /** The first epoch whose folder waits for its seal or rows, or infinity. All later folders wait for it. */
   get firstHeldEpoch(): number {
     const now = monotonicTime();
     let first = this.#sealSync.firstHeldEpoch;

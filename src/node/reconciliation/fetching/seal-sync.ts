@@ -89,7 +89,7 @@ export class SealSync {
     for (const hole of this.#holes) hole.heldUntil = 0;
   }
 
-  /** Forgets the answers about the hole that has waited longest, because a peer may have got its seals since. */
+  /** Forgets the answers about the hole that has waited longest, because a peer may have its seals by now. */
   reopen(): void {
     for (const hole of this.#holes) this.#noteIfUnavailable(hole);
     this.#holes.find(({ answered }) => answered.size > 0)?.answered.clear();
