@@ -83,7 +83,7 @@ afterAll(async () => {
   folder.remove();
 });
 
-describe.skipIf(!OLDER)('nodes on two Unicode versions (needs OLDER_UNICODE_NODE)', () => {
+describe.skipIf(!OLDER)('nodes on two Unicode versions (needs OLDER_UNICODE_NODE)', { tags: 'long' }, () => {
   beforeAll(async () => {
     expectDifferentTables();
     const addresses = await freeAddresses(BANKS.length);

@@ -113,6 +113,7 @@ const numbered = (length: number): string[] => Array.from({ length }, (_, i) => 
 
 describe.skipIf(!MUST_TEST_MOSQUITTO || missingInstall('mqtt'))(
   'the example over MQTT (needs Mosquitto and MQTT.js)',
+  { tags: 'long' },
   () => {
     beforeAll(() => build());
 

@@ -75,7 +75,10 @@ describe('the example of a whole life', () => {
     expect(escapesOfTypes('f(a as B, c!, [1] as const); let d: any;')).toEqual(['a as B', 'c!', 'any']);
   });
 
-  it('mirrors every epoch at every bank, through all the changes', { timeout: 300_000 }, async () => {
+  it('mirrors every epoch at every bank, through all the changes', {
+    tags: 'long',
+    timeout: 300_000,
+  }, async () => {
     const compilerOptions = { ...strict, noEmit: false, rewriteRelativeImportExtensions: true };
     for (const fileName of copies) {
       const { outputText } = ts.transpileModule(readFileSync(fileName, 'utf8'), {

@@ -18,6 +18,7 @@ function patternOf(shown: string): RegExp {
 }
 
 it('the commands of the guide to the log and to decisions print what they show, in one shell', {
+  tags: 'long',
   timeout: 240_000,
 }, async ({ onTestFinished }) => {
   build();

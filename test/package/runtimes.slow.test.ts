@@ -142,6 +142,7 @@ console.log(JSON.stringify(results.map(({ state }) => state)));
 
 it.for(RUNTIMES.filter(({ name }) => name === 'Deno' || name === 'Bun'))(
   '$name runs banks that link over TLS and seal an epoch',
+  { tags: 'long' },
   async ({ name, variable, args }, { skip }) => {
     const executable = process.env[variable];
     if (!executable) return skip(`needs ${name}: name its program in ${variable}`);

@@ -63,6 +63,7 @@ const FORMS = ['duckdb', 'parquet', 'xlsx', ...(POSTGRES_BIN ? ['postgres'] : []
 
 it.each(FORMS.flatMap((form, i) => FORMS.slice(i + 1).map((other) => [form, other])))(
   'a table in %s and in %s has no break, and exactly one after a cell has changed',
+  { tags: 'long' },
   async (one, other) => {
     const columns: Columns = { ...IN_EVERY_FORM, ...(![one, other].includes('xlsx') && NOT_IN_WORKBOOKS) };
     const files = [await write(one, `beside_${other}`, columns), await write(other, 'copy', columns)];

@@ -58,7 +58,9 @@ describe('a run on one’s own files', () => {
     });
   });
 
-  it('refuses disputed records beyond 16 MiB, which an explicit rate limit reports as withheld', async () => {
+  it('refuses disputed records beyond 16 MiB, which an explicit rate limit reports as withheld', {
+    tags: 'long',
+  }, async () => {
     const tables = [table(1049, 1, () => LONG), table(1049, 1)];
     expect(await raised(tables.map((each) => first(each, 1047)))).toEqual({ disclosureRateLimit: 1047 });
     await expect(raised(tables)).rejects.toMatchObject({
@@ -95,9 +97,12 @@ describe('a run on one’s own files', () => {
       { type: 'timestamp', keyFields: 4, fields: 8, banks: 2 },
     ],
     ['one of four banks lacks rows of many dates', { type: 'date', keyFields: 0, fields: 30, banks: 4 }],
-  ])('estimates more heap than a run takes, but less than twice as much, if %s', (_, shape) => {
-    build();
-    const program = `
+  ])(
+    'estimates more heap than a run takes, but less than twice as much, if %s',
+    { tags: 'long' },
+    (_, shape) => {
+      build();
+      const program = `
       import v8 from 'node:v8';
       import { defineSchema, reconcile } from 'concordat';
       const { type, keyFields, fields, banks } = ${JSON.stringify(shape)};
@@ -133,11 +138,12 @@ describe('a run on one’s own files', () => {
       v8.getHeapStatistics = () => ({ heap_size_limit: 0, used_heap_size: 0 });
       const { needed } = await run(1280).catch(({ detail }) => detail);
       console.log(needed / (peak - before));`;
-    const args = ['--expose-gc', '--input-type=module', '--eval', program];
-    const ratio = Number(execFileSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' }));
-    expect(ratio).toBeGreaterThan(1);
-    expect(ratio).toBeLessThan(2);
-  });
+      const args = ['--expose-gc', '--input-type=module', '--eval', program];
+      const ratio = Number(execFileSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' }));
+      expect(ratio).toBeGreaterThan(1);
+      expect(ratio).toBeLessThan(2);
+    },
+  );
 });
 
 describe('the command', () => {

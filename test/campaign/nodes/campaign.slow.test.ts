@@ -126,11 +126,13 @@ it.each(Array.from({ length: sweep(1, 100) }, (_, i) => i + 1))('seed %i violate
   expect((await runNodes(drawFullScenario(seed), await loadCryptography())).violations).toEqual([]);
 });
 
-it('a silent bank under the private profile stays up, and the others seal', async () => {
+it('a silent bank under the private profile stays up, and the others seal', { tags: 'long' }, async () => {
   expect((await runNodes(drawFullScenario(2000296), await loadCryptography())).violations).toEqual([]);
 });
 
-it('six banks report a halt and recover if they keep a quorum, but lose two of the agreed executors', async () => {
+it('six banks report a halt and recover if they keep a quorum, but lose two of the agreed executors', {
+  tags: 'long',
+}, async () => {
   const { violations, coverage } = await runNodes(drawFullScenario(6300001, 7), await loadCryptography());
   expect([violations, coverage['a recovery']]).toEqual([[], true]);
 });

@@ -129,6 +129,7 @@ describe('the guide to changing members and terms, under the private profile', (
   });
 
   it('removes a bank that is not running, and can be run again', {
+    tags: 'long',
     timeout: 300_000,
   }, async () => {
     const staying = ['central', 'east', 'north', 'south'];
@@ -146,6 +147,7 @@ describe('the guide to changing members and terms, under the private profile', (
   });
 
   it('adds a column with one command at each bank, and lists only the row that changed', {
+    tags: 'long',
     timeout: 300_000,
   }, async () => {
     const banks = ['central', 'east', 'north', 'south'];

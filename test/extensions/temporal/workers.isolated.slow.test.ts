@@ -277,7 +277,9 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
     expect(said).toContain('STOPPING');
   });
 
-  it('partitions on two workers a bank give one verified seal, although a bank is late and a worker hangs', async () => {
+  it('partitions on two workers a bank give one verified seal, although a bank is late and a worker hangs', {
+    tags: 'long',
+  }, async () => {
     const create = vi.spyOn((await import('@temporalio/worker')).Worker, 'create');
     northWorkers.push(startWorkerCommand('north'), startWorkerCommand('north'));
     for (const bank of ['south', 'south', 'east', 'east']) startWorker(bank);
@@ -433,7 +435,7 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
     expect(folder.json('east/seals/000005.json').root).toBe(folder.json('south/seals/000005.json').root);
   });
 
-  it('a worker with an old copy of the folder starts no node', async () => {
+  it('a worker with an old copy of the folder starts no node', { tags: 'long' }, async () => {
     await Promise.all(northWorkers.map(kill));
     startWorker('copy');
     const cut = newCut();

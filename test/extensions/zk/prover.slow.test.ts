@@ -35,7 +35,9 @@ afterAll(() => {
 });
 
 describe('the prover', () => {
-  it('returns its workers’ proofs in order, reports progress, and gives a fresh proof from proveSync', async () => {
+  it('returns its workers’ proofs in order, reports progress, and gives a fresh proof from proveSync', {
+    tags: 'long',
+  }, async () => {
     const reported: string[] = [];
     const proofs = await prover.prove(witnesses, (done, total) => reported.push(`${done}/${total}`));
     expect(prover.key.bytes).toEqual(developmentKey().bytes);

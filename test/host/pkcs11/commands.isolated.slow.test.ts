@@ -274,7 +274,7 @@ describe.skipIf(!hasSoftHsm)('a private consortium in which north has a token', 
 
 it.skipIf(!hasSoftHsm)(
   'two partitions share a token, and rotate its keys',
-  { timeout: 200_000 },
+  { tags: 'long', timeout: 200_000 },
   async () => {
     const [first, second] = ['split/partitions/0', 'split/partitions/1'];
     const addresses = await freeAddresses(2);

@@ -23,6 +23,7 @@ const ROWS = [
 const EXAMPLE = join(ROOT, 'examples/embedded');
 
 it('two programs and two commands create a consortium, seal three epochs under the private profile, and refuse no message', {
+  tags: 'long',
   timeout: 300_000,
 }, async ({ onTestFinished }) => {
   build();
