@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { attack, cryptography, SCENARIOS } from '../../attacks/barrier-nodes.js';
 import { IS_LONG } from '../../sweep.js';
+import { CAMPAIGNS } from '../campaigns.js';
 import { withLinearStart } from './linear-start.js';
 import { runBarrier } from './run.js';
 import { drawBarrierScenario, withChange } from './scenario.js';
@@ -19,6 +20,8 @@ const SPLIT_STOP = 19;
 const RESTARTED_STEP = 12;
 /** In this seed a bank's export is rewritten in the calm period, just before its OPRF messages are released. */
 const REREAD_WHILE_EVALUATING = 43000061;
+/** In this seed reordered statuses make two banks seem to wait for a run, which puts off its time limit. */
+const REORDERED_READY = 48000093;
 const SEEDS = [
   HELD_START,
   WITHDRAWN_WHILE_HELD,
@@ -50,6 +53,11 @@ describe('the start barrier and the reconfiguration handshake of whole nodes', (
       'an epoch begun upon an aggregate': true,
       'a restart between two steps': true,
     });
+  });
+
+  it('keep them if reordered statuses put off the time limit of a run', { tags: 'long' }, async () => {
+    const campaign = await CAMPAIGNS.barrier!();
+    expect((await campaign.run(campaign.draw(REORDERED_READY))).violations).toEqual([]);
   });
 
   it('keep them if a bank reads its export again while it waits for OPRF outputs', async () => {
