@@ -323,6 +323,7 @@ describe('under protocol 12', () => {
         { type: 'release-request', certificate, dealers: [...manifest.banks.keys()] },
         { type: 'base-request', root: base.root, height: STEP_HEIGHT, subtrees: [0] },
         { type: 'result-request', epoch, part: 1, isCertified: false },
+        { type: 'seal-request', epoch, count: 1 },
       ];
       const times = REFILLS.flatMap((deltas) =>
         Array.from({ length: 20 }, (_, i) => deltas * DELTA + 20 * i),
