@@ -12,13 +12,18 @@ import { CHANGES_FILE, changesCsv, tableStyleOf } from '../../report/files/table
 import { asOutput } from '../../system/errors.js';
 import { jsonText } from '../../system/json-file.js';
 import { type FileContent, lazily, type OutputFiles, replaceDirectoryInSteps } from '../../system/output.js';
-import { wallTime } from '../../system/time.js';
 import type { ResultHook } from '../service/result-hook.js';
 import { runFields } from '../storage/epoch-info.js';
 import { epochFolder } from '../storage/result-folders.js';
 import type { ResultIndex } from '../storage/result-index.js';
 import { countDays } from './owed-days.js';
-import { notComparedOf, type PendingResult, type ResultSettings, resultState } from './sealed-result.js';
+import {
+  aboutEpoch,
+  notComparedOf,
+  type PendingResult,
+  type ResultSettings,
+  resultState,
+} from './sealed-result.js';
 import {
   LIST_FILE,
   type ListFile,
@@ -57,14 +62,7 @@ export class FolderWriter {
     const write = (files: Map<string, FileContent>, details = {}) => {
       const run = runFields(runOf(seal.header));
       const about = {
-        version: 1,
-        epoch,
-        bank,
-        partition: manifest.schema.partition,
-        state,
-        isFetched,
-        notCompared,
-        written: new Date(wallTime()),
+        ...aboutEpoch(manifest, { epoch, bank, state, isFetched, notCompared }),
         ...run,
         owedDay: countDays(this.config, pending),
         ...details,

@@ -6,6 +6,7 @@ import type { FetchedResult, SealedOutput } from '../../protocol/effects/effects
 import { notComparedIn } from '../../protocol/model/outcome/not-compared.js';
 import type { Outcome } from '../../protocol/model/outcome/outcome.js';
 import { resultRootOf, totalsOf } from '../../protocol/model/seal/seal.js';
+import { wallTime } from '../../system/time.js';
 import type { NodeConfig } from '../service/config.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
 import type { EpochInfo } from '../storage/epoch-info.js';
@@ -22,6 +23,21 @@ export const resultState = ({ outcome, seal }: SealedOutput) =>
  */
 export const notComparedOf = (manifest: Manifest, sealed: SealedOutput) =>
   notComparedIn(manifest, sealed.seal, resultState(sealed) === 'complete' ? sealed.outcome : null);
+
+/** What every `epoch.json` says of its result. */
+interface EpochFacts {
+  readonly epoch: number;
+  readonly bank: string;
+  readonly state: ReturnType<typeof resultState>;
+  readonly isFetched?: true | undefined;
+  readonly notCompared: ReturnType<typeof notComparedIn>;
+}
+
+/** Returns the members with which an `epoch.json` that is written now begins. */
+export function aboutEpoch(manifest: Manifest, { epoch, bank, state, isFetched, notCompared }: EpochFacts) {
+  const { partition } = manifest.schema;
+  return { version: 1, epoch, bank, partition, state, isFetched, notCompared, written: new Date(wallTime()) };
+}
 
 /** A sealed epoch, with the first epoch of its table. */
 export interface NodeResult {

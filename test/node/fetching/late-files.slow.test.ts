@@ -1,25 +1,19 @@
 import { expect, it } from 'vitest';
 import { writeAuditFolder } from '../../../src/extensions/ledger/audit-folder.js';
-import { Ledger } from '../../../src/extensions/ledger/ledger.js';
+import { ledgerOf } from '../../attacks/fetching-seals.js';
 import { DISPUTED_KEY } from '../../campaign/nodes/tables.js';
 import { FetchingWorld } from './world.js';
 
 it('pruning and the auditor’s folder keep a late certificate, and earlier statements stay valid', () =>
   FetchingWorld.run({ config: { keepResults: 2 } }, async (world) => {
     const d = world.node('d');
-    const { manifest } = world.cluster.generations[0]!;
     const { suite } = world.cluster.options;
-    const openLedger = (folder: string) => {
-      const paths = { results: d.path(`${folder}results`), ledger: d.path(`${folder}ledger`) };
-      const options = { bank: 'd', suite, manifestAt: () => manifest, ...paths };
-      return d.computer.operate(() => new Ledger(options).refresh());
-    };
     const isCertifiedIn = (folder: string) =>
       JSON.parse(d.read(`${folder}/seal.json`)!).resolution.isCertified;
 
     // The statement names the root of a seal without the certificate.
     await world.nightWithCut('d');
-    const ledger = await openLedger('');
+    const ledger = await ledgerOf(world);
     const people = [{ name: 'nora', key: '11'.repeat(32), may: ['propose'] }];
     const sign = (message: Uint8Array) =>
       suite.identity.sign(world.cluster.keysOf('d/0').secrets.identity, message);
@@ -30,12 +24,12 @@ it('pruning and the auditor’s folder keep a late certificate, and earlier stat
     const paths = { manifest: d.path('manifest.json'), reconfigurations: [] };
     d.computer.operate(() => writeAuditFolder(d.path('audit'), ledger, paths));
     expect(isCertifiedIn('audit/results/000000')).toBe(true);
-    expect((await openLedger('audit/')).verify()).toMatchObject({ seals: 1, statements: 1 });
+    expect((await ledgerOf(world, 'audit/')).verify()).toMatchObject({ seals: 1, statements: 1 });
 
     await world.night();
     await world.night();
     expect([world.hasFile('d', 0), isCertifiedIn('results/seals/000000')]).toEqual([false, true]);
-    expect((await openLedger('')).verify()).toMatchObject({ seals: 4, statements: 1 });
+    expect((await ledgerOf(world)).verify()).toMatchObject({ seals: 4, statements: 1 });
   }));
 
 it('the changes.csv after an uncertified result repeats the rows that stay unresolved', () =>

@@ -23,9 +23,9 @@ import {
   syncDirectory,
   temporaryBeside,
 } from '../../../system/output.js';
-import { wallTime } from '../../../system/time.js';
 import type { NodeConfig } from '../../service/config.js';
 import { epochFolder, lateFolder } from '../../storage/result-folders.js';
+import { aboutEpoch } from '../sealed-result.js';
 import { LIST_FILE, listJson, type ResultReference, WHOLE_LIST_FILE } from '../stored-result.js';
 
 /** A verified result whose base is in the node's store. */
@@ -79,15 +79,9 @@ function filesOf(
     isFetched: true,
     wholeList: crc32(bytes),
   };
+  const notCompared = notComparedIn(manifest, seal);
   const about = {
-    version: 1,
-    epoch,
-    bank,
-    partition: manifest.schema.partition,
-    state: 'complete',
-    isFetched: true,
-    notCompared: notComparedIn(manifest, seal),
-    written: new Date(wallTime()),
+    ...aboutEpoch(manifest, { epoch, bank, state: 'complete', isFetched: true, notCompared }),
     changesSince: null,
   };
   return new Map<string, FileContent>([

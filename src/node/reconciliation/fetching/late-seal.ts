@@ -10,9 +10,9 @@ import { sealDocument } from '../../../protocol/model/seal/documents.js';
 import { existsSync } from '../../../system/files.js';
 import { jsonText } from '../../../system/json-file.js';
 import { type FileContent, replaceDirectoryInSteps } from '../../../system/output.js';
-import { wallTime } from '../../../system/time.js';
 import { runFields } from '../../storage/epoch-info.js';
 import { epochFolder, LATE_SEAL_FILE, sealsFolder } from '../../storage/result-folders.js';
+import { aboutEpoch } from '../sealed-result.js';
 import type { LateResult } from './late-result.js';
 
 /** A verified seal. */
@@ -31,14 +31,9 @@ export function writeLateSeal(results: string, { manifest, bank, seal }: LateSea
   if (!existsSync(pruned)) files.set(LATE_SEAL_FILE, '');
   if (!isKept) return replaceDirectoryInSteps(pruned, files);
 
+  const notCompared = notComparedIn(manifest, seal);
   const about = {
-    version: 1,
-    epoch,
-    bank,
-    partition: manifest.schema.partition,
-    state: 'seal-only',
-    notCompared: notComparedIn(manifest, seal),
-    written: new Date(wallTime()),
+    ...aboutEpoch(manifest, { epoch, bank, state: 'seal-only', notCompared }),
     ...runFields(runOf(seal.header)),
   };
   return replaceDirectoryInSteps(epochFolder(results, epoch), files.set('epoch.json', jsonText(about)));

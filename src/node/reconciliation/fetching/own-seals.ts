@@ -1,7 +1,6 @@
 /** Finds out which seals a node holds, in its folders or among the results that wait to be written. */
 
 import type { ChainState } from '../../../consortium/manifest/chain.js';
-import { firstSkippedEpoch } from '../../../consortium/reconfiguration/recovery.js';
 import { encode } from '../../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../errors/error.js';
 import type { SealRequest, WantedSeals } from '../../../protocol/effects/effects.js';
@@ -9,6 +8,7 @@ import { readSeal } from '../../../protocol/model/seal/documents.js';
 import {
   configurationAt,
   configurationsUpTo,
+  endOfLinkedSeals,
 } from '../../../protocol/model/seal/reconfiguration-document.js';
 import { type Seal, sealCodec } from '../../../protocol/model/seal/seal.js';
 import { readJson } from '../../../system/input.js';
@@ -34,9 +34,9 @@ export class OwnSeals {
   ) {}
 
   /**
-   * Returns the runs of epochs that have no seal here, and that the bank's chain will not bring. It opens only
-   * the seal after each run. A seal that the operator has copied counts as missing,
-   * because nobody has verified it, and its epoch has no folder for the rows.
+   * Returns the runs of epochs that have no seal here, and that the bank's chain will not bring. It opens
+   * only the seal after each run. A seal that the operator has copied counts as missing, because nobody has
+   * verified it, and its epoch has no folder for the rows.
    * @param chain the state at the bank's first unsealed epoch
    * @throws `INPUT_UNREADABLE` if the folders cannot be listed
    */
@@ -63,11 +63,12 @@ export class OwnSeals {
   /** Returns the sealed epochs of each manifest. Those that a recovery has skipped belong to none. */
   #spansBefore(chain: ChainState): Span[] {
     const spans: Span[] = [];
-    for (const { previous, link, chain: start } of configurationsUpTo(this.consortium)) {
+    for (const successor of configurationsUpTo(this.consortium)) {
+      const { previous, link } = successor;
       if (!previous || !link) continue;
       const first = previous.chain.epoch;
-      const end = link.recovery ? firstSkippedEpoch(link.recovery, first) : start.epoch;
-      spans.push({ manifest: previous.manifest, first, last: end - 1, link: start.parent });
+      const last = endOfLinkedSeals(successor) - 1;
+      spans.push({ manifest: previous.manifest, first, last, link: successor.chain.parent });
     }
 
     // A bank that has lost its log goes through its epochs again, but writes none that it has passed before.

@@ -31,7 +31,7 @@ import { GapSearch } from './gap-search.js';
 import { GAPS_FILE, Gaps, type Need } from './gaps.js';
 import { OwnResults } from './own-results.js';
 import { OwnSeals } from './own-seals.js';
-import { PeerPauses } from './peer-pauses.js';
+import { PeerChoice } from './peer-choice.js';
 import { ResultSupplier } from './result-supplier.js';
 import { SealSync } from './seal-sync.js';
 
@@ -60,7 +60,7 @@ export class ResultSync {
   #hasNewSeal = false;
   /** The end of the wait, on the monotonic clock, of each epoch whose folder waits for its rows. */
   readonly #deadlineByHeldEpoch = new Map<number, number>();
-  readonly #pauses: PeerPauses;
+  readonly #peers: PeerChoice;
   /** The round that the bank is running, or that it has ended since the last tick. */
   #round: RoundEnd | 'running' | null = null;
   /** The requests whose senders say that they have a certificate, until the next tick. */
@@ -73,15 +73,15 @@ export class ResultSync {
   constructor(
     private readonly consortium: ConsortiumConfiguration,
     private readonly dependencies: SessionDependencies,
-    private readonly board: StatusBoard,
+    board: StatusBoard,
   ) {
     const { config, results, attempt, log } = dependencies;
     const { manifest, chain } = consortium;
     this.#own = new OwnResults(consortium, config, results);
     this.#ownSeals = new OwnSeals(consortium, config.results, results, this.#own);
     this.#supplier = new ResultSupplier(this.#own, this.#ownSeals, manifest.size);
-    this.#pauses = new PeerPauses(manifest.parameters.delta);
-    this.#sealSync = new SealSync(manifest.faults, this.#own, this.#pauses, board, {
+    this.#peers = new PeerChoice(manifest.parameters.delta, this.#own, board);
+    this.#sealSync = new SealSync(manifest.faults, this.#own, this.#peers, {
       store: (seals, heldUntil) => attempt('seals not stored', () => this.#storeSeals(seals, heldUntil)),
       onUnavailable: ({ first, last }) =>
         log.alert('warn', 'epochs skipped', { from: first, next: last + 1 }),
@@ -144,7 +144,7 @@ export class ResultSync {
     this.#unsavedEpochs++;
     if (this.#own.peersOf(epoch).length === 0) return;
     // A seal renews the allowances of the peers that have stopped answering.
-    this.#pauses.clear();
+    this.#peers.clearPauses();
     // A crash would lose the bank's own breaks, so they never wait for an earlier epoch.
     if (outcome) this.#releaseAll();
 
@@ -184,7 +184,7 @@ export class ResultSync {
    * @param mayBegin whether a round may begin. During an epoch, its parts would delay the epoch's messages.
    */
   async tick(node: Node, linked: readonly number[], mayBegin: boolean): Promise<void> {
-    this.#pauses.onLinks(linked);
+    this.#peers.onLinks(linked);
     this.#search.checkStores(node.bases);
     if (this.#hasNewSeal) {
       // Rule 2: a peer that lacked the rows may have fetched or restored them since.
@@ -278,11 +278,7 @@ export class ResultSync {
   /** Returns the linked peers that have yet to answer about an epoch, and have not failed lately. */
   #peersToAsk(epoch: number): number[] {
     const gap = this.#gaps.get(epoch);
-    if (!gap) return [];
-    const unasked = this.#pauses.availableExcept(gap.answered);
-    if (unasked.length === 0) return [];
-    const entitled = new Set(this.#own.peersOf(epoch));
-    return unasked.filter((peer) => entitled.has(peer));
+    return gap ? this.#peers.toAsk(epoch, gap.answered) : [];
   }
 
   #releaseAll(): void {
@@ -307,9 +303,8 @@ export class ResultSync {
    * the newest always came first, a peer could keep it open, and older ones would never be fetched.
    */
   #beginRound(node: Node): void {
-    // A peer that is still in the epoch may yet get its result or a certificate.
     const readyPeers = (epoch: number): number[] =>
-      this.#peersToAsk(epoch).filter((peer) => (this.board.statuses.get(peer)?.epoch ?? 0) > epoch);
+      this.#peersToAsk(epoch).filter((peer) => this.#peers.hasLeft(peer, epoch));
     const due = this.#gaps.epochs.filter((each) => readyPeers(each).length > 0).sort((a, b) => a - b);
     const held = due.find((each) => this.#deadlineByHeldEpoch.has(each));
     const epoch = held ?? due.findLast((each) => each < this.#cursor) ?? due.at(-1);
@@ -325,7 +320,7 @@ export class ResultSync {
     const bases = this.#own.storeFor(epoch, node.bases);
     if (!bases) {
       // The pause keeps the node from trying the store at every tick.
-      for (const peer of peers) this.#pauses.pause(peer);
+      for (const peer of peers) this.#peers.pause(peer);
       return;
     }
 
@@ -339,7 +334,7 @@ export class ResultSync {
   #endRound({ epoch, result, answers, failed }: RoundEnd, node: Node): void {
     const { faults } = this.consortium.manifest;
     this.#round = null;
-    for (const peer of failed) this.#pauses.pause(peer);
+    for (const peer of failed) this.#peers.pause(peer);
     const gap = this.#gaps.get(epoch);
     if (!gap) return;
 

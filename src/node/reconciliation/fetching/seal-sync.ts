@@ -4,13 +4,12 @@
  * bank's `SealFetcher` makes each attempt, and verifies what arrives.
  */
 
-import type { StatusBoard } from '../../../protocol/bank/barrier/status.js';
 import type { Output, WantedSeals } from '../../../protocol/effects/effects.js';
 import type { Seal } from '../../../protocol/model/seal/seal.js';
 import { monotonicTime } from '../../../system/time.js';
 import type { Node } from '../../epochs/node.js';
 import type { OwnResults } from './own-results.js';
-import type { PeerPauses } from './peer-pauses.js';
+import type { PeerChoice } from './peer-choice.js';
 
 type RoundEnd = Extract<Output, { type: 'seal-round' }>;
 
@@ -49,8 +48,7 @@ export class SealSync {
   constructor(
     private readonly faults: number,
     private readonly own: Pick<OwnResults, 'peersOf'>,
-    private readonly pauses: PeerPauses,
-    private readonly board: StatusBoard,
+    private readonly peers: PeerChoice,
     private readonly calls: SealCalls,
   ) {}
 
@@ -110,17 +108,15 @@ export class SealSync {
   }
 
   #peersToAsk({ wanted, answered }: Hole): number[] {
-    const entitled = new Set(this.own.peersOf(wanted.last));
-    return this.pauses.availableExcept(answered).filter((peer) => entitled.has(peer));
+    return this.peers.toAsk(wanted.last, answered);
   }
 
   /** Takes the holes and the peers in turn, so that a peer that sends single seals holds up nothing. */
   #beginRound(node: Node): void {
     for (const [position, hole] of this.#holes.entries()) {
       const { wanted } = hole;
-      const isPast = (peer: number): boolean => (this.board.statuses.get(peer)?.epoch ?? 0) > wanted.last;
       const peers = this.#peersToAsk(hole)
-        .filter(isPast)
+        .filter((each) => this.peers.hasLeft(each, wanted.last))
         .sort((a, b) => a - b);
       const peer = peers.find((each) => each > this.#lastPeer) ?? peers[0];
       if (peer === undefined) continue;
@@ -147,7 +143,7 @@ export class SealSync {
       return;
     } else {
       // If the disk has failed, the pause keeps the node from fetching the page at every tick.
-      this.pauses.pause(peer);
+      this.peers.pause(peer);
     }
     this.#noteIfUnavailable(hole);
   }

@@ -261,6 +261,12 @@ export function isSkipped({ chain, link, previous }: Configuration, epoch: numbe
   return isSkipped(previous, epoch);
 }
 
+/** Returns the epoch after the last seal that the link to a configuration names, or 0 if it names none. */
+export function endOfLinkedSeals({ link, chain, previous }: Configuration): number {
+  if (!link) return 0;
+  return link.recovery ? firstSkippedEpoch(link.recovery, previous!.chain.epoch) : chain.epoch;
+}
+
 /** Returns the configuration that was in force in an epoch: `latest` or one of its predecessors. */
 export const configurationAt = <C extends Configuration>(latest: C, epoch: number): C =>
   latest.previous && latest.chain.epoch > epoch ? configurationAt(latest.previous, epoch) : latest;

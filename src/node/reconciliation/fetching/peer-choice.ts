@@ -1,4 +1,6 @@
+import type { StatusBoard } from '../../../protocol/bank/barrier/status.js';
 import { monotonicTime } from '../../../system/time.js';
+import type { OwnResults } from './own-results.js';
 
 /** The first pause for a peer that has failed, in Δ. Each further failure doubles it. */
 const PAUSE_DELTAS = 4;
@@ -11,18 +13,30 @@ interface Pause {
   readonly failures: number;
 }
 
-/** Knows which peers may be asked for a seal or a result now: the linked ones that have not failed lately. */
-export class PeerPauses {
+/** Knows which peers may be asked for an epoch's seal or result now. */
+export class PeerChoice {
   readonly #pauseByPeer = new Map<number, Pause>();
   #linked: readonly number[] = [];
 
   /** @param delta the manifest's Δ in milliseconds */
-  constructor(private readonly delta: number) {}
+  constructor(
+    private readonly delta: number,
+    private readonly own: Pick<OwnResults, 'peersOf'>,
+    private readonly board: StatusBoard,
+  ) {}
 
-  /** Returns the peers that may be asked, apart from those that have answered. */
-  availableExcept(answered: ReadonlySet<number>): number[] {
+  /** Returns the linked peers of an epoch that have yet to answer, and have not failed lately. */
+  toAsk(epoch: number, answered: ReadonlySet<number>): number[] {
     const isPaused = (peer: number): boolean => monotonicTime() < (this.#pauseByPeer.get(peer)?.until ?? 0);
-    return this.#linked.filter((peer) => !answered.has(peer) && !isPaused(peer));
+    const unasked = this.#linked.filter((peer) => !answered.has(peer) && !isPaused(peer));
+    if (unasked.length === 0) return [];
+    const entitled = new Set(this.own.peersOf(epoch));
+    return unasked.filter((peer) => entitled.has(peer));
+  }
+
+  /** Returns whether a peer has left an epoch. Until then, it may yet get the result or a certificate. */
+  hasLeft(peer: number, epoch: number): boolean {
+    return (this.board.statuses.get(peer)?.epoch ?? 0) > epoch;
   }
 
   /** Names the linked peers. One that has reconnected starts without failures. */
@@ -38,7 +52,7 @@ export class PeerPauses {
   }
 
   /** Forgets all failures. */
-  clear(): void {
+  clearPauses(): void {
     this.#pauseByPeer.clear();
   }
 }
