@@ -11,7 +11,6 @@ import { RECONCILING_DELTA_MS } from '../../../consortium/manifest/parameters.js
 import { isConcordatError } from '../../../errors/error.js';
 import { diskError } from '../../../host/storage/sqlite.js';
 import type { SharedTransport } from '../../../host/transport/channels.js';
-import { storeFolder } from '../../../node/service/config.js';
 import type { NodeSetup, OpenJobOptions, ServiceCalls } from '../../../node/service/job.js';
 import { errorFields } from '../../../node/service/logger.js';
 import {
@@ -20,6 +19,7 @@ import {
   recoveredAt,
 } from '../../../node/service/reconfiguration.js';
 import { clearLostLogs, readLostLogs } from '../../../node/storage/lost-logs.js';
+import { storeFolder } from '../../../node/storage/store-folder.js';
 import { configurationsUpTo } from '../../../protocol/model/seal/reconfiguration-document.js';
 import { throwInputError } from '../../../system/errors.js';
 import { existsSync, moduleImporter, rmSync, statSync } from '../../../system/files.js';

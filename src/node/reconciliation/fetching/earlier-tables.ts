@@ -4,9 +4,9 @@ import { openBaseStore, type StoredBases } from '../../../host/storage/base-stor
 import { asOutput } from '../../../system/errors.js';
 import { existsSync } from '../../../system/files.js';
 import { makeDirectory, SECRET_FOLDER } from '../../../system/output.js';
-import { storeFolder } from '../../service/config.js';
-import { type ConsortiumConfiguration, tableEpochOf } from '../../service/reconfiguration.js';
+import type { ConsortiumConfiguration } from '../../service/reconfiguration.js';
 import { basesPath } from '../../storage/store.js';
+import { storeFolder, tableEpochOf } from '../../storage/store-folder.js';
 
 /**
  * The stores of the tables that an empty start has replaced, each opened on first use. They are opened for
