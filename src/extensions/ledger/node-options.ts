@@ -1,7 +1,7 @@
 import type { Suite } from '../../consortium/signing/suite.js';
+import type { ResultIndex } from '../../node/results/result-index.js';
 import type { NodeConfig } from '../../node/service/config.js';
 import { type ConsortiumConfiguration, latestConfiguration } from '../../node/service/reconfiguration.js';
-import type { ResultIndex } from '../../node/storage/result-index.js';
 import { configurationAt, isSkipped } from '../../protocol/model/seal/reconfiguration-document.js';
 import type { LedgerOptions } from './contract.js';
 

@@ -13,7 +13,7 @@ import { isConcordatError } from '../../errors/error.js';
 import { nodeFileSystem } from '../../host/storage/file-system.js';
 import { FileLock } from '../../host/storage/lock.js';
 import { readPartitions } from '../../node/jobs/partitioned-result.js';
-import { readProgress } from '../../node/reconciliation/node-progress.js';
+import { readProgress } from '../../node/results/node-progress.js';
 import { readConfig } from '../../node/service/config.js';
 import { errorFields, type LogFields, type NodeLog } from '../../node/service/logger.js';
 import { partitionConfig } from '../../node/service/partition-nodes.js';

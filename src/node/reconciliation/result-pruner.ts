@@ -5,6 +5,8 @@ import { asOutput } from '../../system/errors.js';
 import { existsSync, readdirSync, renameSync, rmSync, statSync } from '../../system/files.js';
 import { readInput } from '../../system/input.js';
 import { type FileContent, replaceDirectory, temporaryBeside } from '../../system/output.js';
+import type { NodeProgress } from '../results/node-progress.js';
+import { ResultIndex } from '../results/result-index.js';
 import { LineHistory } from '../storage/line-history.js';
 import { missedDaysFolder } from '../storage/missed-days.js';
 import {
@@ -15,11 +17,9 @@ import {
   observationsFolder,
   sealsFolder,
 } from '../storage/result-folders.js';
-import { ResultIndex } from '../storage/result-index.js';
 import { basesPath } from '../storage/store.js';
 import { storeFolder } from '../storage/store-folder.js';
 import { KeptBases, type OrderedStore } from './kept-bases.js';
-import type { NodeProgress } from './node-progress.js';
 import type { ResultSettings } from './sealed-result.js';
 import { breaksFolder, type ListFile, readListFile } from './stored-result.js';
 

@@ -7,9 +7,9 @@ import { notComparedIn } from '../../protocol/model/outcome/not-compared.js';
 import type { Outcome } from '../../protocol/model/outcome/outcome.js';
 import { resultRootOf, totalsOf } from '../../protocol/model/seal/seal.js';
 import { wallTime } from '../../system/time.js';
+import type { EpochInfo } from '../results/epoch-file.js';
 import type { NodeConfig } from '../service/config.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
-import type { EpochInfo } from '../storage/epoch-info.js';
 
 /**
  * Classifies a result: `complete` if the bank has the sealed rows, `seal-only` if it did not compute them,

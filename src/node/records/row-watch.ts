@@ -13,9 +13,9 @@ import { type Notice, noticeText, topicOf, withoutCell } from '../../sources/not
 import { readJson } from '../../system/input.js';
 import { facility } from '../../system/platform.js';
 import { wallTime } from '../../system/time.js';
+import type { EpochInfo } from '../results/epoch-file.js';
 import { bankError } from '../service/bank-error.js';
 import { errorFields, type NodeLog } from '../service/logger.js';
-import type { EpochInfo } from '../storage/epoch-info.js';
 import { epochFolders } from '../storage/result-folders.js';
 
 /**

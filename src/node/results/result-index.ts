@@ -1,5 +1,5 @@
 import { existsSync } from '../../system/files.js';
-import { epochFolder, listResults } from './result-folders.js';
+import { epochFolder, listResults } from '../storage/result-folders.js';
 
 /**
  * The epochs that have a folder in a node's results, in memory. A node keeps its results without limit, so it
