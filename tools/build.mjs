@@ -118,19 +118,20 @@ async function emitJavaScript() {
   await import('./playground/build.mjs');
 }
 
-/** Gives the decoder for browsers the characters that the decoder for Node.js reads in each single-byte encoding. */
+/** Gives the decoder for browsers the characters that the decoder for Node.js reads in the code pages of DOS and Windows. */
 async function addCodePages() {
-  const { ENCODINGS, isSingleByte } = await import('../dist/sources/encodings/encodings.js');
+  const { getEncodings } = await import('iconv-lite');
+  const { encodingNamed, isSingleByte } = await import('../dist/sources/encodings/encodings.js');
   const { decodeStrictly } = await import('../dist/sources/encodings/decoder.js');
   const pageOf = (encoding) =>
     Array.from({ length: 256 }, (_, byte) => decodeStrictly(encoding, Uint8Array.of(byte)) ?? '\ufffd').join(
       '',
     );
-  const pages = Object.fromEntries(
-    ENCODINGS.filter(isSingleByte).map((encoding) => [encoding, pageOf(encoding)]),
-  );
+  const numbered = getEncodings().filter((name) => /^(ibm[478]\d\d|windows125\d|latin1)$/.test(name));
+  const encodings = numbered.map(encodingNamed).filter(isSingleByte);
+  const pages = encodings.map((encoding) => [encoding, pageOf(encoding)]);
   const file = join(ROOT, 'dist/sources/encodings/browser-decoder.js');
-  writeFileSync(file, `const CODE_PAGES = ${JSON.stringify(pages)};\n${readFileSync(file, 'utf8')}`);
+  writeFileSync(file, `const CODE_PAGES = new Map(${JSON.stringify(pages)});\n${readFileSync(file, 'utf8')}`);
 }
 
 function emitDeclarations() {

@@ -1,5 +1,5 @@
 import { InvalidArgumentError, Option } from 'commander';
-import { ENCODINGS, type Encoding, encodingNamed } from '../sources/encodings/encodings.js';
+import { type Encoding, encodingNamed, NO_ENCODING } from '../sources/encodings/encodings.js';
 
 /** The value of `--encoding`. */
 export interface EncodingFlag {
@@ -13,6 +13,6 @@ export const encodingOption = (): Option =>
     'encoding of the files that are not UTF-8 and declare none, such as windows-1252',
   ).argParser((name) => {
     const encoding = encodingNamed(name);
-    if (encoding === null) throw new InvalidArgumentError(`It must be one of ${ENCODINGS.join(', ')}.`);
+    if (encoding === null) throw new InvalidArgumentError(`It ${NO_ENCODING}.`);
     return encoding;
   });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import iconv from 'iconv-lite';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { ENCODINGS, isSingleByte } from '../../src/sources/encodings/encodings.js';
+import { isSingleByte } from '../../src/sources/encodings/encodings.js';
 import {
   type AuditCase,
   onDemandCases,
@@ -150,7 +150,7 @@ describe('concordat/verify', async () => {
   );
 });
 
-it('`readCsv` bundles without the tables that a browser has, and reads every encoding', async () => {
+it('`readCsv` bundles without the tables that a browser has, and reads every kind of encoding', async () => {
   const program = `export { defineSchema } from 'concordat';
     export { defineDialect, readCsv } from 'concordat/sources';`;
   await bundle(project, program, directory);
@@ -158,8 +158,14 @@ it('`readCsv` bundles without the tables that a browser has, and reads every enc
 
   // Each file has those of these letters that its encoding can write. Node.js's decoders agree with a
   // browser's on them.
-  const files = ENCODINGS.map((encoding) => {
-    const letters = [...(isSingleByte(encoding) ? 'éŁЖλ' : 'λ中')].filter(
+  const encodings = [
+    ...['utf-8', 'utf-16', 'utf-16le', 'utf-16be', 'iso-8859-1', 'iso-8859-2', 'iso-8859-15', 'macintosh'],
+    ...[1250, 1251, 1252, 1253, 1254, 1255, 1256, 1257].map((page) => `windows-${page}`),
+    ...[437, 737, 775, 850, 852, 855, 857, 858, 860, 861, 862, 863, 865, 866].map((page) => `ibm${page}`),
+    ...['shift_jis', 'euc-jp', 'euc-kr', 'big5', 'gb18030', 'gbk'],
+  ];
+  const files = encodings.map((encoding) => {
+    const letters = [...(isSingleByte(encoding) ? 'éŁЖλש' : 'λ中')].filter(
       (each) => iconv.decode(iconv.encode(each, encoding), encoding) === each,
     );
     const name = letters.join('');

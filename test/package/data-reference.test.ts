@@ -3,7 +3,7 @@ import { fieldShape, schemaShape } from '../../src/data/definition/schema-json.j
 import { stepsShape } from '../../src/data/schema/normalise-json.js';
 import { DEFAULT_REASONS } from '../../src/data/schema/schema.js';
 import { PLAIN_DIALECT } from '../../src/sources/dialects/dialect.js';
-import { ENCODINGS } from '../../src/sources/encodings/encodings.js';
+import { encodingNamed } from '../../src/sources/encodings/encodings.js';
 import { textOf } from './documents.js';
 
 /** Returns the second cell of each table row, by each name in backticks in its first cell. It omits nested members. */
@@ -72,8 +72,8 @@ describe('the reference of dialects', () => {
     expect(tableIn(text)).toEqual(Object.fromEntries(defaults));
   });
 
-  it('lists every encoding', () => {
-    const listed = /^The encodings are (.+?)\.$/ms.exec(text)![1]!.match(/(?<=`)[\w-]+(?=`)/g);
-    expect(new Set(listed)).toEqual(new Set(ENCODINGS));
+  it('names only encodings that exist', () => {
+    const examples = /can be named, such as (.+?)\./.exec(text)![1]!.match(/(?<=`)[\w-]+(?=`)/g)!;
+    expect(examples.filter((name) => encodingNamed(name) === null)).toEqual([]);
   });
 });

@@ -13,7 +13,6 @@ import type {
   DECISION_ADVERSARIES,
   DecisionAdversary,
 } from '../../src/extensions/replication/sim/decisions/adversaries.js';
-import type { ENCODINGS, Encoding } from '../../src/sources/encodings/encodings.js';
 
 it('every list of names has all members of its public union', () => {
   expectTypeOf<(typeof NAMED_STEPS)[number]>().toEqualTypeOf<Extract<NormaliseStep, string>>();
@@ -21,5 +20,4 @@ it('every list of names has all members of its public union', () => {
   expectTypeOf<(typeof STATISTICS_MODES)[number]>().toEqualTypeOf<StatisticsMode>();
   expectTypeOf<(typeof CLASSIFICATIONS)[number]>().toEqualTypeOf<Classification>();
   expectTypeOf<(typeof DECISION_ADVERSARIES)[number]>().toEqualTypeOf<DecisionAdversary>();
-  expectTypeOf<(typeof ENCODINGS)[number]>().toEqualTypeOf<Encoding>();
 });

@@ -107,8 +107,8 @@ describe('a dialect', () => {
   it.each([
     [{ delimeter: ';' }, 'did you mean "delimiter"?'],
     [{ date_formats: [] }, 'did you mean "dateFormats"?'],
-    [{ encoding: 'windos-1252' }, 'did you mean "windows-1252"?'],
-    [{ encoding: 'ANSI' }, 'is none of'],
+    [{ encoding: 'windos-1252' }, 'is not the name of an encoding'],
+    [{ encoding: 'ANSI' }, 'is not the name of an encoding'],
     [{ dateFormats: ['YYYY-DD-MM'] }, 'contradicts the ISO form'],
     [{ dateFormats: ['%j.%Y'] }, 'invalid format'],
     [{ dateFormats: ['DD.MM.YYYY HH:mm'] }, '"H" is none of'],

@@ -3,12 +3,15 @@
 
 import type { Encoding } from './encodings.js';
 
-/** The character of each byte in the single-byte encodings, or U+FFFD. The build takes them from iconv-lite. */
-declare const CODE_PAGES: Partial<Record<Encoding, string>>;
+/** The character of each byte in the numbered code pages, or U+FFFD. The build takes them from iconv-lite. */
+declare const CODE_PAGES: ReadonlyMap<Encoding, string>;
+
+/** Returns whether the decoder knows an encoding by this name. */
+export const hasDecoder = (name: string): boolean => decodeStrictly(name, new Uint8Array()) !== null;
 
 /** Decodes bytes, or returns null if they are invalid. A byte-order mark stays in the text. */
 export function decodeStrictly(encoding: Encoding, bytes: Uint8Array): string | null {
-  const page = CODE_PAGES[encoding];
+  const page = CODE_PAGES.get(encoding);
   if (page) {
     const text = new TextDecoder('utf-16le').decode(
       new Uint16Array(bytes).map((byte) => page.charCodeAt(byte)),

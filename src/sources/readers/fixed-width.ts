@@ -8,7 +8,7 @@ import { MAX_RECORD_BYTES } from '../dialects/fixed-width.js';
 import { plainNumber } from '../dialects/plain-number.js';
 import { decodeStrictly } from '../encodings/decoder.js';
 import { EBCDIC } from '../encodings/ebcdic.js';
-import { type Encoding, isSingleByte, isUtf16 } from '../encodings/encodings.js';
+import { type Encoding, isSingleByte, isStreamable } from '../encodings/encodings.js';
 import { type Notice, remark } from '../notice.js';
 import { inBatches, type Source } from '../source.js';
 import { throwSourceError } from '../source-error.js';
@@ -115,7 +115,8 @@ class GapWatch {
 class RecordReader {
   /** The columns of a row, which are all but those of the trailer. */
   readonly names: readonly string[];
-  readonly #encoding: Exclude<Encoding, 'utf-16'>;
+  readonly #encoding: Encoding;
+  readonly #isSingleByte: boolean;
   readonly #width: number;
   /** The columns that a row takes from its own record, and not from the header. */
   readonly #own: readonly string[];
@@ -143,14 +144,15 @@ class RecordReader {
     private readonly layout: Layout,
   ) {
     const { positions, header, trailer, packed = [], binary = [] } = layout;
-    if (isUtf16(dialect.encoding)) {
+    if (dialect.encoding !== null && !isStreamable(dialect.encoding)) {
       throwSourceError(
         'SOURCE_INVALID',
         file.name,
-        '"fixedWidth" does not apply to UTF-16: convert the file',
+        `"fixedWidth" does not apply to ${dialect.encoding.toUpperCase()}: convert the file`,
       );
     }
     this.#encoding = textStart(file) > 0 ? 'utf-8' : (dialect.encoding ?? 'utf-8');
+    this.#isSingleByte = isSingleByte(this.#encoding);
     const ofTrailer = [trailer?.count, trailer?.total];
     this.names = Object.keys(positions).filter((name) => name === trailer?.of || !ofTrailer.includes(name));
     this.#unpadded = new Set([...packed, ...binary].map((name) => this.names.indexOf(name)));
@@ -247,7 +249,7 @@ class RecordReader {
    */
   #expectUnshifted({ line, bytes }: FixedRecord, names: readonly string[]): void {
     const { positions, recordLength, ebcdic } = this.layout;
-    if (recordLength || ebcdic || isSingleByte(this.#encoding)) return;
+    if (recordLength || ebcdic || this.#isSingleByte) return;
     const letter = isAscii(bytes) ? bytes.length : bytes.findIndex((byte) => byte > 0x7f) + 1;
     for (const [first, last] of names.map((name) => positions[name]!)) {
       if (letter < first && first <= bytes.length) this.#doubtfulLine = line;

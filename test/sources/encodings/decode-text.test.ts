@@ -1,9 +1,10 @@
 import fc from 'fast-check';
+import { getEncodings } from 'iconv-lite';
 import { describe, expect, it } from 'vitest';
 import { concatBytes, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { ConcordatError } from '../../../src/errors/error.js';
 import { decodeTable } from '../../../src/sources/encodings/decode-text.js';
-import { ENCODINGS, type Encoding } from '../../../src/sources/encodings/encodings.js';
+import { type Encoding, encodingNamed } from '../../../src/sources/encodings/encodings.js';
 
 const text = (bytes: Uint8Array, encoding: Encoding | null = null) =>
   decodeTable('b.csv', bytes, encoding).text;
@@ -188,8 +189,9 @@ describe('a file of another kind', () => {
 });
 
 it('never throws anything but a typed error, whatever the bytes and what is declared', () => {
+  const encodings = new Set(getEncodings().map(encodingNamed));
   fc.assert(
-    fc.property(fc.uint8Array({ maxLength: 40 }), fc.constantFrom(null, ...ENCODINGS), (bytes, encoding) => {
+    fc.property(fc.uint8Array({ maxLength: 40 }), fc.constantFrom(null, ...encodings), (bytes, encoding) => {
       try {
         expect(typeof text(bytes, encoding)).toBe('string');
       } catch (error) {

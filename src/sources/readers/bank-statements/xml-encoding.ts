@@ -2,7 +2,7 @@
 
 import { isAscii, isUtf8 } from 'node:buffer';
 import { markedEncoding } from '../../../system/unicode.js';
-import { type Encoding, encodingNamed } from '../../encodings/encodings.js';
+import { type Encoding, encodingNamed, isUtf16 } from '../../encodings/encodings.js';
 import type { Diagnostics } from './bank-statement.js';
 
 const DECLARATION = /^\s*<\?xml\s[^>]*?encoding\s*=\s*["']([^"']*)["']/;
@@ -26,7 +26,7 @@ export function xmlEncoding(bytes: Buffer, ofDialect: Encoding | null, diagnosti
   if (shown) return shown;
   const label = declaredLabel(bytes.toString('latin1', 0, DECLARATION_LENGTH));
   if (label === undefined) return ofDialect ?? 'utf-8';
-  const declared = encodingOf(label);
+  const declared = encodingNamed(label);
   if (ofDialect) {
     if (!declared || familyOf(declared) !== familyOf(ofDialect)) {
       diagnostics.note(1, `the XML declares another encoding, but is read as the dialect's ${ofDialect}`);
@@ -36,21 +36,18 @@ export function xmlEncoding(bytes: Buffer, ofDialect: Encoding | null, diagnosti
   const refuse = (reason: string) =>
     diagnostics.refuse(1, `the XML declares ${reason}: declare the true "encoding" in a dialect`);
   if (!declared) return refuse('an encoding that is not supported');
-  if (familyOf(declared) === 'utf-16') refuse(`${declared}, but is not written in it`);
+  if (isUtf16(declared)) refuse(`${declared}, but is not written in it`);
   // Text in another encoding is hardly ever valid UTF-8 by chance, so the file was probably converted.
   if (declared !== 'utf-8' && !isAscii(bytes) && isUtf8(bytes)) refuse(`${declared}, but looks like utf-8`);
   return declared;
 }
 
-/** Returns the supported encoding with this name or WHATWG alias, such as `latin1`. */
-function encodingOf(label: string): Encoding | null {
+/** Returns one name for the encodings that differ only in byte order, or that WHATWG takes for the same. */
+function familyOf(encoding: Encoding): string {
+  if (isUtf16(encoding)) return 'utf-16';
   try {
-    return encodingNamed(label) ?? encodingNamed(new TextDecoder(label).encoding);
+    return new TextDecoder(encoding).encoding;
   } catch {
-    return null;
+    return encoding;
   }
 }
-
-/** Returns one name for the encodings that differ only in byte order or are decoded alike. */
-const familyOf = (encoding: Encoding): string =>
-  encoding === 'iso-8859-1' ? 'windows-1252' : encoding.replace(/^utf-16.e$/, 'utf-16');
