@@ -61,8 +61,17 @@ function visit(text: string, visitor: JSONVisitor): void {
  */
 export function findSyntaxError(text: string): (TextPosition & { readonly reason: string }) | null {
   let found: ReturnType<typeof findSyntaxError> = null;
+  let separator: (TextPosition & { readonly offset: number }) | null = null;
   visit(text, {
-    onError(code, _offset, _length, line, column) {
+    onSeparator(_character, offset, _length, line, column) {
+      separator = { offset, line: line + 1, column: column + 1 };
+    },
+    onError(code, offset, _length, line, column) {
+      if (separator && /^,\s*[}\]]$/.test(text.slice(separator.offset, offset + 1))) {
+        const reason = `a comma must not come before "${text[offset]}": remove it`;
+        found = { line: separator.line, column: separator.column, reason };
+        throw STOP;
+      }
       // Turns a code such as "CommaExpected" into "comma expected".
       const words = loadParser()
         .printParseErrorCode(code)

@@ -13,8 +13,10 @@ const TEXT = `{
 describe('findSyntaxError', () => {
   it.each([
     ['', 1, 1, 'value expected'],
-    ['{"a": 1,}', 1, 9, 'property name expected'],
-    ['[1,]', 1, 4, 'value expected'],
+    ['{"a": 1,}', 1, 8, 'a comma must not come before "}": remove it'],
+    ['[1,\n]', 1, 3, 'a comma must not come before "]": remove it'],
+    ['{"a": }', 1, 7, 'value expected'],
+    ['{"a": 1, 2}', 1, 10, 'property name expected'],
     ['{"a": 1\n "b": 2}', 2, 2, 'comma expected'],
     ['[1, 2', 1, 6, 'close bracket expected'],
     ['[1,\r\n\r\n x]', 3, 2, 'unexpected character'],

@@ -76,7 +76,7 @@ describe('an input that cannot be read ends with 2, one line, and no output', ()
   });
   it('a schema that is not JSON, with line and column', async () => {
     put('schema.json', '{\n  "name": "x",\n}');
-    expect(await refused()).toBe('schema.json:3:1: not JSON: property name expected');
+    expect(await refused()).toBe('schema.json:2:14: not JSON: a comma must not come before "}": remove it');
   });
   it('a schema that is not UTF-8', async () => {
     put('schema.json', Buffer.from('{"name": "Zürich"}', 'latin1'));
