@@ -17,7 +17,7 @@ export const hasSensitive = ({ fields }: Pick<KeyedSchema, 'fields'>): boolean =
   fields.some(({ sensitive }) => sensitive);
 
 /** Returns a value's text, or the placeholder if its field is sensitive. An empty text stays empty. */
-export const redactValue = (field: Field | undefined, text: string): string =>
+export const redactValue = (field: Pick<Field, 'sensitive'> | undefined, text: string): string =>
   field?.sensitive && text !== '' ? REDACTED : text;
 
 /** Redacts the sensitive parts of a key that `formatKey` formatted. */
@@ -25,7 +25,3 @@ export function redactKey({ fields, keyIndexes }: KeyedSchema, key: string): str
   const parts = keyIndexes.length === 1 ? [key] : key.split(' / ');
   return keyIndexes.map((f, i) => redactValue(fields[f], parts[i] ?? '')).join(' / ');
 }
-
-/** Returns the reason for rejecting a cell, without quoting any of its text. */
-export const redactedReason = ({ type }: Field): string =>
-  `is no ${type} that the field takes (not shown: it may be sensitive)`;

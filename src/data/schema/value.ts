@@ -15,7 +15,7 @@ import { compileDateFormat, type DateReader } from './date-format.js';
 import { type Field, MAX_INTEGER } from './field.js';
 import { isNfc, normaliseText } from './normalise.js';
 import { plainDecimal } from './plain-forms.js';
-import { REDACTED } from './redaction.js';
+import { REDACTED, redactValue } from './redaction.js';
 
 /**
  * The value of one field. Floats are never used.
@@ -168,7 +168,9 @@ export function readValue(field: Field, text: string): Value {
   return parseValue(field, normaliseText(field.normalise, text));
 }
 
-const quoted = (field: Field, text: string): string => (field.sensitive ? REDACTED : quoteText(text));
+/** Quotes a field's text for an error message, or gives the placeholder if the field is sensitive. */
+export const quoteCell = (field: Pick<Field, 'sensitive'>, text: string): string =>
+  field.sensitive ? REDACTED : quoteText(text);
 
 const timestampProblem = (text: string): string =>
   (timeParts(text)?.fraction.length ?? 0) > 3
@@ -181,7 +183,7 @@ const timestampProblem = (text: string): string =>
  */
 export const readTimestamp = (field: Field, text: string, form?: TimestampForm): bigint | null =>
   parseTimestamp(text, form, () =>
-    throwValueError(field.name, `${quoted(field, text)} is outside the years 1 to 9999 in UTC`),
+    throwValueError(field.name, `${quoteCell(field, text)} is outside the years 1 to 9999 in UTC`),
   );
 
 function readKind(field: Field, text: string): Value {
@@ -189,30 +191,30 @@ function readKind(field: Field, text: string): Value {
     case 'integer':
       return (
         (text.includes('.') ? null : parseDecimal(text, 0)) ??
-        throwValueError(field.name, `${quoted(field, text)} is not an integer`)
+        throwValueError(field.name, `${quoteCell(field, text)} is not an integer`)
       );
     case 'decimal':
       return (
         parseDecimal(text, field.scale) ??
         throwValueError(
           field.name,
-          `${quoted(field, text)} is not a decimal of at most ${field.scale} digits after the point`,
+          `${quoteCell(field, text)} is not a decimal of at most ${field.scale} digits after the point`,
         )
       );
     case 'date':
       return (
-        readDate(field, text) ??
-        throwValueError(field.name, `${quoted(field, text)} is not a date in ${expected(field)}`)
+        readDay(field, field.formats, field.pivot, text) ??
+        throwValueError(field.name, `${quoteCell(field, text)} is not a date in ${expected(field)}`)
       );
     case 'timestamp':
       return (
         readTimestamp(field, text) ??
-        throwValueError(field.name, `${quoted(field, text)} ${timestampProblem(text)}`)
+        throwValueError(field.name, `${quoteCell(field, text)} ${timestampProblem(text)}`)
       );
     case 'boolean':
       if (/^(true|t|yes|y|1)$/i.test(text)) return true;
       if (/^(false|f|no|n|0)$/i.test(text)) return false;
-      return throwValueError(field.name, `${quoted(field, text)} is not a boolean`);
+      return throwValueError(field.name, `${quoteCell(field, text)} is not a boolean`);
     default:
       return text;
   }
@@ -241,22 +243,13 @@ const expected = (field: DateField): string => ['yyyy-MM-dd', ...field.formats].
 /** The cache of compiled formats for each list of formats. */
 const readers = new WeakMap<readonly string[], readonly DateReader[]>();
 
-function readDate({ name, formats, pivot, sensitive }: DateField, text: string): bigint | null {
-  try {
-    return readDay(name, formats, pivot, text);
-  } catch (error) {
-    if (!sensitive) throw error;
-    return throwValueError(name, `${REDACTED} is two days in ${formats.join(', ')}`);
-  }
-}
-
 /**
  * Parses a date as `yyyy-MM-dd` or in one of the formats, or returns null if none matches.
  * @throws {@link ValueError} if two formats give different dates, because the order of the formats does not
  * show what a bank meant
  */
 export function readDay(
-  field: string,
+  field: Pick<Field, 'name' | 'sensitive'>,
   formats: readonly string[],
   pivot: number,
   text: string,
@@ -275,9 +268,10 @@ export function readDay(
     const format = formats[i]!;
     if (first === null) first = { day, format };
     else if (first.day !== day) {
+      const [one, other] = [first.day, day].map((each) => redactValue(field, formatDay(each)));
       throwValueError(
-        field,
-        `${quoteText(text)} is two days: ${formatDay(first.day)} as ${first.format}, ${formatDay(day)} as ${format}`,
+        field.name,
+        `${quoteCell(field, text)} is two days: ${one} as ${first.format}, ${other} as ${format}`,
       );
     }
   }

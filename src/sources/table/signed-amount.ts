@@ -1,6 +1,6 @@
 import type { Field } from '../../data/schema/field.js';
 import { abs } from '../../data/schema/integer.js';
-import { checkValue, quoteText, throwValueError, type Value } from '../../data/schema/value.js';
+import { checkValue, quoteCell, throwValueError, type Value } from '../../data/schema/value.js';
 import { unlessRefused } from '../../errors/error.js';
 import type { Debits, Dialect } from '../dialects/dialect.js';
 import { directionSuffix } from '../dialects/plain-number.js';
@@ -112,7 +112,7 @@ export class SignedAmount {
     at.place = this.other;
     return throwValueError(
       this.field.name,
-      `${quoteText(mark)} is declared neither a mark of debits nor of credits`,
+      `${quoteCell(this.field, mark)} is declared neither a mark of debits nor of credits`,
     );
   }
 
@@ -138,7 +138,7 @@ export class SignedAmount {
       if (isOpposite && minus === null) {
         throwValueError(
           this.field.name,
-          `${quoteText(text)} is among the ${side}s; in a dialect, "minus": "reversal" reads it as the reversal of one`,
+          `${quoteCell(this.field, text)} is among the ${side}s; in a dialect, "minus": "reversal" reads it as the reversal of one`,
         );
       }
       return isOpposite;

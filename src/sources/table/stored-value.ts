@@ -1,7 +1,8 @@
 /** Conversions of cells that a source stores as numbers or times, rather than as text. */
 
 import type { Field } from '../../data/schema/field.js';
-import { quoteText, throwValueError } from '../../data/schema/value.js';
+import { redactValue } from '../../data/schema/redaction.js';
+import { quoteCell, throwValueError } from '../../data/schema/value.js';
 import { withoutExponent } from '../dialects/plain-number.js';
 import type { FloatKind } from '../source-row.js';
 
@@ -59,14 +60,16 @@ export function roundFloat(field: Field, text: string, kind: FloatKind, scale: n
   const nearestFloat = (decimal: string) =>
     kind === 'single' ? Math.fround(Number(decimal)) : Number(decimal);
   const value = nearestFloat(text);
-  if (!Number.isFinite(value)) throwValueError(field.name, `${quoteText(text)} is not a finite number`);
+  if (!Number.isFinite(value)) {
+    throwValueError(field.name, `${quoteCell(field, text)} is not a finite number`);
+  }
   expectNormal(field, text, kind);
   const units = Math.abs(value) * 10 ** scale;
   const precision = scale === 0 ? 'whole numbers' : `${scale} digits after the point`;
   if (!holdsScale(value, kind, scale)) {
     throwValueError(
       field.name,
-      `${quoteText(text)} is too large for its float to hold ${precision}: store it as a decimal or a text, from its original digits`,
+      `${quoteCell(field, text)} is too large for its float to hold ${precision}: store it as a decimal or a text, from its original digits`,
     );
   }
   const rounded = value.toFixed(scale);
@@ -75,7 +78,7 @@ export function roundFloat(field: Field, text: string, kind: FloatKind, scale: n
   if (nearestFloat(rounded) !== value && distance > tolerance) {
     throwValueError(
       field.name,
-      `${quoteText(text)} is too far from ${rounded} to be the error of a float: round it where it is exported`,
+      `${quoteCell(field, text)} is too far from ${redactValue(field, rounded)} to be the error of a float: round it where it is exported`,
     );
   }
   return rounded;
@@ -94,7 +97,7 @@ export function exactFloat(field: Field, text: string, kind: FloatKind): string 
   if (Number.isFinite(value) && !holdsScale(value, kind, 0)) {
     throwValueError(
       field.name,
-      `${quoteText(text)} is a float that may have lost digits: store it as a text, from its original digits`,
+      `${quoteCell(field, text)} is a float that may have lost digits: store it as a text, from its original digits`,
     );
   }
   expectNormal(field, text, kind);
@@ -116,7 +119,7 @@ function expectNormal(field: Field, text: string, kind: FloatKind): void {
   if (magnitude !== 0 && magnitude < PRECISION[kind].leastNormal) {
     throwValueError(
       field.name,
-      `${quoteText(text)} is a subnormal float, probably the bits of an integer such as R's integer64: export the column as integers or text`,
+      `${quoteCell(field, text)} is a subnormal float, probably the bits of an integer such as R's integer64: export the column as integers or text`,
     );
   }
 }
