@@ -2,13 +2,13 @@
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
-import { type KeyExplanation, rowFinder } from '../../protocol/model/outcome/explanations.js';
-import type { Break } from '../../protocol/model/outcome/outcome.js';
-import { firstBreaks } from '../../report/model/break-order.js';
-import type { NamedBreak } from '../../report/model/named-break.js';
+import { forEachInSteps, type Steps } from '../../data/steps.js';
+import type { RowFinder } from '../../protocol/model/outcome/explanations.js';
+import { firstBreaks, type OrderedBreak } from '../../report/model/break-order.js';
+import { type BreakOutline, orderOf, outlineConcerns } from '../../report/model/break-outline.js';
 import { nameReportedBreak } from '../../report/model/outcome-details.js';
 import { Redactor } from '../../report/model/redaction.js';
-import { concerns, type ShownBreak, shownBreak } from '../../report/model/shown-break.js';
+import { type ShownBreak, shownBreak } from '../../report/model/shown-break.js';
 
 /** The most breaks of one group that are shown. */
 const MAX_BREAKS = 50;
@@ -31,49 +31,51 @@ export interface BreakExcerpt {
   readonly others: BreakGroup;
 }
 
-/** The breaks and explanations of an outcome. A node streams them, so that it can pause between any two. */
-interface StreamedOutcome {
-  readonly breaks: AsyncIterable<Break> | Iterable<Break>;
-  readonly explanations: AsyncIterable<KeyExplanation> | Iterable<KeyExplanation>;
-}
-
-/** Returns the excerpt of an outcome for a bank. It reads all breaks, but keeps only the most urgent. */
-export async function breakExcerpt(
+/**
+ * Returns the excerpt of an outcome for a bank. It counts and orders all breaks by their outlines, and decodes
+ * only those that it returns.
+ * @param rowOf finds the agreed rows of that outcome
+ */
+export function* breakExcerpt(
   { schema, banks }: Manifest,
   bank: string,
-  outcome: StreamedOutcome,
-): Promise<BreakExcerpt> {
-  const explanations: KeyExplanation[] = [];
-  for await (const each of outcome.explanations) explanations.push(each);
-  const rowOf = rowFinder(explanations);
+  outlines: Iterable<BreakOutline>,
+  rowOf: RowFinder,
+): Steps<BreakExcerpt> {
   const redactor = hasSensitive(schema) ? new Redactor(schema) : null;
-
   const own = new GroupCollector();
   const others = new GroupCollector();
-  for await (const each of outcome.breaks) {
-    const named = nameReportedBreak(schema, each, rowOf);
-    const group = concerns(named, bank) ? own : others;
-    group.add(redactor?.redact(named) ?? named);
-  }
-  return { banks: banks.map(({ id }) => id), own: own.finish(), others: others.finish() };
+  yield* forEachInSteps(outlines, (outline) => {
+    const group = outlineConcerns(outline, bank) ? own : others;
+    group.add({ outline, ...orderOf(schema, outline, redactor) });
+  });
+
+  const show = (outline: BreakOutline): ShownBreak => {
+    const named = nameReportedBreak(schema, outline.decode(), rowOf);
+    return shownBreak(redactor?.redact(named) ?? named);
+  };
+  return { banks: banks.map(({ id }) => id), own: own.finish(show), others: others.finish(show) };
 }
+
+type Candidate = OrderedBreak & { readonly outline: BreakOutline };
 
 /** Counts the breaks of a group, and keeps those that may be among the most urgent. */
 class GroupCollector {
   #count = 0;
-  #candidates: NamedBreak[] = [];
+  #candidates: Candidate[] = [];
 
-  add(named: NamedBreak): void {
+  add(candidate: Candidate): void {
     this.#count++;
-    this.#candidates.push(named);
+    this.#candidates.push(candidate);
     if (this.#candidates.length < MAX_CANDIDATES) return;
     this.#candidates = firstBreaks(this.#candidates, MAX_BREAKS);
   }
 
-  finish(): BreakGroup {
+  finish(show: (outline: BreakOutline) => ShownBreak): BreakGroup {
     const first: ShownBreak[] = [];
     let characters = 0;
-    for (const shown of firstBreaks(this.#candidates, MAX_BREAKS).map(shownBreak)) {
+    for (const { outline } of firstBreaks(this.#candidates, MAX_BREAKS)) {
+      const shown = show(outline);
       first.push(shown);
       characters += JSON.stringify(shown).length;
       if (characters > MAX_CHARACTERS) break;

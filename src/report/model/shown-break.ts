@@ -49,14 +49,17 @@ export function shownBreak(named: NamedBreak): ShownBreak {
   };
 }
 
+/** The members of a break that say whose it is. */
+interface BreakParties extends Pick<NamedBreak, 'state' | 'dissenters'> {
+  readonly about?: ShownBreak['about'];
+  readonly sides: readonly Pick<NamedSide, 'banks' | 'hasRecord'>[];
+}
+
 /**
  * Returns whether a break is one of a bank's own. An outvoted break concerns its dissenters. An open one
  * concerns the holders of its key and, if it is unresolved whether the key exists, the other inputs too.
  */
-export function concerns(
-  { state, about, dissenters, sides }: ShownBreak | NamedBreak,
-  bank: string,
-): boolean {
+export function concerns({ state, about, dissenters, sides }: BreakParties, bank: string): boolean {
   if (state === 'divergent') return dissenters.includes(bank);
   const isExistenceOpen = state === 'unresolved' && about === 'existence';
   return sides.some(({ banks, hasRecord }) => (hasRecord || isExistenceOpen) && banks.includes(bank));

@@ -6,7 +6,6 @@ import { register } from 'prom-client';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { replicationRoutes } from '../../../src/extensions/replication/node/replication-api.js';
 import { readToken, TICKET_MS } from '../../../src/node/operator/access.js';
-import { breakExcerpt } from '../../../src/node/operator/break-excerpt.js';
 import { MAX_LABELS, MAX_NOTICES, Monitor } from '../../../src/node/operator/monitor.js';
 import { type HttpRoute, json } from '../../../src/node/operator/panel.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
@@ -14,6 +13,7 @@ import { describePendingChange } from '../../../src/node/service/pending-change.
 import { writeEvidenceFile } from '../../../src/node/storage/evidence-file.js';
 import { throwInputError } from '../../../src/system/errors.js';
 import { expectMode, LACKS_MODES } from '../../platform.js';
+import { excerptOf } from './excerpt.js';
 import { HOSTILE, served, TOKEN } from './served.js';
 
 const NativeResponse = globalThis.Response;
@@ -272,16 +272,16 @@ describe('the view', () => {
     const { manifest, sealed } = bank;
     const having = (wanted: string) => sealed.outcome!.breaks.find(({ state }) => state === wanted)!;
     let finish = () => {};
-    async function* breaks() {
-      await new Promise<void>((resolve) => {
-        finish = resolve;
-      });
-      for (let i = 0; i <= 1500; i++) yield having(i === 700 ? 'unresolved' : 'divergent');
-    }
+    const finished = new Promise<void>((resolve) => {
+      finish = resolve;
+    });
+    const breaks = Array.from({ length: 1501 }, (_, i) => having(i === 700 ? 'unresolved' : 'divergent'));
     const read = vi
       .spyOn(bank.options.store, 'breakExcerpt')
       .mockClear()
-      .mockImplementation(() => breakExcerpt(manifest, 'bank-3', { ...sealed.outcome!, breaks: breaks() }));
+      .mockImplementation(() =>
+        finished.then(() => excerptOf(manifest, 'bank-3', { ...sealed.outcome!, breaks })),
+      );
     onTestFinished(() => rmSync(bank.folder.at('000007'), { recursive: true }));
     cpSync(bank.folder.at('000000'), bank.folder.at('000007'), { recursive: true });
     expect(await view()).toMatch(/breaks of this bank<\/dt><dd[^>]*>–.*still reading the breaks/s);

@@ -1,6 +1,5 @@
 import { type IncomingHttpHeaders, request } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { breakExcerpt } from '../../../src/node/operator/break-excerpt.js';
 import { Monitor, type NodeStatus } from '../../../src/node/operator/monitor.js';
 import type { Panel } from '../../../src/node/operator/panel.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
@@ -12,6 +11,7 @@ import { replaceDirectory } from '../../../src/system/output.js';
 import { Folder } from '../../cli/folder.js';
 import { consortium, Net, sampleDataset } from '../../protocol/fixtures/network.js';
 import { bankFiles } from '../../report/files/bank-files.js';
+import { excerptOf } from './excerpt.js';
 
 export const TOKEN = 'a1'.repeat(32);
 export const HOSTILE = '"><img src=x onerror=alert(1)>';
@@ -67,7 +67,7 @@ export async function served(...others: Panel[]) {
     // Every epoch's folder is a copy of the first, and has the files that a store would render.
     store: {
       async *render() {},
-      breakExcerpt: () => breakExcerpt(manifest, 'bank-3', sealed.outcome!),
+      breakExcerpt: () => excerptOf(manifest, 'bank-3', sealed.outcome!),
     },
     requestEpoch,
   };

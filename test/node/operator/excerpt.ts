@@ -1,0 +1,19 @@
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { finish } from '../../../src/data/steps.js';
+import { type BreakExcerpt, breakExcerpt } from '../../../src/node/operator/break-excerpt.js';
+import { rowFinder } from '../../../src/protocol/model/outcome/explanations.js';
+import type { OutcomeDescription } from '../../../src/protocol/model/outcome/outcome.js';
+
+/** Returns the excerpt of an outcome that is in memory. */
+export async function excerptOf(
+  manifest: Manifest,
+  bank: string,
+  { breaks, explanations }: OutcomeDescription,
+): Promise<BreakExcerpt> {
+  const outlines = breaks.map((each) => ({
+    ...each,
+    values: each.entry?.values ?? null,
+    decode: () => each,
+  }));
+  return finish(breakExcerpt(manifest, bank, outlines, rowFinder(explanations)));
+}
