@@ -26,16 +26,20 @@ function windowsQuoted(word: string): string {
   return `"${escaped}"`;
 }
 
+/** Returns the escapes of a character's bytes in UTF-8. They are octal, because those have a fixed length. */
+const byteEscapes = (character: string): string =>
+  Array.from(new TextEncoder().encode(character), (byte) => `\\${byte.toString(8).padStart(3, '0')}`).join(
+    '',
+  );
+
 /**
  * Quotes one word for a POSIX shell, if necessary. Invisible characters are escaped inside `$'…'`, which
- * bash, zsh and ksh read, so that the word can be shown and pasted.
+ * bash, zsh and ksh read, so that the word can be shown and pasted. They are written as bytes, because a
+ * shell decodes `\u` only in a locale that has the character.
  */
 function posixQuoted(word: string): string {
   if (word.search(INVISIBLE) >= 0) {
-    const escaped = word.replace(/[\\']/g, '\\$&').replace(INVISIBLE, (character) => {
-      const code = character.codePointAt(0)!.toString(16);
-      return code.length <= 4 ? `\\u${code.padStart(4, '0')}` : `\\U${code.padStart(8, '0')}`;
-    });
+    const escaped = word.replace(/[\\']/g, '\\$&').replace(INVISIBLE, byteEscapes);
     return `$'${escaped}'`;
   }
   // zsh expands a bare word that begins with an equals sign.

@@ -1,8 +1,9 @@
+import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { shellQuoted } from '../../src/system/shell.js';
 import { anyText } from '../any-text.js';
-import { imitatePlatform } from '../platform.js';
+import { imitatePlatform, LACKS_POSIX_SHELL } from '../platform.js';
 
 describe('a command to paste on Windows', () => {
   it.each([
@@ -46,21 +47,18 @@ describe('a command to paste into a POSIX shell', () => {
     );
   });
 
-  it('escapes invisible characters in bash quotes that decode to the original word', () => {
-    expect(shellQuoted("a\u202fb\n'c\\")).toBe("$'a\\u202fb\\u000a\\'c\\\\'");
-    const read = (quoted: string): string =>
-      quoted
-        .slice(2, -1)
-        .replace(
-          /\\(?:u([0-9a-f]{4})|U([0-9a-f]{8})|(.))/g,
-          (_, short, long, plain) => plain ?? String.fromCodePoint(Number.parseInt(short ?? long, 16)),
-        );
-    fc.assert(
-      fc.property(anyText(), (text) => {
-        const word = `${text}\u200b\u{e0001}`;
-        expect(shellQuoted(word)).not.toMatch(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u);
-        expect(read(shellQuoted(word))).toBe(word);
-      }),
-    );
+  it('escapes invisible characters as bytes', () => {
+    expect(shellQuoted("a\u202fb\n'c\\")).toBe("$'a\\342\\200\\257b\\012\\'c\\\\'");
+  });
+
+  it.skipIf(LACKS_POSIX_SHELL).each(['C', 'C.UTF-8'])('lets bash decode them in the locale %s', (locale) => {
+    // No argument of a program has a null character or half of a surrogate pair.
+    const texts = fc.sample(anyText(), { seed: 1, numRuns: 100 }).filter((text) => !/[\0\p{Cs}]/u.test(text));
+    const words = texts.map((text) => `${text}\u200b7\u{e0001}\u00a0f`);
+    const line = words.map(shellQuoted).join(' ');
+    expect(line).not.toMatch(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u);
+    const env = { ...process.env, LC_ALL: locale };
+    const printed = execFileSync('bash', { input: `printf '%s\\0' ${line}`, env, encoding: 'utf8' });
+    expect(printed.split('\0').slice(0, -1)).toEqual(words);
   });
 });
