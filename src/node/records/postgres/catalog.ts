@@ -12,7 +12,7 @@ export interface Publication {
   /**
    * Whether it includes the table, a partition or an ancestor, be it by name, by schema or with all tables.
    */
-  readonly hasTable: boolean;
+  readonly includesTable: boolean;
   readonly hasAllActions: boolean;
   /** Whether it publishes updates or deletions, which the server checks against the replica identity. */
   readonly needsIdentity: boolean;
@@ -105,7 +105,7 @@ const CATALOG = `
       FROM pg_class p WHERE p.oid IN (TABLE parts)),
     'publications', ARRAY(
       SELECT json_build_object(
-        'name', quote_ident(pubname), 'version', version, 'hasTable', has_table, 'isViaRoot', pubviaroot,
+        'name', quote_ident(pubname), 'version', version, 'includesTable', has_table, 'isViaRoot', pubviaroot,
         'hasAllActions', pubinsert AND pubupdate AND pubdelete AND pubtruncate,
         'needsIdentity', pubupdate OR pubdelete,
         'hasStoredColumns', to_jsonb(p) @> '{"pubgencols": "s"}',

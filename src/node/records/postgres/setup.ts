@@ -114,5 +114,5 @@ function* repairSteps(catalog: Catalog, publication: Publication): Generator<Ste
   if (catalog.kind === 'p' && !publication.isViaRoot) {
     yield step('must publish partitions as one table', 'SET (publish_via_partition_root = true)');
   }
-  if (!publication.hasTable) yield step('must include the table', `ADD TABLE ${catalog.name}`);
+  if (!publication.includesTable) yield step('must include the table', `ADD TABLE ${catalog.name}`);
 }
