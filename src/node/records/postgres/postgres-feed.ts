@@ -114,11 +114,11 @@ export class PostgresFeed implements Feed {
     for (const { client } of [control, stream]) client.on('error', fail);
     const silence = setTimeout(() => fail(new Error('the server has stopped answering')), timeoutMs);
     const run = async (): Promise<void> => {
-      await control.client.connect();
+      await control.connect();
       const transact = transactionsOf(control.client, timeoutMs);
       const table = await transact((client) => inspectTable(client, target, this.schema));
       ending.signal.throwIfAborted();
-      await stream.client.connect();
+      await stream.connect();
       // This fails if a pooler has handed out an ordinary session, which would keep the settings below.
       await stream.client.query('IDENTIFY_SYSTEM;');
       // A server that is still creating a slot does not notice that its client has left, so it must give up

@@ -2,7 +2,7 @@
 import dns from 'node:dns';
 import { EventEmitter } from 'node:events';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { connectAny } from '../../../src/host/transport/connect-any.js';
+import { connectAny } from '../../src/system/connect-any.js';
 
 const open = vi.hoisted(() => new Set<string>());
 

@@ -8,9 +8,8 @@
 import dns, { type LookupAddress } from 'node:dns';
 import { once, setMaxListeners } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { errorMessage } from '../../errors/error.js';
-import { sleep } from '../../system/time.js';
-import type { Address } from './tcp.js';
+import { errorMessage } from '../errors/error.js';
+import { sleep } from './time.js';
 
 /** The head start of each attempt before the next, which the RFC recommends. */
 const ATTEMPT_DELAY_MS = 250;
@@ -20,7 +19,10 @@ const ATTEMPT_DELAY_MS = 250;
  * @throws the error of the resolver or of the only address; otherwise an `AggregateError` whose message names
  * the error of each address
  */
-export async function connectAny({ host, port }: Address, signal: AbortSignal): Promise<Socket> {
+export async function connectAny(
+  { host, port }: { readonly host: string; readonly port: number },
+  signal: AbortSignal,
+): Promise<Socket> {
   const addresses = await lookUp(host, signal);
 
   const sockets: Socket[] = [];
