@@ -72,7 +72,10 @@ export function textEntry(name: string, content: string): ArchiveEntry {
  * `path`.
  * @throws `OUTPUT_FAILED`, and the errors of `chunks`
  */
-export async function createSecretFile(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+export async function createSecretFile(
+  path: string,
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+): Promise<void> {
   const fail = (cause: unknown): never => throwOutputError(path, systemReason(cause), { cause });
   const file = await asyncFiles().open(path, 'wx', SECRET_FILE).catch(fail);
   try {

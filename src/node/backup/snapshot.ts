@@ -2,9 +2,9 @@ import { ConcordatError } from '../../errors/error.js';
 import { asOutput, throwOutputError } from '../../system/errors.js';
 import { rmSync } from '../../system/files.js';
 import { temporaryOfProcess } from '../../system/leftovers.js';
-import { createFiles, SECRET_FILE } from '../../system/output.js';
 import { Subprocess } from '../../system/subprocess.js';
 import { builtProgram } from '../../system/thread.js';
+import { createSecretFile } from './archive.js';
 import type { SnapshotReply, SnapshotRequest } from './snapshot-process.js';
 
 /**
@@ -28,7 +28,7 @@ export class Snapshots {
     const copy = this.#copy;
     this.#removeCopy();
     // SQLite would create a file that other users can read.
-    createFiles([{ path: copy, text: '', mode: SECRET_FILE }]);
+    await createSecretFile(copy, []);
 
     this.#child ??= new Subprocess(builtProgram('node/backup/snapshot-process.js'));
     const end = await this.#child.request({ kind, source, copy });
