@@ -24,7 +24,13 @@ import { renameSync } from '../../system/files.js';
 import { pathsIn, readInput } from '../../system/input.js';
 import { jsonText, withChecksum } from '../../system/json-file.js';
 import { removeLeftovers, temporaryOfProcess, tryToRemove } from '../../system/leftovers.js';
-import { expectNew, type FileContent, replaceDirectory, syncDirectory } from '../../system/output.js';
+import {
+  DATA_FILE,
+  expectNew,
+  type FileContent,
+  replaceDirectory,
+  syncDirectory,
+} from '../../system/output.js';
 import { type Ledger, MISSED_IDS_FILE } from './ledger.js';
 import { type BreakObservation, lastChangeOf, observationLines, readObservations } from './observations.js';
 
@@ -79,7 +85,7 @@ function signedFilesOf(
 function copyEpochs(ledger: Ledger, target: string): void {
   const { results } = ledger.options;
   const history = new LineHistory(observationsFolder(results));
-  const copiedHistory = new LineHistory(observationsFolder(target));
+  const copiedHistory = new LineHistory(observationsFolder(target), DATA_FILE, 'state');
   /**
    * The last version of the observations that was copied: its number in the bank's history and in the copy's.
    */

@@ -41,6 +41,7 @@ export const SQLITE_READONLY = 8;
 const SQLITE_IOERR = 10;
 const SQLITE_CORRUPT = 11;
 const SQLITE_FULL = 13;
+const SQLITE_CANTOPEN = 14;
 const SQLITE_NOTADB = 26;
 
 /**
@@ -90,6 +91,10 @@ export function resultCodeOf(error: unknown): number {
 
 /** Returns whether an error says that another connection has locked the file. */
 export const isBusy = (error: unknown): boolean => resultCodeOf(error) === SQLITE_BUSY;
+
+/** Returns whether an error says that a file could not be opened, created or changed. */
+export const isRefusedAccess = (error: unknown): boolean =>
+  [SQLITE_CANTOPEN, SQLITE_READONLY].includes(resultCodeOf(error));
 
 /** Returns whether an error says that the file is damaged, or is no database. */
 export const isDamage = (error: unknown): boolean =>

@@ -10,6 +10,9 @@ import { existsSync, statSync } from '../../system/files.js';
 import { SECRET_FILE } from '../../system/output.js';
 import { SqliteFile } from './sqlite-file.js';
 
+/** The kinds of {@link SqliteFile} that have the layout of a state file. They differ in their journals. */
+export type StateKind = 'state' | 'history';
+
 /**
  * The file `node.sqlite` in a folder. It is opened on first use, and created by the first write. One process
  * may write, and any number may read. Methods throw `INPUT_UNREADABLE`, `OUTPUT_FAILED` or
@@ -21,12 +24,17 @@ export class StateFile {
   protected checksWhole = true;
   #connection: SqliteFile | null = null;
 
-  /** @param mode the permissions of a new file */
+  /**
+   * @param mode the permissions of a new file
+   * @param kind `history` gives the file a write-ahead log, so that a long read holds up no write
+   */
   constructor(
     directory: string,
     private readonly mode = SECRET_FILE,
+    private readonly kind: StateKind = 'state',
+    name = 'node.sqlite',
   ) {
-    this.path = join(directory, 'node.sqlite');
+    this.path = join(directory, name);
   }
 
   /** Returns a small value, or null if there is none. */
@@ -91,7 +99,7 @@ export class StateFile {
   get #file(): SqliteFile {
     const { path, mode, checksWhole } = this;
     const onDamage = (cause: unknown) => this.throwDamaged(cause);
-    this.#connection ??= new SqliteFile(path, 'state', { mode, checksWhole, onDamage });
+    this.#connection ??= new SqliteFile(path, this.kind, { mode, checksWhole, onDamage });
     this.checksWhole = false;
     return this.#connection;
   }

@@ -2,7 +2,6 @@ import { basename, join, posix } from 'node:path';
 import { throwInputError, throwUsageError } from '../../system/errors.js';
 import {
   closeSync,
-  existsSync,
   fstatSync,
   lstatSync,
   openSync,
@@ -12,6 +11,7 @@ import {
   statSync,
 } from '../../system/files.js';
 import { pathsIn, reading } from '../../system/input.js';
+import { followLinks } from '../../system/output.js';
 import { epochFolders } from '../storage/result-folders.js';
 import type { ArchiveEntry } from './archive.js';
 
@@ -66,7 +66,8 @@ export class FileCollector {
    * them
    */
   constructor(excluded: readonly string[]) {
-    this.#excluded = new Set(excluded.filter((path) => existsSync(path)).map((path) => realpathSync(path)));
+    // A running node may create an excluded file later, so its given path counts too.
+    this.#excluded = new Set([...excluded, ...excluded.map(followLinks)]);
   }
 
   /** Yields a file, or all files below a folder. A path that does not exist yields nothing. */
@@ -142,7 +143,8 @@ export class FileCollector {
   #kindOf(path: string): 'file' | 'folder' | null {
     return unlessRemoved(path, () => {
       const real = realpathSync(path);
-      if (this.#excluded.has(real) || EXCLUDED_NAME.test(basename(real))) return null;
+      const isExcluded = this.#excluded.has(path) || this.#excluded.has(real);
+      if (isExcluded || EXCLUDED_NAME.test(basename(real))) return null;
       const stats = statSync(path);
       if (stats.isDirectory()) return 'folder';
       return stats.isFile() ? 'file' : null;

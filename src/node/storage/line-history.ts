@@ -8,9 +8,9 @@
 import { countOccurrences, takeOccurrence } from '../../data/maps.js';
 import { unlessRefused } from '../../errors/error.js';
 import { isDamage } from '../../host/storage/sqlite.js';
-import { StateFile } from '../../host/storage/state-file.js';
+import { StateFile, type StateKind } from '../../host/storage/state-file.js';
 import { asOutput, throwInputError, throwOutputError } from '../../system/errors.js';
-import { renameSync } from '../../system/files.js';
+import { existsSync, renameSync } from '../../system/files.js';
 import { DATA_FILE, makeDirectory } from '../../system/output.js';
 
 /** Lines are stored in pieces, because all together can exceed the maximum length of a string. */
@@ -76,6 +76,13 @@ function tryDelete(file: StateFile, names: readonly string[]): boolean {
   }
 }
 
+/** Renames a file with its write-ahead log, which may have its last commits. */
+function setAside(path: string, aside: string): void {
+  for (const suffix of ['', '-wal', '-shm']) {
+    if (existsSync(path + suffix)) renameSync(path + suffix, aside + suffix);
+  }
+}
+
 /** Compares two lists as multisets. */
 function compare(before: readonly string[], after: readonly string[]) {
   const counts = countOccurrences(after);
@@ -93,12 +100,16 @@ export class LineHistory {
   readonly #file: StateFile;
   #last: ReadVersion | null = null;
 
-  /** @param mode the permissions of new files */
+  /**
+   * @param mode the permissions of new files
+   * @param kind `state` suits a copy that is written once and handed over, because it needs no further files
+   */
   constructor(
     private readonly folder: string,
     mode = DATA_FILE,
+    kind: StateKind = 'history',
   ) {
-    this.#file = new VersionsFile(folder, mode);
+    this.#file = new VersionsFile(folder, mode, kind);
   }
 
   get path(): string {
@@ -201,7 +212,7 @@ export class LineHistory {
         if (!isDamage((error as Error).cause)) throw error;
         this.#last = null;
         file.close();
-        asOutput(file.path, () => renameSync(file.path, `${file.path}.damaged-${epoch}`));
+        asOutput(file.path, () => setAside(file.path, `${file.path}.damaged-${epoch}`));
         // A delta has lost its chain with the file. The next attempt writes the version whole.
         if (header.since !== null) {
           throwOutputError(file.path, 'it was damaged, so the node moves it and makes another', {

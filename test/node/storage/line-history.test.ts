@@ -17,7 +17,7 @@ class UncheckedFile extends StateFile {
   protected override checksWhole = false;
 }
 function versions(): string[] {
-  const file = new UncheckedFile(folder.path);
+  const file = new UncheckedFile(folder.path, 0o600, 'history');
   const names = file.names();
   file.close();
   return names;
