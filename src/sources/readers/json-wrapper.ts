@@ -13,6 +13,7 @@ import {
   MAX_OBJECT_BYTES,
   refuseJson,
 } from './json-objects.js';
+import { suggestsOtherPages } from './json-paging.js';
 
 /** The parser's error for a text after the first value. */
 const END_OF_FILE_EXPECTED = 9;
@@ -46,11 +47,7 @@ export function expectWholeTable(
     refuseJson(file, 1, `${names} may each hold the records: name their "array" in a dialect`);
   }
   for (const [name, value] of values) {
-    const isCount = /total|(?<!ac|dis)count/i.test(name) && Number.isInteger(value);
-    const saysMore = isCount
-      ? Number(value) > (/page/i.test(name) ? 1 : rows)
-      : /more|next|cursor|truncated/i.test(name) && Boolean(value);
-    if (!saysMore) continue;
+    if (!suggestsOtherPages(name, value, rows)) continue;
     const remedy = `export all its rows or, if this is all, declare "array": "${array}" in a dialect`;
     refuseJson(file, 1, `"${name}" suggests that the file has only a part of the table: ${remedy}`);
   }
@@ -62,7 +59,7 @@ export interface Outline {
   readonly offsets: number[];
   /** The members beside the way to those arrays. */
   readonly beside: string[];
-  /** The arrays that begin with an object, and the single values, outside any array. */
+  /** The arrays that begin with an object, and the single values with numbers as texts, outside any array. */
   readonly tables: string[];
   readonly values: Map<string, unknown>;
   /** The codes of the parser's errors. */
@@ -95,7 +92,9 @@ function outlineOf(file: SourceBytes, text: string, name: string): Outline {
   const visitor: JSONVisitor = {
     onObjectBegin: onBegin,
     onArrayBegin: onBegin,
-    onLiteralValue: (value, _offset, _length, _line, _column, path) => onValue(path(), value),
+    // A number keeps its digits, because 1500.00 is no count.
+    onLiteralValue: (value, offset, length, _line, _column, path) =>
+      onValue(path(), typeof value === 'number' ? text.slice(offset, offset + length) : value),
     onError: (code) => errors.add(code),
   };
   loadParser().visit(text, visitor, { disallowComments: true });

@@ -164,6 +164,42 @@ it.each([
   await expect(sourceOf(JSON.stringify(json))).rejects.toThrow(reason);
 });
 
+it.each([
+  '"continuationToken": "a1"',
+  '"nextPageToken": "a1"',
+  '"PaginationToken": "a1"',
+  '"@odata.nextLink": "/2"',
+  '"LastEvaluatedKey": { "id": { "S": "a1" } }',
+  '"Marker": "a1"',
+  '"offset": "itr1/rec1"',
+  '"offset": 100',
+  '"page": 2',
+  '"meta": { "last_page": 3 }',
+  '"done": false',
+  '"isLast": false',
+  '"numFound": 2',
+  '"__count": "2"',
+  '"total_payments": 2',
+  '"credits": { "total_count": 2 }',
+])('a page with %s is refused', async (member) => {
+  const text = `{ "data": ${JSON.stringify(items)}, ${member} }`;
+  await expect(sourceOf(text)).rejects.toThrow('suggests that the file has only a part of the table');
+});
+
+it.each([
+  '"total_amount": 1500',
+  '"totalDebit": "1500"',
+  '"totals": { "balance": 1500 }',
+  '"total": 1500.00',
+  '"country": 276, "counterparty": 4711, "account": 4711',
+  '"continuationToken": null, "has_more": false, "next": "", "done": true',
+  '"page": 1, "per_page": 100, "offset": 0, "total_pages": 1, "total": 1',
+  '"utc_offset": 60',
+])('a whole table with %s is read', async (member) => {
+  const { header } = await sourceOf(`{ "data": ${JSON.stringify(items)}, ${member} }`);
+  expect(header.cells).toEqual(expect.arrayContaining(Object.keys(items[0]!).slice(0, 1)));
+});
+
 it('a record with an array of objects is no wrapper', async () => {
   const record = JSON.stringify({ ref: 'A', items });
   const fields = { ref: { type: 'string' } } as const;
