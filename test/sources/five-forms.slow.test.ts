@@ -494,6 +494,6 @@ describe.skipIf(!POSTGRES_BIN)('PostgreSQL', () => {
         7,
       );
     expect((await read()).dataset.size).toBe(3);
-    await expect(read({ maxAgeSeconds: 60 })).rejects.toThrow(/has no age/);
+    expect((await read({ maxAgeSeconds: 1 })).dataset.size).toBe(3);
   });
 });

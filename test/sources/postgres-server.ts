@@ -19,8 +19,11 @@ export const POSTGRES18_BIN = process.env.POSTGRES18_CTL && dirname(process.env.
 
 export const PASSWORD = 'hush @/#%zz+ hush';
 
-/** A temporary cluster on loopback that asks for a password, and whose defaults for days and zones are not ours. */
-export async function startPostgres(bin = POSTGRES_BIN!) {
+/**
+ * A temporary cluster on loopback that asks for a password, and whose defaults for days and zones are not ours.
+ * @param primaryPort the port of another such cluster, of which this one becomes a streaming standby
+ */
+export async function startPostgres(bin = POSTGRES_BIN!, primaryPort?: number) {
   const folder = new Folder();
   const id = (flag: string) => Number(execFileSync('id', [flag, 'nobody']));
   // It refuses to run as root.
@@ -33,19 +36,13 @@ export async function startPostgres(bin = POSTGRES_BIN!) {
       stdio: 'pipe',
       ...owner,
     });
-  run(
-    'initdb',
-    '-U',
-    'bank',
-    '-A',
-    'scram-sha-256',
-    '--pwfile',
-    secret,
-    '-E',
-    'UTF8',
-    '--no-locale',
-    '--no-sync',
-  );
+  if (primaryPort === undefined) {
+    const access = ['-U', 'bank', '-A', 'scram-sha-256', '--pwfile', secret];
+    run('initdb', ...access, '-E', 'UTF8', '--no-locale', '--no-sync');
+  } else {
+    const primary = `host=127.0.0.1 port=${primaryPort} user=bank password='${PASSWORD}'`;
+    run('pg_basebackup', '-d', primary, '--write-recovery-conf', '--checkpoint=fast', '--no-sync');
+  }
   const port = await reservePort();
   const options = `-F -h 127.0.0.1 -p ${port} -k '' -c DateStyle=German -c TimeZone=Asia/Kolkata`;
   run('pg_ctl', '-l', 'log', '-o', options, 'start');

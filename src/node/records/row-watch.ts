@@ -6,6 +6,7 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { bool, struct, u53 } from '../../crypto/encoding/encoding.js';
+import type { BaseSummary } from '../../data/base/base.js';
 import { unlessRefused } from '../../errors/error.js';
 import type { StateFile } from '../../host/storage/state-file.js';
 import { counted, grouped } from '../../report/text/numbers.js';
@@ -44,12 +45,33 @@ export const minRowsInForce = facility((configured: number | undefined) => confi
 /** Returns the fewest rows that are no collapse. A table may halve, as a tiny one often does. */
 const fewestRowsAfter = (previous: number): number => Math.ceil(previous / 2);
 
+/** The size of a read, and that of the sealed table. */
+export interface RowCount {
+  /** The rows that the node would offer. */
+  readonly own: number;
+  /** The rows that belong to other partitions. */
+  readonly others: number;
+  readonly sealed: BaseSummary;
+}
+
 /**
- * Checks the number of a bank's rows against the setting `minRows` or, if that is unset, against the last
- * accepted read.
+ * Returns whether a read has lost over half of the rows of both the last accepted read and the sealed table.
+ * The last read alone would not do, because it may have been too large. A table that never had a row, as under
+ * a new schema, shows nothing.
+ */
+function isCollapse({ own, others, sealed }: RowCount, previous: number): boolean {
+  // The first leaf is the sentinel.
+  const fitsSealedTable = sealed.leaves > 1 && own >= fewestRowsAfter(sealed.rows);
+  return own + others < fewestRowsAfter(previous) && !fitsSealedTable;
+}
+
+/**
+ * Checks the number of a bank's rows against the setting `minRows` or, if that is unset, for a collapse.
+ * @param previous the rows of the last accepted read
  * @throws `RECORDS_TOO_FEW`
  */
-export function expectEnoughRows(rows: number, previous: number, minRows: number | undefined): void {
+export function expectEnoughRows(count: RowCount, previous: number, minRows: number | undefined): void {
+  const rows = count.own + count.others;
   if (minRows !== undefined && rows < minRows) {
     throw bankError(
       { code: 'RECORDS_TOO_FEW', rows, minRows },
@@ -60,7 +82,7 @@ export function expectEnoughRows(rows: number, previous: number, minRows: number
       ].join(' '),
     );
   }
-  if (minRows === undefined && rows < fewestRowsAfter(previous)) {
+  if (minRows === undefined && isCollapse(count, previous)) {
     throw bankError(
       { code: 'RECORDS_TOO_FEW', rows, minRows: fewestRowsAfter(previous), previous },
       [
@@ -142,7 +164,7 @@ export class RowWatch {
     return this.#last.hasLineEnd;
   }
 
-  /** Returns whether a read of this many rows would be refused or reported. */
+  /** Returns whether a read of this many rows could be refused or reported. */
   isAlarming(rows: number): boolean {
     return rows < Math.max(this.minRows ?? 0, fewestRowsAfter(this.#last.rows));
   }
@@ -152,11 +174,12 @@ export class RowWatch {
    * table shrinks so on a holiday. It is reported in either case.
    * @throws `RECORDS_TOO_FEW`, and the read then does not count as the previous one
    */
-  accept(epoch: number, rows: number, hasLineEnd?: boolean | null): void {
+  accept(epoch: number, count: RowCount, hasLineEnd?: boolean | null): void {
+    const rows = count.own + count.others;
     const last = this.#last;
     const minRows = minRowsInForce()(this.minRows);
-    if (rows >= (minRows ?? 0) && rows < fewestRowsAfter(last.rows)) this.#reportCollapse(epoch, rows);
-    expectEnoughRows(rows, last.rows, minRows);
+    if (rows >= (minRows ?? 0) && isCollapse(count, last.rows)) this.#reportCollapse(epoch, rows);
+    expectEnoughRows(count, last.rows, minRows);
 
     const next = { rows, hasLineEnd: hasLineEnd ?? last.hasLineEnd };
     // Unless the state file has both facts, every start would search the results for them.

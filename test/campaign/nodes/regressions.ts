@@ -45,6 +45,8 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
     runAmongServices('program', ['none', 'failed-read', 'none'], 'collapsed'),
   'a job refuses the export of last night, and returns on the next night': () =>
     runAmongServices('job', ['none', 'failed-read', 'none'], 'stale'),
+  'a job refuses a late export of last night, which is not yet a day old': () =>
+    runAmongServices('job', ['none', 'failed-read', 'none'], 'late'),
 };
 
 /**
@@ -73,7 +75,7 @@ const runNight = (night: Night): Promise<void> =>
 async function runAmongServices(
   role: Role,
   nights: Exclude<Incident, { afterMs: number } | { from: string }>['type'][],
-  flaw?: 'collapsed' | 'stale',
+  flaw?: 'collapsed' | 'stale' | 'late',
   protocol?: number,
 ): Promise<void> {
   const service = { role: 'service', startMs: 0 } as const;

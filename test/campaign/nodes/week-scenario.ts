@@ -26,7 +26,7 @@ export type Incident =
    * The `records` function throws all night, or the export has an invalid row. With a `flaw`, the read itself
    * succeeds: the table has lost its rows, or a job's export is last night's.
    */
-  | { readonly type: 'failed-read'; readonly flaw?: 'collapsed' | 'stale' | undefined }
+  | { readonly type: 'failed-read'; readonly flaw?: 'collapsed' | 'stale' | 'late' | undefined }
   /** The disk is full until the next evening: all night, or from this event of the victim's log on. */
   | { readonly type: 'full-disk'; readonly from: 'evening' | 'epoch begun' | 'epoch sealed' };
 

@@ -11,7 +11,7 @@ import type { RunningBank, StartedBank } from '../../../src/node/bank/running-ba
 import type { EpochResult } from '../../../src/node/bank/types.js';
 import type { BankError } from '../../../src/node/service/bank-error.js';
 import type { LogFields } from '../../../src/node/service/logger.js';
-import { sealedEpochs } from '../../../src/node/storage/result-folders.js';
+import { epochFolder, sealedEpochs } from '../../../src/node/storage/result-folders.js';
 import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/bank/barrier/status.js';
 import { rmSync } from '../../../src/system/files.js';
 import { Cluster, type SimulatedNode } from '../../../src/testing/cluster.js';
@@ -195,11 +195,11 @@ class WeekSimulation {
     return [{ k: DAY_KEY, v: this.#night }];
   }
 
-  /** Returns the flaw of a bank's records tonight. Only a job has a file, which may be stale. */
+  /** Returns the flaw of a bank's records tonight. Only a job has a file, which may be stale or late. */
   #flawAt(bank: string) {
     const incident = this.#incident;
     if (bank !== this.week.victim || incident.type !== 'failed-read') return undefined;
-    return incident.flaw === 'stale' && this.week.banks[bank]!.role !== 'job' ? undefined : incident.flaw;
+    return incident.flaw === 'collapsed' || this.week.banks[bank]!.role === 'job' ? incident.flaw : undefined;
   }
 
   #node(bank: string): SimulatedNode {
@@ -259,7 +259,9 @@ class WeekSimulation {
     this.#incident = incident;
     for (const node of nodes.values()) {
       node.computer.clockOffset = evening - scheduler.now;
-      if (this.#flawAt(node.name) !== 'stale') node.write('export.csv', csvOf(this.#table));
+      const flaw = this.#flawAt(node.name);
+      if (flaw === 'late') this.#delayLastExport(node);
+      else if (flaw !== 'stale') node.write('export.csv', csvOf(this.#table));
     }
     this.#prepare(incident);
 
@@ -276,6 +278,17 @@ class WeekSimulation {
     }
     // A power failure may still be due.
     await scheduler.advance(POLL_MS);
+  }
+
+  /** Dates a bank's export to the moment before its last result, so that it is under a day old tonight. */
+  #delayLastExport(node: SimulatedNode): void {
+    const { computer } = node;
+    const { clockOffset } = computer;
+    const last = epochFolder('results', this.#epochsOf(node).at(-1)!);
+    const { written } = JSON.parse(node.read(`${last}/epoch.json`)!);
+    computer.clockOffset += Date.parse(written) - 1 - computer.wallTime;
+    node.write('export.csv', node.read('export.csv')!);
+    computer.clockOffset = clockOffset;
   }
 
   #prepare(incident: Incident): void {

@@ -16,13 +16,14 @@ beforeEach(() => {
 });
 afterEach(() => folder.remove());
 
-/** Locates an export that was written some hours ago. */
-function locateAged(hours: number, settings: { maxAgeSeconds?: number | null } = {}) {
+/** Locates an export that was written some hours ago, as was the newest seal if there is one. */
+function locateAged(hours: number, settings: { maxAgeSeconds?: number | null } = {}, sealHours?: number) {
   const source = folder.at('a.csv');
   folder.write('a.csv', 'k,v\n1,x\n');
   const written = new Date(Date.now() - hours * HOUR_MS);
   utimesSync(source, written, written);
-  return locateExport({ bank: 'a', data: { source, ...settings } }, schema, 0);
+  const sealedAt = sealHours === undefined ? 0 : Date.now() - sealHours * HOUR_MS;
+  return locateExport({ bank: 'a', data: { source, ...settings }, sealedAt }, schema, 0);
 }
 
 it('a file is offered for a day by default', () => {
@@ -45,7 +46,29 @@ it.each([41 * 86_400, null])('a table may rest for 40 days with a maxAgeSeconds 
   expect(locateAged(40 * 24, { maxAgeSeconds }).isCurrent()).toBe(true);
 });
 
-it('a database has no age, also behind a description file that is old', () => {
+it('a file from before a seal of yesterday is refused, although it is under a day old', async () => {
+  const error = await (async () => locateAged(23.9, {}, 23.8))().catch((thrown) => thrown);
+  expect(error.detail).toMatchObject({ code: 'INPUT_UNREADABLE', refusal: 'not-rewritten' });
+  for (const text of [error.message, describeReadFailure(error, false).reason]) {
+    expect(text).toMatch(/last seal.*"data\.maxAgeSeconds"/);
+  }
+});
+
+it.each([
+  ['an hourly epoch reads it again', 20, {}, 1],
+  ['it was written after the seal', 20, {}, 23],
+  ['its age limit is declared', 23.9, { maxAgeSeconds: 86_400 }, 23.8],
+  ['it has no age limit', 23.9, { maxAgeSeconds: null }, 23.8],
+])('a file is offered if %s', (_, hours, settings, sealHours) => {
+  expect(locateAged(hours, settings, sealHours).isCurrent()).toBe(true);
+});
+
+it('a file that is kept for a run expires twelve hours after the seal that followed it', () => {
+  const { expiresAt, modifiedAt } = locateAged(5, {}, 4);
+  expect((expiresAt! - modifiedAt!) / HOUR_MS).toBeCloseTo(13);
+});
+
+it('a database has no file that expires, also behind a description file that is old', () => {
   const source = folder.at('a.source.json');
   folder.write('a.source.json', { from: 'postgres://reader@127.0.0.1/books', table: 'accounts' });
   utimesSync(source, 0, 0);

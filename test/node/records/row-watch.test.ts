@@ -22,8 +22,11 @@ const KINDS = [
   'a partition with a feed',
 ];
 
-/** Returns a bank's reader. Its `read` first gives the table the keys below a number. */
-function bankWith(kind: string, minRows?: number) {
+/**
+ * Returns a bank's reader. Its `read` first gives the table the keys below a number.
+ * @param sealsFirstRead false by default for a partition, whose own two rows would never collapse
+ */
+function bankWith(kind: string, minRows?: number, sealsFirstRead = !kind.includes('partition')) {
   const folder = new Folder();
   const schema = parseSchema({ ...definition, ...(kind.includes('partition') && PARTITION) });
   const state = new StateFile(folder.path);
@@ -40,7 +43,7 @@ function bankWith(kind: string, minRows?: number) {
     const manifest = { schema, profile: 'shared', parameters: { delta: 60_000 } } as Manifest;
     const started = new RecordReader(
       manifest,
-      { config, log, records } as never,
+      { config, log, records, results: { lastSealTime: () => 0 } } as never,
       new RowWatch(state, log, folder.path, minRows),
     );
     if (kind.includes('feed'))
@@ -79,7 +82,7 @@ function bankWith(kind: string, minRows?: number) {
         Date.now(),
       );
       const { claims } = (await reader.read(0, 1, base))!;
-      if (base.summary.rows === 0) base = sealed(base, claims.records);
+      if (sealsFirstRead && base.summary.rows === 0) base = sealed(base, claims.records);
     },
   };
 }
@@ -165,9 +168,32 @@ it('an empty export does not make a node forget that its exports end with a line
   });
   const start = () => new RowWatch(state, new NodeLog(), folder.path, 0);
   const watch = start();
-  watch.accept(0, 2, true);
-  watch.accept(1, 0, null);
+  const { summary } = memoryBases({ schema: parseSchema(definition), oprf: null }).empty;
+  watch.accept(0, { own: 2, others: 0, sealed: summary }, true);
+  watch.accept(1, { own: 0, others: 0, sealed: summary }, null);
   expect([watch.hadLineEnd, start().hadLineEnd]).toEqual([true, true]);
+});
+
+it.each(KINDS)(
+  '%s is accepted at the size of the sealed table after one that was too large',
+  async (kind) => {
+    const bank = bankWith(kind, undefined, true);
+    await bank.read(10);
+    await bank.read(30);
+    await expect(bank.read(0)).rejects.toThrow('the export has 0 rows');
+    bank.alerts.length = 0;
+    await bank.read(10);
+    expect(bank.alerts).toEqual([]);
+  },
+);
+
+it('a table that has never had a row does not excuse a collapse', async () => {
+  const bank = bankWith('a file');
+  await bank.read(10);
+  const reader = await bank.restart();
+  bank.folder.write('a.csv', 'k,v\n1,x\n');
+  const { empty } = memoryBases({ schema: parseSchema(definition), oprf: null });
+  await expect(reader.read(0, 1, empty)).rejects.toThrow('the last accepted one had 10');
 });
 
 it('the rows of other partitions cause no warning', async () => {

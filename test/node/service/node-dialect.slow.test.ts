@@ -53,7 +53,7 @@ it.each(readdirSync(SAMPLES).filter((name) => name.endsWith('.csv')))(
     const dialects = { 'day-0': sample(name.replace('.csv', '.dialect.json')) };
     folder.write('schema.json', { ...sample('schema.json'), dialects });
     for (const epoch of [0, 1]) copyFileSync(join(SAMPLES, name), folder.at(`day-${epoch}.csv`));
-    await run('reconcile --schema schema.json --statistics none day-0.csv');
+    await run('reconcile --schema schema.json --statistics none --fail-on none day-0.csv');
     const table = folder.text('out/reconciled.csv');
     expect(table).toContain('R-1001,2024-12-30,1234.50');
     await run(`${INIT} --data day-{epoch}.csv`);
@@ -97,7 +97,7 @@ describe('a node whose export has cents', () => {
     expect(await run(CHECK, 2)).toMatch(/unused columns \("charge"\).*"constants": \{ "fee": "" \}/);
   });
 
-  it('is told by its check that the schedule never selects Friday', async () => {
+  it('is told by its check that one day needs a schedule, and that the schedule never selects Friday', async () => {
     folder.write('schema.json', {
       ...SCHEMA,
       asOf: 'booked',
@@ -106,6 +106,12 @@ describe('a node whose export has cents', () => {
     folder.write('day-0.csv', 'id,balance,fee,booked\nsecret,1250,,2030-01-04\n');
     await run(`${INIT} --data day-0.csv`);
     const data = { source: folder.at('day-0.csv'), asOf: 1, where: ['booked = {asOf}'] };
+    folder.alter('a/node.json', { data });
+    expect(await run(CHECK, 2)).toMatch(/epochs\.cron.*missed day from a weekend/);
+    for (const other of [{ asOf: '2030-01-04' }, { where: ['booked <= {asOf}'] }]) {
+      folder.alter('a/node.json', { data: { ...data, ...other } });
+      await run(CHECK);
+    }
     folder.alter('a/node.json', { data, epochs: { cron: '30 18 * * 1-5' } });
     expect(await run(CHECK)).toContain('never selects the rows of Friday');
     folder.alter('a/node.json', { epochs: { cron: '30 18 * * 2-6' } });
