@@ -3,16 +3,17 @@
  * facilities.
  */
 
+import { resolve } from 'node:path';
 import { nodeProcesses } from '../host/storage/processes.js';
 import { loadSqlite, sqliteLoader } from '../host/storage/sqlite.js';
 import { debugSignalGuard } from '../system/debug-signal.js';
-import { fileCalls } from '../system/files.js';
+import { fileCalls, temporaryFolderFinder } from '../system/files.js';
 import type { Facility } from '../system/platform.js';
 import { randomSource } from '../system/random.js';
 import { timeSource } from '../system/time.js';
 import type { Random } from '../virtual/random.js';
 import { copyEntry, DiskDirectory, throwSystemError } from './disk.js';
-import { type DiskDevice, FileCalls } from './file-calls.js';
+import { type DiskDevice, type DiskOperation, FileCalls } from './file-calls.js';
 import { outside, type Scheduler, withSubstitutes } from './scheduler.js';
 import { simulatedSqlite } from './sqlite.js';
 
@@ -49,8 +50,11 @@ export class SimulatedComputer {
   disk = new DiskDirectory(0o755);
   isDiskFull = false;
   process!: SimulatedProcess;
-  /** Called before each change to the disk and each sync. It may crash the computer at that very point. */
-  onDiskChange: (path: string) => void = () => {};
+  /**
+   * Called before each change to the disk and each sync. It may crash the computer at that very point, or
+   * throw the error with which the operation fails.
+   */
+  onDiskChange: (path: string, operation: DiskOperation) => void = () => {};
   readonly #realSqlite = loadSqlite();
   readonly #databases: { close(): void }[] = [];
   #lastPid = 0;
@@ -113,16 +117,19 @@ export class SimulatedComputer {
       root: this.disk,
       wallTime: () => this.wallTime,
       nextFileNumber: () => ++this.#lastFileNumber,
-      beforeChange: (path, needsSpace) => {
-        if (process.isAlive) outside(() => this.onDiskChange(path));
+      beforeChange: (path, operation) => {
+        if (process.isAlive) outside(() => this.onDiskChange(path, operation));
+        const needsSpace = operation === 'create' || operation === 'write';
         if (needsSpace && this.isDiskFull) throwSystemError('ENOSPC', path);
       },
-      awaitSync: () => new Promise((resolve) => process.after(this.syncMs(random), resolve)),
+      awaitSync: () => new Promise((done) => process.after(this.syncMs(random), done)),
     };
     const calls = new FileCalls(device);
     const sqlite = simulatedSqlite(this.#realSqlite, device);
     this.#databases.push(sqlite);
     process.substitute(fileCalls, calls);
+    // The root serves as the temporary folder. A path from the real computer would make runs depend on it.
+    process.substitute(temporaryFolderFinder, () => resolve('/'));
     process.substitute(debugSignalGuard, () => {});
     process.substitute(sqliteLoader, () => sqlite);
     process.substitute(randomSource, (length) => Buffer.from(random.bytes(length)));

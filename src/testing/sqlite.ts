@@ -75,7 +75,7 @@ class JournalledDatabase {
     this.#transaction = null;
     if (writes.length === 0) return;
     try {
-      device.beforeChange(path, true);
+      device.beforeChange(path, 'write');
     } catch (cause) {
       this.close();
       this.#replay();
@@ -86,7 +86,7 @@ class JournalledDatabase {
     record.writeUInt32BE(record.length);
     file.write(record, file.content.length);
     if (!this.#syncsCommits) return;
-    device.beforeChange(path, false);
+    device.beforeChange(path, 'sync');
     file.sync();
   }
 

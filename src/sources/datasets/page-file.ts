@@ -1,9 +1,16 @@
 import { createCipheriv } from 'node:crypto';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Pages } from '../../data/paged/paged-records.js';
 import { systemCode } from '../../system/errors.js';
-import { closerOf, closeSync, openSync, readFully, rmSync, writeFileSync } from '../../system/files.js';
+import {
+  closerOf,
+  closeSync,
+  openSync,
+  readFully,
+  rmSync,
+  temporaryFolder,
+  writeFileSync,
+} from '../../system/files.js';
 import { randomBytes } from '../../system/random.js';
 
 /**
@@ -129,5 +136,8 @@ export interface ScratchOptions {
 }
 
 /** Returns empty pages that spill to a scratch file. */
-export const scratchPages = ({ folder = tmpdir(), memoryBytes = 2 ** 26 }: ScratchOptions): PageFile =>
+export const scratchPages = ({
+  folder = temporaryFolder(),
+  memoryBytes = 2 ** 26,
+}: ScratchOptions): PageFile =>
   new PageFile(join(folder, `concordat.tmp-${randomBytes(6).toString('hex')}`), memoryBytes);
