@@ -1,4 +1,5 @@
-import { beforeAll, expect, it, vi } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import { encode } from '../../../src/crypto/encoding/encoding.js';
 import {
   CHANNELS,
   channelTransport,
@@ -7,20 +8,12 @@ import {
   shareTransport,
 } from '../../../src/host/transport/channels.js';
 import type { Transport } from '../../../src/host/transport/transport.js';
-import type { Output } from '../../../src/protocol/effects/effects.js';
-import { CalledNode } from '../../node/called-node.js';
-import { consortium, type Fixture } from '../../protocol/fixtures/network.js';
-import { Disk } from '../storage/disk.js';
+import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
+import { DELTA, WatchedCluster } from '../../node/watched-cluster.js';
 
-let fixture: Fixture;
-beforeAll(async () => {
-  fixture = await consortium(4, 1);
-});
-
-/** A transport that the test plays, and a listener that keeps refusals. */
+/** Returns a transport that the test plays. */
 function wire() {
   const sent: Uint8Array[] = [];
-  const refusals: [number, string][] = [];
   let receive: Parameters<Transport['start']>[0] = () => expect.unreachable();
   const transport: Transport = {
     start(given) {
@@ -29,16 +22,7 @@ function wire() {
     send: (_, bytes) => void sent.push(bytes),
     stop() {},
   };
-  const onOutput = (output: Output): void => {
-    if (output.type === 'refused') refusals.push([output.from, output.code]);
-  };
-  return {
-    transport,
-    onOutput,
-    sent,
-    refusals,
-    deliver: (from: number, bytes: Uint8Array) => receive(from, bytes),
-  };
+  return { transport, sent, deliver: (from: number, bytes: Uint8Array) => receive(from, bytes) };
 }
 
 it('every channel keeps its byte, and carries any message unchanged', () => {
@@ -56,38 +40,25 @@ it('every channel keeps its byte, and carries any message unchanged', () => {
 });
 
 it('a node answers on the channel of epochs only, and reports every other frame with its sender', async () => {
-  const { transport, onOutput, sent, refusals, deliver } = wire();
-  const { manifest, secrets, suite } = fixture;
-  const node = await CalledNode.open({
-    directory: '/bank',
-    fileSystem: new Disk(),
-    log: 'new',
-    manifest,
-    bank: 'bank-0',
-    secrets: secrets[0]!,
-    suite,
-    transport,
-    onOutput,
-  });
-  const question = fixture.encode({ type: 'history-request', epoch: 0, incarnation: new Uint8Array(16) });
-  const answers = () =>
-    sent.map(decodeFrame).filter(({ message }) => fixture.decode(message).type === 'history-response');
-  deliver(1, Uint8Array.of(CHANNELS.length, ...question));
-  deliver(2, new Uint8Array(0));
-  deliver(3, encodeFrame('log', question));
-  deliver(3, encodeFrame('oprf', question));
-  await node.settled();
-  expect(refusals).toEqual([
-    [1, 'CHANNEL_UNKNOWN'],
-    [2, 'CHANNEL_UNKNOWN'],
-    [3, 'CHANNEL_NOT_SERVED'],
-    [3, 'CHANNEL_NOT_SERVED'],
+  await using cluster = await new WatchedCluster().start([0]);
+  const request = { type: 'history-request', epoch: 0, incarnation: new Uint8Array(16) } as const;
+  const question = encode(messageCodec(4), request);
+  const answers = () => cluster.sent.filter(({ message }) => message.type === 'history-response');
+  cluster.deliverFrame(1, 0, Uint8Array.of(CHANNELS.length, ...question));
+  cluster.deliverFrame(2, 0, new Uint8Array(0));
+  cluster.deliverFrame(3, 0, encodeFrame('log', question));
+  cluster.deliverFrame(2, 0, encodeFrame('oprf', question));
+  await cluster.scheduler.advance(DELTA);
+  expect(cluster.logged(0, 'message refused').map(({ peer, code }) => [peer, code])).toEqual([
+    ['bank-1', 'CHANNEL_UNKNOWN'],
+    ['bank-2', 'CHANNEL_UNKNOWN'],
+    ['bank-3', 'CHANNEL_NOT_SERVED'],
+    ['bank-2', 'CHANNEL_NOT_SERVED'],
   ]);
   expect(answers()).toEqual([]);
-  deliver(1, encodeFrame('epochs', question));
-  await node.settled();
-  expect(answers()).toMatchObject([{ channel: 'epochs' }]);
-  await node.close();
+  cluster.deliverFrame(1, 0, encodeFrame('epochs', question));
+  await cluster.scheduler.advance(DELTA);
+  expect(answers()).toMatchObject([{ to: 1 }]);
 });
 
 it('a shared transport keeps its parts apart, and stops the links with the last of them', async () => {

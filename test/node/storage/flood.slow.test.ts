@@ -1,167 +1,134 @@
-import { beforeAll, describe, expect, it } from 'vitest';
-import { type ChainState, genesisChain } from '../../../src/consortium/manifest/chain.js';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { genesisChain } from '../../../src/consortium/manifest/chain.js';
 import { MAX_QUEUED_BYTES, MESSAGE_COST } from '../../../src/host/inbox.js';
-import type { FileSystem } from '../../../src/host/storage/file-system.js';
-import { decodeFrame, encodeFrame } from '../../../src/host/transport/channels.js';
+import { encodeFrame } from '../../../src/host/transport/channels.js';
+import { EpochReporter } from '../../../src/node/reconciliation/epoch-reporter.js';
+import { OWN_LABEL, writeStateLabel } from '../../../src/node/storage/state-version.js';
 import { BankStore } from '../../../src/node/storage/store.js';
-import type { Output, SealedOutput } from '../../../src/protocol/effects/effects.js';
-import { Disk } from '../../host/storage/disk.js';
-import { consortium, type Fixture, Net, type Packet } from '../../protocol/fixtures/network.js';
-import { CalledNode } from '../called-node.js';
+import { sleep } from '../../../src/system/time.js';
+import { allBut, DELTA, STORE, WatchedCluster } from '../watched-cluster.js';
 
-let fixture: Fixture;
-let sealed: SealedOutput;
-beforeAll(async () => {
-  fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
-  const net = new Net(fixture);
-  net.start().run(1e6, () => net.output(0, 'sealed').length > 0);
-  sealed = net.output(0, 'sealed')[0] as SealedOutput;
-});
+const JUNK = encodeFrame('epochs', Uint8Array.of(255, 1, 2));
+const EMPTY = encodeFrame('epochs', new Uint8Array(0));
 
-interface Host {
-  readonly node: CalledNode;
-  readonly outputs: Output[];
-  readonly sent: Packet[];
-  deliver(from: number, bytes: Uint8Array): void;
-}
-
-async function host(options: { fileSystem?: FileSystem; chain?: ChainState } = {}): Promise<Host> {
-  const { manifest, secrets, suite } = fixture;
-  const outputs: Output[] = [];
-  const sent: Packet[] = [];
-  let deliver: Host['deliver'] = () => expect.unreachable();
-  const { fileSystem = new Disk() } = options;
-  const node = await CalledNode.open({
-    directory: '/bank',
-    manifest,
-    bank: 'bank-0',
-    secrets: secrets[0]!,
-    suite,
-    log: (await fileSystem.exists('/bank/log')) ? 'existing' : 'new',
-    transport: {
-      start: (receive) => {
-        deliver = (from, bytes) => receive(from, encodeFrame('epochs', bytes));
-      },
-      send: (to, bytes) => sent.push({ from: 0, to, message: fixture.decode(decodeFrame(bytes).message) }),
-      stop: () => {},
-    },
-    clock: { after: () => () => {} },
-    onOutput: (output) => outputs.push(output),
-    ...options,
-    fileSystem,
+function ask(cluster: WatchedCluster, from: number, epoch: number): void {
+  cluster.deliver({
+    from,
+    to: 0,
+    message: { type: 'history-request', epoch, incarnation: new Uint8Array(16) },
   });
-  await node.settled();
-  return { node, outputs, sent, deliver };
 }
 
-const JUNK = Uint8Array.of(255, 1, 2);
-const ask = (epoch: number): Uint8Array =>
-  fixture.encode({ type: 'history-request', epoch, incarnation: new Uint8Array(16) });
-const refusals = ({ outputs }: Host): number => outputs.filter(({ type }) => type === 'refused').length;
-const answers = ({ sent }: Host): [number, number][] =>
-  sent.flatMap(({ to, message }) =>
-    message.type === 'history-response' ? [[to, message.epochs.length]] : [],
+const refusals = (cluster: WatchedCluster): number => cluster.outputs(0, 'refused').length;
+
+/** Returns the receiver and the number of epochs of each answer of bank 0. */
+const answers = ({ sent }: WatchedCluster): [number, number][] =>
+  sent.flatMap(({ from, to, message }) =>
+    from === 0 && message.type === 'history-response' ? [[to, message.epochs.length]] : [],
   );
+
+/** Watches the listener of the nodes' outputs. The log would not show a repeated report, which it throttles. */
+function spyOnListener() {
+  return vi.spyOn(EpochReporter.prototype, 'onOutput');
+}
 
 describe('a node that is flooded', () => {
   it('answers the others first, and lets timers and links do their work', async () => {
-    const it = await host();
+    await using cluster = await new WatchedCluster().start([0]);
     const flood = 3000;
-    for (let i = 0; i < flood; i++) it.deliver(1, JUNK);
-    it.deliver(2, ask(0));
-    let done = -1;
-    setImmediate(() => {
-      done = refusals(it);
+    const refusalsAt: { timer?: number; answer?: number } = {};
+    cluster.passes = ({ message }) => {
+      if (message.type === 'history-response') refusalsAt.answer = refusals(cluster);
+      return true;
+    };
+    for (let i = 0; i < flood; i++) cluster.deliverFrame(1, 0, JUNK);
+    ask(cluster, 2, 0);
+    cluster.node(0).computer.process.after(0, () => {
+      refusalsAt.timer = refusals(cluster);
     });
-    while (answers(it).length === 0) await new Promise((resolve) => setImmediate(resolve));
-    expect(done).toBeGreaterThan(-1);
-    expect(done).toBeLessThan(100);
-    expect(refusals(it)).toBeLessThan(200);
-    await it.node.settled();
-    expect(refusals(it)).toBe(flood);
-    await it.node.close();
+    await cluster.scheduler.advance(DELTA);
+    expect(refusalsAt.timer).toBeLessThan(100);
+    expect(refusalsAt.answer).toBeLessThan(200);
+    expect(refusals(cluster)).toBe(flood);
   });
 
   it('drops excess messages, reports that once, and later accepts messages from that bank again', async () => {
-    const it = await host();
+    await using cluster = await new WatchedCluster().start([0]);
+    using listener = spyOnListener();
+    const overflows = () =>
+      listener.mock.calls
+        .flat()
+        .filter((output) => output.type === 'refused' && output.code === 'NODE_INBOX_FULL');
     const flood = MAX_QUEUED_BYTES / MESSAGE_COST + 7000;
-    for (let i = 0; i < flood; i++) it.deliver(1, new Uint8Array(0));
-    const full = (): Output[] =>
-      it.outputs.filter((output) => output.type === 'refused' && output.code === 'NODE_INBOX_FULL');
-    expect(full()).toEqual([{ type: 'refused', from: 1, code: 'NODE_INBOX_FULL' }]);
-    await it.node.settled();
-    expect(refusals(it)).toBeLessThan(flood);
-    it.deliver(1, ask(0));
-    await it.node.settled();
-    expect(answers(it)).toEqual([[1, 0]]);
-    expect(full().length).toBe(1);
-    await it.node.close();
+    for (let i = 0; i < flood; i++) cluster.deliverFrame(1, 0, EMPTY);
+    expect(overflows()).toEqual([{ type: 'refused', from: 1, code: 'NODE_INBOX_FULL' }]);
+    await cluster.scheduler.advance(DELTA);
+    expect(refusals(cluster)).toBeLessThan(flood);
+    ask(cluster, 1, 0);
+    await cluster.scheduler.advance(DELTA);
+    expect(answers(cluster)).toEqual([[1, 0]]);
+    expect(overflows()).toHaveLength(1);
   });
 
   it('stops if its listener throws on the overflow report, and does not throw into the transport', async () => {
-    const it = await host();
-    it.outputs.push = () => {
+    await using cluster = await new WatchedCluster().start([0]);
+    using listener = spyOnListener();
+    listener.mockImplementation(() => {
       throw new Error('no more');
-    };
-    expect(() => it.deliver(1, new Uint8Array(MAX_QUEUED_BYTES))).not.toThrow();
-    expect(it.node.failure).toMatchObject({ code: 'NODE_LISTENER_FAILED' });
-    await it.node.close();
+    });
+    // Its first byte, a zero, names the channel of epochs.
+    const frame = new Uint8Array(1 + MAX_QUEUED_BYTES);
+    expect(() => cluster.deliverFrame(1, 0, frame)).not.toThrow();
+    await expect(cluster.node(0).handle!.closed).rejects.toMatchObject({ code: 'NODE_LISTENER_FAILED' });
   });
 
   it('with requests for sealed epochs reads one answer at a time, for each bank’s latest request', async () => {
-    const disk = new Disk();
-    const { manifest } = fixture;
-    const store = await BankStore.open({
-      directory: '/bank',
-      manifest,
-      bank: 'bank-0',
-      log: 'new',
-      fileSystem: disk,
+    await using cluster = await new WatchedCluster().start();
+    await cluster.seal(0);
+    cluster.kill(allBut(0));
+    await cluster.start([0]);
+    cluster.sent.length = 0;
+    let reading = 0;
+    let most = 0;
+    const { page } = BankStore.prototype;
+    const slowPage = vi.spyOn(BankStore.prototype, 'page').mockImplementation(async function (
+      this: BankStore,
+      epoch,
+    ) {
+      most = Math.max(most, ++reading);
+      await sleep(1);
+      return page.call(this, epoch).finally(() => reading--);
     });
-    await store.appendSeal(sealed);
-    await store.close();
-    let [reading, most] = [0, 0];
-    const slow: FileSystem = {
-      openBases: (path, format) => disk.openBases(path, format),
-      makeDirectory: () => disk.makeDirectory(),
-      exists: (path) => disk.exists(path),
-      rename: (from, to) => disk.rename(from, to),
-      link: (from, to) => disk.link(from, to),
-      remove: (path) => disk.remove(path),
-      syncDirectory: (path) => disk.syncDirectory(path),
-      open: async (path, how) => {
-        const file = await disk.open(path, how);
-        return {
-          ...file,
-          read: async (into, position) => {
-            most = Math.max(most, ++reading);
-            await new Promise((resolve) => setImmediate(resolve));
-            reading--;
-            return file.read(into, position);
-          },
-        };
-      },
-    };
-    const it = await host({ fileSystem: slow });
-    for (let i = 0; i < 10; i++) for (const from of [1, 2, 3]) it.deliver(from, ask(0));
-    await it.node.settled();
+    onTestFinished(() => slowPage.mockRestore());
+
+    for (let i = 0; i < 10; i++) for (const from of allBut(0)) ask(cluster, from, 0);
+    await cluster.scheduler.advance(DELTA);
+
     expect(most).toBe(1);
-    const told = answers(it);
+    const told = answers(cluster);
     expect(new Set(told.map(([to]) => to))).toEqual(new Set([1, 2, 3]));
     expect(told.every(([, epochs]) => epochs === 1)).toBe(true);
     expect(told.length).toBeLessThan(15); // not one for each request
-    await it.node.close();
   });
 });
 
 describe('a node whose history begins after the requested epoch', () => {
   it('ignores that request, and answers requests within its history', async () => {
-    const it = await host({ chain: { ...genesisChain(fixture.manifest), epoch: 100 } });
-    it.deliver(1, ask(0));
-    it.deliver(2, ask(100));
-    it.deliver(3, ask(99));
-    await it.node.settled();
-    expect(answers(it)).toEqual([[2, 0]]);
-    await it.node.close();
+    await using cluster = new WatchedCluster();
+    const { manifest, scheduler } = cluster;
+    const node = cluster.node(0);
+    const chain = { ...genesisChain(manifest), epoch: 100 };
+    const options = { directory: node.path(STORE), manifest, bank: node.name, chain, log: 'new' } as const;
+    await scheduler.until(node.computer.operate(async () => (await BankStore.open(options)).close()));
+    node.computer.operate(() => writeStateLabel(node.path('state'), OWN_LABEL));
+    node.statedLog = undefined;
+    await node.start();
+
+    ask(cluster, 1, 0);
+    ask(cluster, 2, 100);
+    ask(cluster, 3, 99);
+    await scheduler.advance(DELTA);
+
+    expect(answers(cluster)).toEqual([[2, 0]]);
   });
 });

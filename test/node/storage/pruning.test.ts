@@ -1,46 +1,50 @@
-import { beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { BankStore, type StoreOptions } from '../../../src/node/storage/store.js';
 import { verifyStore } from '../../../src/node/storage/verify-store.js';
 import { Disk, systemError } from '../../host/storage/disk.js';
-import { consortium, type Fixture, sampleDataset } from '../../protocol/fixtures/network.js';
-import { Cluster } from '../cluster.js';
+import { sampleDataset } from '../../protocol/fixtures/network.js';
+import { allBut, STORE, WatchedCluster } from '../watched-cluster.js';
 
-const disks = [0, 1, 2, 3].map(() => new Disk());
-let fixture: Fixture;
-let cluster: Cluster;
+const cluster = new WatchedCluster({ configOf: (bank) => ({ keepEpochs: bank < 3 ? 2 : 9 }) });
+/** The log and the history of bank 3, on a disk whose every operation can be made to fail. */
+const stored = new Disk();
 
 /** Bank 3 is cut off in epoch 0 and until the others have pruned it; then bank 2 fails, so that they need it. */
 beforeAll(async () => {
-  fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
-  cluster = new Cluster(fixture, (bank) => ({ directory: '/bank', fileSystem: disks[bank]! }));
-  for (const bank of disks.keys()) await cluster.open(bank, { log: 'new', keepEpochs: bank < 3 ? 2 : 9 });
-  const dataset = sampleDataset({});
-  cluster.tamper = (letter) => (letter.to === 3 || letter.from === 3 ? null : letter);
-  cluster.nodes[3]!.reconcile(dataset).catch(() => {});
-  for (let epoch = 0; epoch < 4; epoch++) await cluster.epoch(() => dataset, [0, 1, 2]);
-  cluster.kill(2);
-  for (const bank of [0, 1]) cluster.nodes[bank]!.reconcile(dataset).catch(() => {});
-  await cluster.settle();
-  cluster.tamper = (letter) => letter;
-  expect(await cluster.run(() => cluster.nodes[3]!.next.epoch === 4)).toBe(true);
-  await cluster.epoch(() => dataset, [3]);
-  await cluster.close();
-}, 120_000);
+  await cluster.start();
+  cluster.recordsOf = () => sampleDataset();
+  cluster.passes = ({ from, to }) => from !== 3 && to !== 3;
+  await cluster.request(0);
+  await cluster.sealed(0, allBut(3));
+  for (const bank of allBut(3)) cluster.network.setCut('bank-3', `bank-${bank}`, true);
+  for (const epoch of [1, 2, 3]) await cluster.seal(epoch, allBut(3));
+  // A bank prunes when it moves its log to the next epoch, at the latest when it closes.
+  await cluster.stop(allBut(3));
+  await cluster.start([0, 1]);
+  cluster.passes = () => true;
+  cluster.network.heal();
+  await cluster.seal(4, allBut(2));
+  await cluster.stop([3]);
+  for (const name of ['log', 'history']) {
+    stored.put(`/bank/${name}`, new Uint8Array(cluster.file(3, `${STORE}/${name}`).content));
+  }
+});
+afterAll(() => cluster.close());
 
-const copy = (disk = disks[3]!): Disk => disk.stop('durable', (durable) => durable.slice());
+const copy = (disk = stored): Disk => disk.stop('durable', (durable) => durable.slice());
 const on = (fileSystem: Disk): StoreOptions => ({
   directory: '/bank',
-  manifest: fixture.manifest,
+  manifest: cluster.manifest,
   bank: 'bank-3',
   keepEpochs: 2,
   fileSystem,
   processes: { self: { host: 'h', pid: 1, started: '' }, isRunning: () => false },
 });
-const verify = (disk: Disk) => verifyStore(on(disk), fixture.suite);
+const verify = (disk: Disk) => verifyStore(on(disk), cluster.options.suite);
 
 it('a bank that was away for longer than seals are kept goes on at a checkpoint, says so, and makes a quorum', async () => {
-  expect(cluster.output(3, 'skipped')).toMatchObject([{ since: 0, chain: { epoch: 2 } }]);
-  expect(cluster.output(3, 'sealed').map(({ epoch }) => epoch)).toEqual([2, 3, 4]);
+  expect(cluster.outputs(3, 'skipped')).toMatchObject([{ since: 0, chain: { epoch: 2 } }]);
+  expect(cluster.outputs(3, 'sealed').map(({ epoch }) => epoch)).toEqual([2, 3, 4]);
   expect(await verify(copy())).toMatchObject({ epoch: 5, first: 2, sealed: 3, faults: [] });
 });
 
@@ -72,7 +76,7 @@ it('pruning refuses a corrupt record instead of giving it a new checksum', async
 });
 
 it('verifying finds a seal out of place, a history that ends early and a false checkpoint, and changes nothing', async () => {
-  const last = cluster.output(3, 'sealed').at(-1)!;
+  const last = cluster.outputs(3, 'sealed').at(-1)!;
   const damages: [RegExp, (store: BankStore) => Promise<void>][] = [
     [/epoch 5 does not follow the one/, (store) => store.appendSeal({ ...last, epoch: 5 })],
     [/ends before epoch 6/, (store) => store.advance({ ...store.chain, epoch: 6 }, [])],

@@ -1,7 +1,9 @@
-import { beforeAll, describe, expect, it } from 'vitest';
+import { basename } from 'node:path';
+import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Outbox } from '../../../../../src/consortium/machine/effects.js';
 import { Manifest } from '../../../../../src/consortium/manifest/manifest.js';
 import { decode, encode } from '../../../../../src/crypto/encoding/encoding.js';
+import type { Prover } from '../../../../../src/crypto/proofs/chunk.js';
 import { developmentKey, simulateProofs } from '../../../../../src/crypto/proofs/development-key.js';
 import { VerificationKey } from '../../../../../src/crypto/proofs/groth16.js';
 import {
@@ -10,7 +12,9 @@ import {
   prepareStatistics,
 } from '../../../../../src/crypto/proofs/statistics-proof.js';
 import { Dataset } from '../../../../../src/data/records/dataset.js';
+import { GROTH16 } from '../../../../../src/extensions/zk/node/proof-system.js';
 import type { NodeOptions } from '../../../../../src/node/epochs/node-options.js';
+import { EpochReporter } from '../../../../../src/node/reconciliation/epoch-reporter.js';
 import type { Output } from '../../../../../src/protocol/effects/effects.js';
 import { OwnData, ownDataScope } from '../../../../../src/protocol/model/commitment/own-data.js';
 import type { DecodedDraft } from '../../../../../src/protocol/model/draft/decoded-draft.js';
@@ -30,8 +34,7 @@ import type { ProofMessage } from '../../../../../src/protocol/wire/proofs.js';
 import type { AttackContext } from '../../../../../src/sim/adversaries/adversary.js';
 import { flipBit } from '../../../../../src/sim/adversaries/toolkit/attack-steps.js';
 import { decodeDraft } from '../../../../../src/sim/adversaries/toolkit/drafts.js';
-import { Disk } from '../../../../host/storage/disk.js';
-import { Cluster } from '../../../../node/cluster.js';
+import { WatchedCluster } from '../../../../node/watched-cluster.js';
 import { consortium, type Fixture, LEDGER, Net, sampleDataset } from '../../../fixtures/network.js';
 import { wholeClaims } from '../../../fixtures/whole-claims.js';
 import { otherKey, proving } from './proving-fixture.js';
@@ -273,35 +276,49 @@ describe('a node', () => {
     key: developmentKey(),
     prove: async (witnesses) => simulateProofs(witnesses),
   };
-  const clusterOf = () => new Cluster(fixture, () => ({ fileSystem: new Disk(), directory: '/bank' }));
+
+  /** Returns nodes whose provers are those that `proverOf` gives. Without it, they have no proving keys. */
+  function clusterOf(proverOf?: (bank: string) => typeof prover): WatchedCluster {
+    const { proofs, parameters } = fixture.manifest.body;
+    const cluster = new WatchedCluster({
+      terms: { proofs, parameters },
+      configOf: (bank) => (proverOf ? { proofKeys: `bank-${bank}` } : {}),
+    });
+    const openProver = vi
+      .spyOn(GROTH16, 'openProver')
+      .mockImplementation(async ({ keys }) => proverOf!(basename((keys as { file: string }).file)) as Prover);
+    onTestFinished(() => cluster.close().finally(() => openProver.mockRestore()));
+    return cluster;
+  }
+
   async function epoch(first = prover) {
-    const cluster = clusterOf();
-    for (const bank of [0, 1, 2, 3])
-      await cluster.open(bank, { log: 'new', prover: bank === 0 ? first : prover });
-    const [sealed] = await cluster.epoch((bank) => fixture.datasets[bank]!);
-    await cluster.close();
+    const cluster = await clusterOf((bank) => (bank === 'bank-0' ? first : prover)).start();
+    const [sealed] = await cluster.seal(0);
     return { cluster, sealed: sealed! };
   }
 
   it('does not open without a prover for the manifest’s keys', async () => {
-    for (const options of [{}, { prover: { ...prover, key: VerificationKey.decode(otherKey()) } }])
-      await expect(clusterOf().open(0, options)).rejects.toMatchObject({ code: 'NODE_PROVER_UNFIT' });
+    await expect(clusterOf().start([0])).rejects.toThrow('the manifest requires proofs');
+    const unfit = { ...prover, key: VerificationKey.decode(otherKey()) };
+    await expect(clusterOf(() => unfit).start([0])).rejects.toThrow('other keys than the manifest');
   });
 
   it('proves and verifies, and tells its listener no witness', async () => {
-    const { cluster, sealed } = await epoch();
+    using listener = vi.spyOn(EpochReporter.prototype, 'onOutput');
+    const { sealed } = await epoch();
     expect(sealed.proofs).toEqual(
       [0, 1, 2, 3].map((bank) => ({ bank, state: 'proven', rows: 4, unchecked: 1 })),
     );
     expect(sealed.outcome!.statistics?.totals.slice(0, 2)).toEqual([96n, 4n * 2760n - 60n + 28n]);
-    expect(cluster.output(0, 'prove')).toEqual([]);
+    const told = listener.mock.calls.map(([{ type }]) => type);
+    expect(told).toContain('sealed');
+    expect(told).not.toContain('prove');
   });
 
   it('signs nothing that a broken prover makes, and is named and not accused', async () => {
     const { cluster, sealed } = await epoch({ ...prover, prove: async () => [new Uint8Array(128)] });
-    expect(cluster.output(0, 'refused')).toContainEqual({
-      type: 'refused',
-      from: 0,
+    expect(cluster.logged(0, 'message refused')).toContainEqual({
+      peer: 'bank-0',
       code: 'NODE_PROVER_UNFIT',
     });
     expect([sealed.proofs![0]!.state, sealed.outcome!.statistics]).toEqual(['unproven', null]);
