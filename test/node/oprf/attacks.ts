@@ -1,19 +1,26 @@
 // What disks, operators and peers do to a node's OPRF client and server.
 
 import { isDeepStrictEqual } from 'node:util';
+import { vi } from 'vitest';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { isConcordatError } from '../../../src/errors/error.js';
+import { nodeFileSystem } from '../../../src/host/storage/file-system.js';
 import { encodeFrame } from '../../../src/host/transport/channels.js';
 import { MAX_QUEUED_OPRF_MESSAGES } from '../../../src/node/epochs/node.js';
 import { OprfElementFile } from '../../../src/node/oprf/element-file.js';
+import { OprfFolder } from '../../../src/node/oprf/folder.js';
+import { orderTopUp } from '../../../src/node/oprf/top-ups.js';
+import { EpochReporter } from '../../../src/node/reconciliation/epoch-reporter.js';
+import { lockDirectory } from '../../../src/node/storage/store.js';
 import { StragglerTimeout } from '../../../src/protocol/bank/barrier/time.js';
 import { signOprfMessage } from '../../../src/protocol/bank/oprf/messages.js';
 import { split32 } from '../../../src/protocol/bank/oprf/participant.js';
 import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
-import { attackTitled } from '../../attacks/attack.js';
-import { systemError } from '../../host/storage/disk.js';
-import { CalledNode } from '../called-node.js';
-import { datasetOf, FOUNDED, found, OprfHarness, suite, wholeClaims } from './harness.js';
+import { setEntry, throwSystemError } from '../../../src/testing/disk.js';
+import { Disk } from '../../host/storage/disk.js';
+import { ALL, allBut, DELTA } from '../watched-cluster.js';
+import { datasetOf, FOUNDED, wholeClaims } from './harness.js';
+import { COUNTS, ELEMENTS, OprfCluster } from './oprf-cluster.js';
 
 function same(actual: unknown, expected: unknown, alarm: string): void {
   if (!isDeepStrictEqual(actual, expected))
@@ -27,14 +34,37 @@ const endOf = (promise: Promise<unknown>): Promise<string> =>
     (error) => (isConcordatError(error) ? error.code : String(error)),
   );
 
-const COUNTS = 'oprf/counts';
-const ELEMENTS = 'oprf/witnesses';
-const ALL = [0, 1, 2, 3];
-
-async function openElements({ disks, consortium: { manifest } }: OprfHarness): Promise<OprfElementFile> {
-  const file = new OprfElementFile({ fs: disks[0]!, directory: 'oprf', name: 'a', manifest }, () => {});
+async function openElements(fs: Disk): Promise<OprfElementFile> {
+  const file = new OprfElementFile(
+    { fs, directory: 'oprf', name: 'a', manifest: FOUNDED.manifest },
+    () => {},
+  );
   await file.open();
   return file;
+}
+
+/** Returns an attack on four running nodes. */
+const onNodes = (run: (cluster: OprfCluster) => Promise<void>) => async (): Promise<void> => {
+  await using cluster = await new OprfCluster().start();
+  await run(cluster);
+};
+
+/** Seals an epoch in which only bank 0 has rows, and changes to a successor that starts from the empty table. */
+async function changeManifest(cluster: OprfCluster, epoch: number, newKey: boolean): Promise<void> {
+  const { recordsOf } = cluster;
+  cluster.recordsOf = (bank) => (bank === 0 ? recordsOf(bank, epoch) : datasetOf(0));
+  await cluster.start(allBut(0));
+  await cluster.seal(epoch);
+  const next = cluster.prepareSuccessor({}, { emptyStart: true, newKey });
+  for (const bank of ALL) cluster.node(bank).consentTo(next);
+  await cluster.until(() =>
+    ALL.every(
+      (bank) =>
+        cluster.core(bank).chain.epoch === epoch + 1 &&
+        cluster.logged(bank, 'manifest changed').length > epoch &&
+        cluster.node(bank).handle!.status().problems.length === 0,
+    ),
+  );
 }
 
 /** Stores a stand-in for each element that a dataset lacks, and returns their number. */
@@ -46,137 +76,144 @@ async function fill(file: OprfElementFile, dataset: Dataset): Promise<number> {
   return cache.size - size;
 }
 
-export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = {
-  async 'a power cut refills nothing, and a full disk lets no answer out'(harness) {
-    await harness.openAll();
-    same(await harness.evaluate(datasetOf(3)), 6, 'service: no outputs');
-    await harness.open(1, { share: null });
-    await harness.open(1);
-    same(harness.left(), 13, 'budget: a restart refilled it');
+export const ATTACKS: Record<string, () => Promise<void>> = {
+  'a power cut refills nothing, and a full disk lets no answer out': onNodes(async (cluster) => {
+    same(await cluster.evaluate(datasetOf(3)), 6, 'service: no outputs');
+    same(await cluster.left(), 13, 'budget: the evaluations were not charged');
+    cluster.loseShare(1);
+    await cluster.start([1]);
+    await cluster.scheduler.advance(DELTA);
+    cluster.node(1).receiveShare(cluster.generations[0]!);
+    await cluster.start([1]);
+    same(await cluster.left(), 13, 'budget: a restart refilled it');
+
     const senders = new Set<number>();
-    harness.passes = (from, _, bytes) => oprfBodyOf(bytes)?.type !== 'answer' || Boolean(senders.add(from));
-    harness.disks[1]!.fault = (operation) => {
-      if (operation === 'fsync') throw systemError('ENOSPC');
+    cluster.passesOprf = (from, _, bytes) =>
+      oprfBodyOf(bytes)?.type !== 'answer' || Boolean(senders.add(from));
+    cluster.node(1).computer.onDiskChange = (path, operation) => {
+      if (operation === 'sync' && path.includes('counts')) throwSystemError('ENOSPC', path);
     };
-    same(await harness.evaluate(datasetOf(3, 1n)), 3, 'service: more than the changes were requested');
+    same(await cluster.evaluate(datasetOf(3, 1n)), 3, 'service: more than the changes were requested');
     same(
-      [senders.has(1), harness.failures.length],
+      [senders.has(1), cluster.logged(1, 'out of service').length],
       [false, 1],
       'budget: an answer left that is not counted on disk',
     );
-  },
+  }),
 
-  async 'a server goes on at once after its counts are lost or damaged'(harness) {
-    await harness.openAll();
-    for (const lose of [() => harness.remove(1, COUNTS), () => harness.damage(1, COUNTS)]) {
-      await harness.evaluate(datasetOf(2, BigInt(harness.now)));
-      await lose();
-      await harness.open(1);
-      same(harness.left(), 20, 'service: it does not start with full buckets');
+  'a server goes on at once after its counts are lost or damaged': onNodes(async (cluster) => {
+    for (const [i, lose] of (['remove', 'damage'] as const).entries()) {
+      await cluster.evaluate(datasetOf(2, BigInt(i)));
+      same((await cluster.left()) < 20, true, 'budget: the evaluations were not charged');
+      cluster[lose](1, COUNTS);
+      await cluster.start([1]);
+      same(await cluster.left(), 20, 'service: it does not start with full buckets');
     }
-    same(harness.eventsOf(1, 'counts-lost').length, 1, 'silence: damage was not told');
-  },
+    same(cluster.logged(1, 'OPRF counts lost').length, 1, 'silence: damage was not told');
+  }),
 
-  async 'a reconfiguration keeps counts and outputs, and a new key neither'(harness) {
-    await harness.openAll();
-    await harness.evaluate(datasetOf(7));
-    [harness.consortium, harness.store] = [found(FOUNDED), 'second'];
+  'a reconfiguration keeps counts and outputs, and a new key neither': onNodes(async (cluster) => {
+    const node = cluster.node(1);
+    await cluster.evaluate(datasetOf(7));
+    const firstKey = node.backUp();
+    await changeManifest(cluster, 0, false);
+    const lockAgain = () => lockDirectory(nodeFileSystem, node.path('state/oprf'));
+    const second = cluster.scheduler.until(node.computer.operate(lockAgain));
+    same(await endOf(second), 'LOG_LOCKED', 'budget: two servers grant it side by side');
     same(
-      await endOf(CalledNode.open(harness.machine(1))),
-      'LOG_LOCKED',
-      'budget: two servers grant it side by side',
+      [await cluster.left(), await cluster.evaluate(datasetOf(7))],
+      [5, 0],
+      'budget: a refresh refilled it',
     );
-    await harness.openAll();
-    same([harness.left(), await harness.evaluate(datasetOf(7))], [5, 0], 'budget: a refresh refilled it');
-    [harness.consortium, harness.store] = [found(harness.consortium, true), 'third'];
-    await harness.openAll();
-    same(
-      harness.eventsOf(0, 'cache-dropped')[0]?.reason,
-      'other-key',
-      'oprf: a new key is not told from damage',
-    );
-    same(await harness.evaluate(datasetOf(7)), 14, 'oprf: not voided');
-    [harness.consortium, harness.store] = [FOUNDED, 'fourth'];
-    same(await endOf(harness.open(1)), 'OPRF_COUNTS_UNUSABLE', 'budget: an earlier key began anew');
-  },
 
-  async 'a kill during evaluation costs nothing, and damage only what is behind it'(harness) {
-    await harness.openAll();
+    await changeManifest(cluster, 1, true);
+    same(cluster.logged(0, 'OPRF cache cleared').length, 1, 'oprf: a new key is not told from damage');
+    same(await cluster.evaluate(datasetOf(7)), 14, 'oprf: not voided');
+
+    // The whole folder goes back to the first manifest, except for the counts.
+    cluster.kill([1]);
+    const counts = cluster.file(1, COUNTS);
+    setEntry(node.computer.disk, node.path(''), firstKey);
+    setEntry(node.computer.disk, node.path(COUNTS), counts);
+    same(await endOf(node.start()), 'OPRF_COUNTS_UNUSABLE', 'budget: an earlier key began anew');
+  }),
+
+  'a kill during evaluation costs nothing, and damage only what is behind it': onNodes(async (cluster) => {
     let balances = 3;
-    harness.passes = (_, to) => to !== 0 || balances-- > 0;
+    cluster.passesOprf = (_, to) => to !== 0 || balances-- > 0;
     same(
-      [await harness.evaluate(datasetOf(3), 100), harness.left()],
+      [await cluster.evaluate(datasetOf(3), 2 * DELTA), await cluster.left()],
       [null, 13],
       'service: nothing was paid',
     );
-    harness.passes = () => true;
-    await harness.openAll();
+    cluster.passesOprf = () => true;
+    await cluster.start();
     same(
-      [await harness.evaluate(datasetOf(4)), harness.left()],
+      [await cluster.evaluate(datasetOf(4)), await cluster.left()],
       [8, 10],
       'waste: a batch was paid for twice',
     );
-    harness.damage(0, ELEMENTS);
-    await harness.open(0);
+    cluster.damage(0, ELEMENTS);
+    same(await cluster.evaluate(datasetOf(4)), 2, 'waste: sound outputs were requested again');
     same(
-      harness.eventsOf(0, 'cache-dropped'),
-      [{ type: 'cache-dropped', reason: 'damaged', kept: 6 }],
+      cluster.logged(0, 'OPRF cache damaged').map(({ reason }) => Number.parseInt(`${reason}`, 10)),
+      [6],
       'silence: damage was not told',
     );
-    same(await harness.evaluate(datasetOf(4)), 2, 'waste: sound outputs were requested again');
-  },
+  }),
 
-  async 'a dataset waits for a quorum, and names the silent servers'(harness) {
-    await harness.openAll();
-    harness.passes = (_, to) => to < 2;
-    same(await harness.evaluate(datasetOf(1), 10_000), null, 'inclusion: it ends without a quorum');
-    same(harness.eventsOf(0, 'waiting'), [], 'silence: it takes silence for a refusal');
+  'a dataset waits for a quorum, and names the silent servers': onNodes(async (cluster) => {
+    cluster.passesOprf = (_, to) => to < 2;
+    // A server counts as silent after 30 s.
+    same(await cluster.evaluate(datasetOf(1), 35_000), null, 'inclusion: it ends without a quorum');
+    same(cluster.logged(0, 'OPRF outputs missing'), [], 'silence: it takes silence for a refusal');
     same(
-      [...new Set(harness.eventsOf(0, 'silent').map(({ server }) => server))],
-      [2, 3],
+      [...new Set(cluster.logged(0, 'OPRF server silent').map(({ peer }) => peer))],
+      ['bank-2', 'bank-3'],
       'silence: nobody is suspected',
     );
-    same(await harness.evaluate(datasetOf(2), 1), null, 'inclusion: it ends without a quorum');
-    harness.passes = () => true;
-    same(await harness.within(harness.completion()), 4, 'termination: it has stopped asking');
-  },
+    same(await cluster.evaluate(datasetOf(2), DELTA), null, 'inclusion: it ends without a quorum');
+    cluster.passesOprf = () => true;
+    same(await cluster.completion(), 4, 'termination: it has stopped asking');
+  }),
 
-  async 'a flood is bounded, and holds no other bank up'(harness) {
-    await harness.open(0);
+  'a flood is bounded, and holds no other bank up': onNodes(async (cluster) => {
     const flood = (from: number, length: number) =>
-      harness.deliver(from, 0, encodeFrame('oprf', Buffer.alloc(length)));
+      cluster.deliverFrame(from, 0, encodeFrame('oprf', Buffer.alloc(length)));
+    // The log would hide the order, because it throttles repeated lines.
+    using listener = vi.spyOn(EpochReporter.prototype, 'onOutput');
     flood(3, 1 << 15);
     for (let i = 0; i <= MAX_QUEUED_OPRF_MESSAGES; i++) flood(3, 1);
     flood(2, 1);
-    await harness.nodes[0]!.settled();
-    const refused = harness.eventsOf(0, 'refused');
+    await cluster.scheduler.advance(DELTA);
+    const refused = listener.mock.calls.flat().filter((output) => output.type === 'refused');
     same(
       refused.slice(0, 2).map(({ code }) => code),
       ['OPRF_TOO_LONG', 'NODE_INBOX_FULL'],
       'memory: a flood is kept',
     );
     same(refused[3]!.from, 2, 'service: a bank waits for the flood of another');
-  },
+  }),
 
-  async 'a batch of charges costs one write of the counts'(harness) {
-    await harness.open(0);
-    const { manifest, secrets } = harness.consortium;
+  'a batch of charges costs one write of the counts': onNodes(async (cluster) => {
+    const { manifest, secrets } = cluster.generations[0]!;
+    const signer = { manifest, secrets: secrets[3]!, identity: cluster.options.suite.identity };
     let writes = 0;
-    harness.disks[0]!.fault = (operation) => void (operation === 'rename' && writes++);
+    await cluster.scheduler.advance(DELTA);
+    cluster.node(0).computer.onDiskChange = (_, operation) => void (operation === 'rename' && writes++);
     for (let sequence = 1; sequence <= 8; sequence++) {
       const batch = new Uint8Array(32).fill(sequence);
       const body = { type: 'progress', client: 3, server: 0, version: 1, sequence, batch, count: 1 } as const;
-      const message = signOprfMessage({ manifest, secrets: secrets[3]!, identity: suite.identity }, body);
-      harness.deliver(3, 0, encodeFrame('oprf', message));
+      cluster.deliverFrame(3, 0, encodeFrame('oprf', signOprfMessage(signer, body)));
     }
-    await harness.nodes[0]!.settled();
-    const { total } = harness.nodes[0]!.node.machine.parts.oprf!.usage[3]!;
+    await cluster.scheduler.advance(DELTA);
+    const { total } = await cluster.account(0, 3);
     same([total, writes], [8, 1], 'service: each token puts a write in front of the votes');
-  },
+  }),
 
-  async 'the cache holds only claims, and a whole table is recalled from its archive'(harness) {
-    const fs = harness.disks[0]!;
-    const opened = () => openElements(harness);
+  async 'the cache holds only claims, and a whole table is recalled from its archive'() {
+    const fs = new Disk();
+    const opened = () => openElements(fs);
     const whole = wholeClaims(datasetOf(17_000));
     const file = await opened();
     const elements = await fill(file, whole.records);
@@ -191,12 +228,12 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     await restarted.recall(whole);
     await restarted.prune(whole);
     same((await opened()).cache.missing(whole.records).total, 0, 'waste: a new manifest costs a whole table');
-    same(await fs.exists(`${ELEMENTS}-0`), false, 'memory: the archive stays');
+    same(await fs.exists('oprf/witnesses-0'), false, 'memory: the archive stays');
   },
 
-  async 'the cache is bounded, and outlives an empty export'(harness) {
-    const fs = harness.disks[0]!;
-    const opened = () => openElements(harness);
+  async 'the cache is bounded, and outlives an empty export'() {
+    const fs = new Disk();
+    const opened = () => openElements(fs);
     for (let day = 0; day < 8; day++) {
       const [today, file] = [datasetOf(400, BigInt(day)), await opened()];
       await fill(file, today);
@@ -207,34 +244,30 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     const file = await opened();
     same(file.cache.size <= 3 * 400 + 1024, true, 'memory: old outputs stay for ever');
     for (let i = 0; i < 40; i++) await file.record({ type: 'begun', inputs: new Uint8Array(1 << 15) });
-    same(fs.content(ELEMENTS).length < 1 << 20, true, 'memory: the file grows without an output');
+    same(fs.content('oprf/witnesses').length < 1 << 20, true, 'memory: the file grows without an output');
   },
 
-  async 'one short bank serves the others, follows their seal, and joins later'(harness) {
-    const bare = { ...harness.machine(0), oprf: undefined };
-    same(await endOf(CalledNode.open(bare)), 'OPRF_MISCONFIGURED', 'service: it starts without OPRF options');
-    await harness.openAll();
-    const { nodes } = harness;
+  'one short bank serves the others, follows their seal, and joins later': onNodes(async (cluster) => {
+    const { manifest, secrets } = cluster.generations[0]!;
+    const openBare = async () => new OprfFolder({ manifest, bank: 'bank-0', secrets: secrets[0]! });
+    same(await endOf(openBare()), 'OPRF_MISCONFIGURED', 'service: it starts without OPRF options');
     // Bank 3 serves nobody, so every output of the others takes the short bank's answer.
-    await harness.open(3, { share: null });
-    void nodes[0]!.reconcile(datasetOf(12));
-    const others = () => Promise.all(nodes.slice(1).map((node) => node.reconcile(datasetOf(3))));
-    same(
-      (await harness.within(others(), 600_000))?.[0]?.inputs,
-      [1, 2, 3],
-      'termination: one short bank stops all',
-    );
-    nodes[0]!.node.add({ type: 'catch-up' });
-    await harness.pass(600_000);
-    same(nodes[0]!.next.epoch, 1, 'service: it does not follow seals');
-    await harness.within(
-      Promise.all(nodes.slice(0, 3).map(({ node }) => node.call({ type: 'top-up', client: 0, tokens: 25 }))),
-    );
-    await harness.pass(10_000);
-    const [joined] =
-      (await harness.within(Promise.all([nodes[0]!.reconcile(datasetOf(12)), others()]), 600_000)) ?? [];
-    same([joined?.epoch, joined?.inputs], [1, ALL], 'inclusion: it does not join');
-  },
+    cluster.loseShare(3);
+    await cluster.start([3]);
+    cluster.recordsOf = (bank) => datasetOf(bank === 0 ? 12 : 3);
+    const [first] = await cluster.seal(0, allBut(0));
+    same(first!.inputs, [1, 2, 3], 'termination: one short bank stops all');
+    await cluster.within(20_000, () => cluster.hasResult(0, 0));
+    same(cluster.core(0).next.epoch, 1, 'service: it does not follow seals');
+
+    const order = { bank: 'bank-0', tokens: 25, reason: 'a large export', user: 'operator' };
+    for (const node of allBut(3).map((bank) => cluster.node(bank))) {
+      node.computer.operate(() => orderTopUp(node.path('state'), order));
+    }
+    await cluster.until(() => allBut(3).every((bank) => cluster.logged(bank, 'OPRF top-up').length > 0));
+    const [joined] = await cluster.seal(1);
+    same([joined!.epoch, joined!.inputs], [1, ALL], 'inclusion: it does not join');
+  }),
 
   async 'the start barrier waits for a bank that evaluates, and not for ever'() {
     const [honest, byzantine] = [new StragglerTimeout(0, 10, 100), new StragglerTimeout(0, 10, 100)];
@@ -244,6 +277,3 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     same(byzantine.isOver(110, 1000), true, 'termination: a bank that says it evaluates holds all up');
   },
 };
-
-/** Runs the attack whose title begins so. @throws its alarm */
-export const attack = (title: string): Promise<void> => attackTitled(ATTACKS, title)(new OprfHarness());

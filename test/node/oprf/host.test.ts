@@ -3,10 +3,10 @@ import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
 import { OprfJobPool } from '../../../src/node/oprf/job-pool.js';
 import { runOprfJob } from '../../../src/protocol/bank/oprf/effects.js';
 import { build } from '../../cli/built.js';
-import { ATTACKS, attack } from './attacks.js';
+import { ATTACKS } from './attacks.js';
 
 describe('the OPRF host', () => {
-  it.each(Object.keys(ATTACKS))('%s', (name) => attack(name));
+  it.each(Object.keys(ATTACKS))('%s', (name) => ATTACKS[name]!());
 
   it('a thread gives the same bytes, to banks in turn, and one that dies fails its job', async () => {
     build();
