@@ -21,7 +21,7 @@ import { openOptionalFile, scanOptionalFile } from './optional-file.js';
 import { type OprfLocation, type OprfOptions, oprfHostError } from './types.js';
 
 /** The options that the folder takes from its node. */
-interface FolderOptions extends StoreOptions {
+interface FolderOptions extends Pick<StoreOptions, 'manifest' | 'bank'> {
   readonly oprf?: OprfOptions | undefined;
   readonly secrets: BankSecrets;
 }
@@ -58,10 +58,10 @@ export class OprfFolder {
 
   /** @throws `OPRF_MISCONFIGURED` */
   constructor(private readonly node: FolderOptions) {
-    const { oprf, manifest, bank: name, fileSystem: fs = nodeFileSystem } = node;
+    const { oprf, manifest, bank: name } = node;
     if (!oprf) throw oprfHostError('OPRF_MISCONFIGURED', 'the profile is private, so the node needs `oprf`');
     this.#options = oprf;
-    this.#location = { fs, name, directory: oprf.directory, manifest };
+    this.#location = { fs: nodeFileSystem, name, directory: oprf.directory, manifest };
     this.pool = new OprfJobPool(oprf.threads ?? availableParallelism());
     this.elements = new OprfElementFile(this.#location, (event) => oprf.onEvent?.(event));
   }
@@ -72,7 +72,7 @@ export class OprfFolder {
    */
   async open(): Promise<void> {
     const { fs, directory } = this.#location;
-    this.#lock = await lockDirectory(fs, directory, this.node.processes);
+    this.#lock = await lockDirectory(fs, directory);
     const file = await openOptionalFile(fs, ...countsFileOf(this.#location), (record) => {
       this.#counts ??= record;
     });

@@ -21,11 +21,6 @@ export interface OprfOptions {
    * blocks the main thread.
    */
   readonly threads?: number | undefined;
-  /**
-   * The milliseconds without a reply after which a server is reported as silent. The default is 10Δ, but at
-   * least 30 s.
-   */
-  readonly patienceMs?: number | undefined;
   /** The milliseconds that another bank may take for each evaluation; 5n by default. */
   readonly evaluationMs?: number | undefined;
   /** Receives OPRF events. If it throws, the node stops. */

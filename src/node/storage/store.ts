@@ -8,7 +8,7 @@ import { type ChainState, genesisChain } from '../../consortium/manifest/chain.j
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { type Codec, type Decoded, decode, encode } from '../../crypto/encoding/encoding.js';
 import { memoryBases } from '../../data/base/base-store.js';
-import type { StoredBases } from '../../host/storage/base-store.js';
+import { openBaseStore, type StoredBases } from '../../host/storage/base-store.js';
 import { type FileSystem, nodeFileSystem } from '../../host/storage/file-system.js';
 import { FileLock } from '../../host/storage/lock.js';
 import { fileOperation, RECOVERY_ADVICE, throwLogError } from '../../host/storage/log-error.js';
@@ -254,13 +254,12 @@ export async function openBankBases({
   directory,
   basesDirectory = directory,
   manifest,
-  fileSystem = nodeFileSystem,
-}: StoreOptions): Promise<StoredBases> {
+}: Pick<StoreOptions, 'directory' | 'basesDirectory' | 'manifest'>): Promise<StoredBases> {
   if (!manifest.hasTable) return Object.assign(memoryBases(manifest), { close() {} });
   if (basesDirectory !== directory) {
-    await fileOperation(basesDirectory, 'mkdir', () => fileSystem.makeDirectory(basesDirectory));
+    await fileOperation(basesDirectory, 'mkdir', () => nodeFileSystem.makeDirectory(basesDirectory));
   }
-  return fileSystem.openBases(basesPath(basesDirectory), manifest);
+  return openBaseStore(basesPath(basesDirectory), manifest);
 }
 
 const FILES = ['log', 'history'] as const;

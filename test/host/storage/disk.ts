@@ -1,7 +1,4 @@
 import { sep } from 'node:path';
-import { memoryBases } from '../../../src/data/base/base-store.js';
-import type { WireRecordFormat } from '../../../src/data/oprf/wire-record.js';
-import type { StoredBases } from '../../../src/host/storage/base-store.js';
 import type { FileSystem, OpenFile } from '../../../src/host/storage/file-system.js';
 
 /** What a test wants to go wrong: called before each operation, it may throw, or say how many bytes are written. */
@@ -29,13 +26,6 @@ export class Disk implements FileSystem {
   operations = 0;
   #names = new Map<string, Content>();
   #durableNames = new Map<string, Content>();
-  /** The stores of bases. Each change to one is durable at once. */
-  #bases = new Map<string, StoredBases>();
-
-  openBases(path: string, format: WireRecordFormat): StoredBases {
-    if (!this.#bases.has(path)) this.#bases.set(path, Object.assign(memoryBases(format), { close() {} }));
-    return this.#bases.get(path)!;
-  }
 
   async makeDirectory(): Promise<void> {}
 
@@ -121,7 +111,6 @@ export class Disk implements FileSystem {
   /** The machine stops. What was not durable is there, is not, or is there in part, as `kept` says of each file. */
   stop(names: 'durable' | 'written', kept: (durable: Uint8Array, written: Uint8Array) => Uint8Array): Disk {
     const after = new Disk();
-    after.#bases = this.#bases;
     for (const [path, { bytes, durable }] of names === 'durable' ? this.#durableNames : this.#names)
       after.put(path, kept(durable, bytes).slice());
     return after;
