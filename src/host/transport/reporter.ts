@@ -19,6 +19,14 @@ export class LinkReporter {
     if (!before) this.emit({ ...event, count: 1 });
   }
 
+  /** Reports that a link has come up. The refusals of that bank that await their summary are now past. */
+  up(bank: string, address: string): void {
+    for (const [key, event] of this.#suppressed) {
+      if (event.bank === bank) this.#suppressed.set(key, { ...event, isPast: true });
+    }
+    this.emit({ type: 'up', bank, address });
+  }
+
   /** Emits one summary for each kind of refusal that was suppressed since the last call. */
   flush(): void {
     for (const [key, event] of this.#suppressed) {

@@ -19,6 +19,12 @@ const SEGMENT_BYTES = 1448;
 /** The Ethernet, IPv4 and TCP headers of a packet, with timestamps. */
 const HEADER_BYTES = 66;
 
+/** The link layer of one release. */
+export interface LinkLayer {
+  readonly LinkTransport: typeof LinkTransport;
+  readonly SharedPort: typeof SharedPort;
+}
+
 type StreamEvents = Parameters<SecureStream['listen']>[0];
 
 /** What one bank has put on the wire towards another, including headers and TCP's acknowledgements. */
@@ -146,10 +152,14 @@ export class SimulatedNetwork {
     return this.#paths.get(name)!;
   }
 
-  /** Creates the transport of one run of a bank. */
-  transportOf(bank: string, limits: Partial<LinkLimits> = {}): TransportFactory {
+  /** Creates the transport of one run of a bank, by default with this release's link layer. */
+  transportOf(
+    bank: string,
+    limits: Partial<LinkLimits> = {},
+    layer: LinkLayer = { LinkTransport, SharedPort },
+  ): TransportFactory {
     const key = randomBytes(32);
-    const port = new SharedPort({
+    const port = new layer.SharedPort({
       limits: linkLimits(limits),
       addressOf: (peer) => (this.banks.includes(peer) ? peer : null),
       open: async (accept) => {
@@ -162,7 +172,7 @@ export class SimulatedNetwork {
         };
       },
     });
-    return { [OWN_TRANSPORT]: true, links: (membership) => new LinkTransport(port, membership) };
+    return { [OWN_TRANSPORT]: true, links: (membership) => new layer.LinkTransport(port, membership) };
   }
 
   #dial(bank: string, key: Uint8Array, peer: string): SecureStream {
