@@ -70,7 +70,7 @@ function measureNode({ single, labelled }: Scrape, monitor: Monitor): void {
   single('concordat_healthy', '1 unless the node has failed.', !failure);
   single('concordat_ready', '1 if it could take part in an epoch.', monitor.notReadyReasons.length === 0);
   single('concordat_next_epoch_timestamp_seconds', 'Time of the next scheduled epoch.', unixSeconds(nextAt));
-  byPeer('concordat_peer_up', '1 while the link is up.', (peer) => linked.includes(peer));
+  byPeer('concordat_peer_up', '1 while the link is up and answered.', (peer) => linked.includes(peer));
   byPeer('concordat_peer_sent_bytes_total', 'Message bytes sent to the peer.', traffic('sent'));
   byPeer('concordat_peer_received_bytes_total', 'Message bytes from the peer.', traffic('received'));
   byPeer('concordat_peer_refused_messages_total', 'Refused messages, by sender.', traffic('refused'));
