@@ -1,17 +1,10 @@
-import { join } from 'node:path';
-import * as v from 'valibot';
 import { runOf } from '../../consortium/signing/run.js';
-import { unlessRefused } from '../../errors/error.js';
 import { isSkipped } from '../../protocol/model/seal/reconfiguration-document.js';
-import { readJsonAs } from '../../system/json-file.js';
 import { wallTime } from '../../system/time.js';
+import { firstDetailsOf } from '../results/epoch-notes.js';
 import { writeMissedDays } from '../storage/missed-days.js';
-import { epochFolder } from '../storage/result-folders.js';
 import { Calendar, selectedDays } from './calendar.js';
 import { type PendingResult, type ResultSettings, resultState } from './sealed-result.js';
-
-/** The member of `epoch.json` that has the first scheduled day that no seal has covered. */
-const owedDayShape = v.object({ owedDay: v.pipe(v.string(), v.isoDate()) });
 
 /**
  * Continues the count of scheduled days from the previous result, and records the days that this seal
@@ -28,8 +21,7 @@ export function countDays(
 
   let last = sealed.epoch - 1;
   while (consortium && isSkipped(consortium, last)) last--;
-  const previous = join(epochFolder(results, last), 'epoch.json');
-  const before = unlessRefused(() => readJsonAs(owedDayShape, previous));
+  const before = firstDetailsOf(results, last);
 
   const run = runOf(sealed.seal.header);
   // The ledger lists any other epoch by its number.
