@@ -3,11 +3,8 @@
  * compared, and the bank has the final table on its disk. Breaks do not fail it.
  */
 
-import { join } from 'node:path';
-import * as v from 'valibot';
-import { type ConcordatError, errorMessage, unlessRefused } from '../../errors/error.js';
-import { readJson } from '../../system/input.js';
-import { epochFolder, hasCertifiedSeal, lateFolder } from '../storage/result-folders.js';
+import { type ConcordatError, errorMessage } from '../../errors/error.js';
+import { arrivalOfCertificate, arrivalOfRows } from '../results/epoch-notes.js';
 import { type BankError, bankError, causeOfFailedRead, type Halt, messageOrCode } from './bank-error.js';
 import type { OwnResult } from './job.js';
 
@@ -17,13 +14,6 @@ export interface NightFailure {
   readonly error: ConcordatError<BankError>;
   /** The words for the log. */
   readonly reason: string;
-}
-
-const completeShape = v.object({ state: v.literal('complete') });
-
-function isComplete(folder: string): boolean {
-  const details = unlessRefused(() => readJson(join(folder, 'epoch.json')));
-  return v.is(completeShape, details);
 }
 
 const failure = (detail: BankError, reason: string, options?: ErrorOptions): NightFailure => ({
@@ -39,9 +29,7 @@ export function judgeSealedNight(own: OwnResult, results: string): NightFailure 
   const { epoch, absence, uncertified } = own;
   if (absence) return leftOut(epoch, absence);
 
-  // A result in the subfolder `late` does not count, because the next night's changes do not start from it.
-  const folder = epochFolder(results, epoch);
-  const late = lateFolder(folder);
+  // A late result does not count, because the next night's changes do not start from it.
   const command = `\`concordat export --epoch ${epoch}\``;
   const cameLate = (what: string): string =>
     [
@@ -49,17 +37,21 @@ export function judgeSealedNight(own: OwnResult, results: string): NightFailure 
       `Do not run again: read the table with ${command}, or with \`openBank\` and \`result(${epoch})\``,
     ].join(' ');
 
-  if (!isComplete(folder)) {
+  const rows = arrivalOfRows(results, epoch);
+  if (rows !== 'in-time') {
     const lack = [
       `epoch ${epoch} has compared this bank’s records, but the bank lacks the sealed rows.`,
       `From protocol 13, it fetches them when the banks next meet. To have them now, ask another bank to run ${command}`,
     ].join(' ');
-    const reason = isComplete(late) ? cameLate('the sealed rows') : lack;
+    const reason = rows === 'late' ? cameLate('the sealed rows') : lack;
     return failure({ code: 'RESULT_UNAVAILABLE', epoch }, reason);
   }
+  if (!uncertified) return null;
+
   // The certificate may have been fetched before the folder was written.
-  if (!uncertified || hasCertifiedSeal(folder)) return null;
-  if (!hasCertifiedSeal(late)) return unresolved(epoch, uncertified);
+  const certificate = arrivalOfCertificate(results, epoch);
+  if (certificate === 'in-time') return null;
+  if (certificate === 'never') return unresolved(epoch, uncertified);
   return failure(
     { code: 'RESOLUTION_UNCERTIFIED', epoch },
     cameLate('the reconcile function’s certified rows'),
