@@ -1,0 +1,56 @@
+/** Finds the seals that a node keeps for ever: in the folder of each epoch, and elsewhere once that is pruned. */
+
+import { join } from 'node:path';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { readSeal } from '../../protocol/model/seal/documents.js';
+import type { Seal } from '../../protocol/model/seal/seal.js';
+import { asInput } from '../../system/errors.js';
+import { existsSync } from '../../system/files.js';
+import { readJson } from '../../system/input.js';
+import {
+  bestSealFile,
+  epochFolder,
+  folderWithSeal,
+  SEAL_FILE,
+  sealsFolder,
+} from '../storage/result-folders.js';
+import { throwOtherEpoch } from './epoch-file.js';
+
+/** Runs a check of a seal's file, and rethrows its failure with the code that the caller's users expect. */
+export type SealRefusal = <T>(file: string, check: () => T) => T;
+
+/** Returns whether an epoch has a folder, or had one that was pruned. */
+export const hasSeal = (results: string, epoch: number): boolean =>
+  existsSync(folderWithSeal(results, epoch));
+
+/** Returns the file with an epoch's seal, which may lack a certificate that came late. */
+export const sealFileOf = (results: string, epoch: number): string =>
+  join(folderWithSeal(results, epoch), SEAL_FILE);
+
+/** Returns the file to which an operator can copy a seal that the node lacks. */
+export const copiedSealFile = (results: string, epoch: number): string =>
+  join(epochFolder(sealsFolder(results), epoch), SEAL_FILE);
+
+/**
+ * Reads an epoch's seal, with its certificate if the node has one. It verifies no signature.
+ * @throws `INPUT_UNREADABLE`, `VERSION_UNSUPPORTED`
+ */
+export const readBestSeal = (results: string, epoch: number, manifest: Manifest): Seal =>
+  readSealFile(bestSealFile(folderWithSeal(results, epoch)), epoch, manifest);
+
+/**
+ * Reads a seal's file, and checks its form, its manifest and its epoch, but no signature.
+ * @param epoch the epoch that it must be of, or null for any
+ * @throws `INPUT_UNREADABLE`, `VERSION_UNSUPPORTED`, or the error of `refuseSeal`
+ */
+export function readSealFile(
+  file: string,
+  epoch: number | null,
+  manifest: Manifest,
+  refuseSeal: SealRefusal = asInput,
+): Seal {
+  const document = readJson(file);
+  const seal = refuseSeal(file, () => readSeal(document, manifest));
+  if (epoch !== null && seal.header.epoch !== epoch) throwOtherEpoch(file, seal.header.epoch, epoch);
+  return seal;
+}
