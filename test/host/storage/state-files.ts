@@ -12,7 +12,7 @@ import { LogFile } from '../../../src/host/storage/log-file.js';
 import { StateFile, withStateFile } from '../../../src/host/storage/state-file.js';
 import { openOptionalFile } from '../../../src/node/oprf/optional-file.js';
 import { readSecret, writeSecret } from '../../../src/node/oprf/share-file.js';
-import { listJson, readListFile } from '../../../src/node/reconciliation/stored-result.js';
+import { listJson, readListFile } from '../../../src/node/results/list-file.js';
 import { LineHistory } from '../../../src/node/storage/line-history.js';
 import {
   LABEL_FILE,

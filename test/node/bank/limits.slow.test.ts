@@ -1,7 +1,7 @@
 // Crosses the limits of docs/reference/results.md among nodes, and follows the advice of each halt.
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { StoredResults } from '../../../src/node/reconciliation/stored-result.js';
+import { StoredResults } from '../../../src/node/results/stored-result.js';
 import { createConsortium } from '../../../src/virtual/consortium.js';
 import { Random } from '../../../src/virtual/random.js';
 import { SHARED } from '../../data/base/base-fixture.js';

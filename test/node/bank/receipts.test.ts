@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { defineSchema } from '../../../src/index.js';
-import { StoredResults } from '../../../src/node/reconciliation/stored-result.js';
+import { StoredResults } from '../../../src/node/results/stored-result.js';
 import { ReceiptIssuer } from '../../../src/protocol/model/seal/receipts/issuer.js';
 import { createTestConsortium } from '../../../src/testing/index.js';
 import { verifyReceipt } from '../../../src/verify.js';

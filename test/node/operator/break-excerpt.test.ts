@@ -8,7 +8,7 @@ import {
   OutcomeLines,
   reportedOutcomeOf,
   storedRowFinder,
-} from '../../../src/node/reconciliation/outcome-lines.js';
+} from '../../../src/node/results/outcome-lines.js';
 import { reconcileByRules } from '../../../src/protocol/model/outcome/outcome.js';
 import { sortedBreaks } from '../../../src/report/model/break-order.js';
 import { nameOutcome } from '../../../src/report/model/outcome-details.js';

@@ -23,10 +23,10 @@ import {
   syncDirectory,
   temporaryBeside,
 } from '../../../system/output.js';
+import { LIST_FILE, listJson, type ResultReference, WHOLE_LIST_FILE } from '../../results/list-file.js';
 import type { NodeConfig } from '../../service/config.js';
 import { epochFolder, lateFolder } from '../../storage/result-folders.js';
 import { aboutEpoch } from '../sealed-result.js';
-import { LIST_FILE, listJson, type ResultReference, WHOLE_LIST_FILE } from '../stored-result.js';
 
 /** A verified result whose base is in the node's store. */
 export interface LateResult {

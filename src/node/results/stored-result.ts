@@ -1,0 +1,254 @@
+/**
+ * The rows and breaks of a node's results. A results folder has neither, but refers to the node's store of
+ * bases and to its history of breaks.
+ */
+
+import { join, resolve } from 'node:path';
+import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { decode, encode } from '../../crypto/encoding/encoding.js';
+import type { Base } from '../../data/base/base.js';
+import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
+import { finish, type Steps } from '../../data/steps.js';
+import { ConcordatError } from '../../errors/error.js';
+import { openBaseStore, type StoredBases } from '../../host/storage/base-store.js';
+import type { Outcome } from '../../protocol/model/outcome/outcome.js';
+import {
+  type EarlierResult,
+  isComparable,
+  type OutcomeRow,
+  type Result,
+  resultListCodec,
+  rowsCodec,
+} from '../../protocol/model/outcome/result.js';
+import { type Configuration, configurationAt } from '../../protocol/model/seal/reconfiguration-document.js';
+import { SketchKey } from '../../protocol/model/sketch/sketch-key.js';
+import type { ReportedOutcome } from '../../report/model/outcome-details.js';
+import { asInput, throwInputError } from '../../system/errors.js';
+import { existsSync } from '../../system/files.js';
+import { SECRET_FILE } from '../../system/output.js';
+import { monotonicTime, nextTurn } from '../../system/time.js';
+import { LineHistory } from '../storage/line-history.js';
+import { bestFolder, epochFolder, epochsIn } from '../storage/result-folders.js';
+import { readStateLabel } from '../storage/state-version.js';
+import { basesPath } from '../storage/store.js';
+import { storeFolder, tableEpochOf } from '../storage/store-folder.js';
+import { encodedListOf, LIST_FILE, type ListFile, type ResultReference, readListFile } from './list-file.js';
+import { listItemsOf, OutcomeLines, reportedOutcomeOf, type StoredLines } from './outcome-lines.js';
+
+/** Returns the folder of the history of breaks in a node's state folder. */
+export const breaksFolder = (directory: string): string => join(directory, 'breaks');
+
+/**
+ * The most bytes of forgotten rows. The file has two such lists in base64, and must stay below the limit on
+ * JSON files.
+ */
+const MAX_FORGOTTEN_BYTES = 2 ** 24;
+
+/**
+ * Returns the latest epoch whose rows the node has, also if they came late.
+ * @throws `INPUT_UNREADABLE`
+ */
+export function latestEpochWithRows(results: string): number | undefined {
+  return epochsIn(results).findLast((epoch) =>
+    existsSync(join(bestFolder(epochFolder(results, epoch)), LIST_FILE)),
+  );
+}
+
+function throwUnavailable(epoch: number, message: string): never {
+  throw new ConcordatError({ code: 'RESULT_UNAVAILABLE', epoch }, message);
+}
+
+/** Accesses the results of one table in a node's store. The node may run meanwhile, in any process. */
+export class StoredResults {
+  readonly #path: string;
+  readonly #history: LineHistory;
+  readonly #bases: StoredBases | null;
+  #earlierTable: StoredResults | null = null;
+
+  /** @param directory the node's state folder */
+  constructor(
+    private readonly format: WireRecordFormat,
+    private readonly directory: string,
+    private readonly tableEpoch: number,
+  ) {
+    this.#history = new LineHistory(breaksFolder(directory), SECRET_FILE);
+    this.#path = basesPath(storeFolder(directory, tableEpoch));
+    this.#bases = existsSync(this.#path) ? openBaseStore(this.#path, format, { readOnly: true }) : null;
+  }
+
+  /**
+   * Returns a result, which is readable until `close`. Returns null if the store lacks its base or its
+   * breaks.
+   * @throws `INPUT_UNREADABLE`
+   */
+  find(reference: ResultReference): EarlierResult | null {
+    const stored = this.#linesOf(reference);
+    if (!stored) return null;
+    const codec = resultListCodec(this.format.schema);
+    const bytes = encodedListOf(reference);
+    const list = asInput(LIST_FILE, () => ({
+      ...decode(codec, bytes),
+      ...(!reference.wholeListPath && listItemsOf(stored)),
+    }));
+    const result = { base: stored.base, list, isUncertified: reference.isUncertified };
+    if (!reference.forgotten) return result;
+    const rows = new Uint8Array(Buffer.from(reference.forgotten, 'base64'));
+    return {
+      ...result,
+      forgotten: asInput(LIST_FILE, () => decode(rowsCodec(this.format.schema), rows)),
+    };
+  }
+
+  /** Returns the base of a result, which is readable until `close`, or null if the store lacks it. */
+  findBase(reference: ResultReference): Base | null {
+    return this.#bases?.get(fromHex(reference.base)) ?? null;
+  }
+
+  /**
+   * Adds to a reference the rows that `storedChanges` has collected. The removal of a key that does not fit
+   * is never announced.
+   */
+  withForgotten(reference: ResultReference, rows: OutcomeRow[]): ResultReference {
+    if (rows.length === 0) return reference;
+    const bytes = encode(rowsCodec(this.format.schema), rows);
+    if (bytes.length > MAX_FORGOTTEN_BYTES) {
+      return this.withForgotten(reference, rows.slice(0, rows.length >> 1));
+    }
+    return { ...reference, forgotten: Buffer.from(bytes).toString('base64') };
+  }
+
+  /**
+   * Like {@link find}, for the result from which changes start. That may be one of an earlier table, and is
+   * null if its rows cannot be compared with this table's.
+   * @param consortium the configuration of that result's epoch, or a later one
+   * @throws `INPUT_UNREADABLE`
+   */
+  findEarlier(reference: ResultReference, consortium: Configuration | undefined): EarlierResult | null {
+    if (reference.epoch >= this.tableEpoch) return this.find(reference);
+    const then = consortium && configurationAt(consortium, reference.epoch);
+    if (!then || !isComparable(then.manifest.schema, this.format.schema)) return null;
+    this.#earlierTable ??= new StoredResults(then.manifest, this.directory, tableEpochOf(then));
+    const result = this.#earlierTable.find(reference);
+    return result && { ...result, isOtherTable: true };
+  }
+
+  /**
+   * Like {@link find}, for a result that must be there.
+   * @throws `RESULT_UNAVAILABLE`, `INPUT_UNREADABLE`
+   */
+  get(reference: ResultReference): Result {
+    return this.find(reference) ?? this.#throwUnavailable(reference);
+  }
+
+  /**
+   * Returns the lines of a result that must be there, without decoding them.
+   * @throws `RESULT_UNAVAILABLE`, `INPUT_UNREADABLE`
+   */
+  lines(reference: ResultReference): StoredLines {
+    return this.#linesOf(reference) ?? this.#throwUnavailable(reference);
+  }
+
+  #throwUnavailable(reference: ResultReference): never {
+    const { epoch } = reference;
+    const lack = this.findBase(reference)
+      ? `${this.#history.path} lacks the breaks`
+      : `${this.#path} lacks the rows`;
+    return throwUnavailable(epoch, `${lack} of epoch ${epoch}`);
+  }
+
+  /**
+   * Like {@link get}, with the breaks and explanations. The seal does not cover those.
+   * @throws `RESULT_UNAVAILABLE`, `INPUT_UNREADABLE`
+   */
+  outcome(reference: ResultReference): ReportedOutcome {
+    return finish(this.outcomeInSteps(reference));
+  }
+
+  /** Reads {@link outcome} with pauses. */
+  outcomeInSteps(reference: ResultReference): Steps<ReportedOutcome> {
+    return reportedOutcomeOf(this.get(reference), this.lines(reference));
+  }
+
+  /**
+   * Stores what an outcome has beside its base, as changes against an earlier result. Returns the reference,
+   * the result, and the breaks in the order of {@link outcome}. Returns null if the store lacks the base.
+   * @throws `OUTPUT_FAILED`
+   */
+  *add(
+    epoch: number,
+    outcome: Outcome,
+    sketchKey: Uint8Array | null,
+    earlier: ResultReference | null,
+    proofs?: ReportedOutcome['proofs'],
+  ) {
+    const { root } = outcome.base.summary;
+    const base = this.#bases?.get(root);
+    if (!base) return null;
+    const encoded = new OutcomeLines({ ...outcome, base });
+    const unordered = yield* encoded.encode(proofs);
+    const { changedIn, lines } = this.#history.write(epoch, earlier?.changedIn ?? null, unordered);
+    const { ids, breaks } = yield* encoded.arrange(lines, sketchKey && new SketchKey(sketchKey));
+    const bare = { ...outcome.list, rows: [], undecidedIds: [], undecidedRows: [] };
+    const list = Buffer.from(encode(resultListCodec(this.format.schema), bare)).toString('base64');
+    const reference = {
+      epoch,
+      base: toHex(root),
+      list,
+      changedIn,
+      ids,
+      sketchKey: sketchKey && toHex(sketchKey),
+    };
+    return { reference, result: { base, list: outcome.list }, breaks };
+  }
+
+  #linesOf(reference: ResultReference): StoredLines | null {
+    const { changedIn, ids, sketchKey } = reference;
+    const base = this.findBase(reference);
+    if (base && reference.wholeListPath) return { base, lines: [], ids: null, key: null };
+    const version = base && this.#history.read(changedIn);
+    if (!version) return null;
+    return { base, lines: version.lines, ids, key: sketchKey ? new SketchKey(fromHex(sketchKey)) : null };
+  }
+
+  close(): void {
+    this.#history.close();
+    this.#bases?.close();
+    this.#earlierTable?.close();
+  }
+}
+
+/**
+ * Opens the store that has the rows of an epoch's folder. The caller must close it.
+ * @param directory the node's state folder, if it is known
+ * @throws `INPUT_UNREADABLE`, `VERSION_UNSUPPORTED`
+ */
+export function openResultFolder(folder: string, format: WireRecordFormat, directory?: string) {
+  const file =
+    readListFile(folder) ?? throwInputError(folder, `it has no rows, because it lacks ${LIST_FILE}`);
+  const state = directory ?? resolve(folder, file.directory);
+  readStateLabel(state);
+  const results = new StoredResults(format, state, file.tableEpoch);
+  return { file, results };
+}
+
+/** The milliseconds after which a long read lets the node handle its messages. */
+const SLICE_MS = 10;
+
+/** Yields what `read` finds in the store of an epoch's folder, without holding up the node. */
+export async function* streamResultFolder<T>(
+  open: () => ReturnType<typeof openResultFolder>,
+  read: (results: StoredResults, file: ListFile) => Iterable<T>,
+): AsyncGenerator<T, void> {
+  const { file, results } = open();
+  try {
+    let pauseAt = monotonicTime() + SLICE_MS;
+    for (const item of read(results, file)) {
+      yield item;
+      if (monotonicTime() < pauseAt) continue;
+      await nextTurn();
+      pauseAt = monotonicTime() + SLICE_MS;
+    }
+  } finally {
+    results.close();
+  }
+}
