@@ -17,7 +17,7 @@ export function describeReceipt(
   manifest: Manifest,
   document: unknown,
   suite: Suite,
-): { json: object; state: string; verdict: string; facts: Fact[] } {
+): { json: object; state: string; isPartialRow: boolean; verdict: string; facts: Fact[] } {
   const verified = checkReceipt(manifest, document, suite);
   const { fields, keyIndexes } = manifest.schema;
   const { undecidedFields } = verified;
@@ -46,9 +46,11 @@ export function describeReceipt(
   if (claim.state === 'undecided') facts.push(['Class', claim.class]);
   if (verified.dryRun) facts.unshift(DRY_RUN_FACT);
   const redacted = claim.state === 'present' ? { ...claim, row: Object.fromEntries(cells) } : claim;
-  const state = verified.claim.state === 'partial' ? 'only partly decided' : claim.state;
+  const isPartialRow = verified.claim.state === 'partial';
+  const state = isPartialRow ? 'only partly decided' : claim.state;
   return {
     state,
+    isPartialRow,
     json: { valid: true, ...verified, key, claim: redacted },
     verdict: `✔ the receipt is valid: its key is ${state}`,
     facts,

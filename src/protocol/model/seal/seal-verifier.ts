@@ -11,7 +11,8 @@ export function verifySealDocument(
   document: unknown,
   options: VerifyOptions,
 ): Promise<VerifiedSeal> {
-  return verifyInForce(manifest, document, options, async ({ inForce, suite }) =>
-    checkSeal(inForce, readSeal(document, inForce), suite),
-  );
+  return verifyInForce(manifest, document, options, async ({ inForce, suite, markOf }) => {
+    const verified = checkSeal(inForce, readSeal(document, inForce), suite);
+    return { ...verified, ...markOf(verified.resolution) };
+  });
 }

@@ -11,6 +11,7 @@ import { loadBls } from '../../../crypto/bls/load.js';
 import { identity } from '../../../crypto/keys/identity.js';
 import { expectList, expectObject, throwWrongType } from '../../../errors/argument.js';
 import { ConcordatError } from '../../../errors/error.js';
+import type { ResolutionSummary } from './seal.js';
 
 /**
  * The options for verifying a seal or a receipt.
@@ -24,7 +25,8 @@ export interface VerifyOptions {
    * is verified, so they may come from anybody. The document must then be signed under the manifest that was
    * in force in its epoch. A missing last reconfiguration cannot be detected, and leaves the keys that it
    * retired in force. Recoveries are followed too. Two reconfigurations of one manifest fail with
-   * `RECONFIGURATION_FORK`, unless one is a recovery that declares the other void.
+   * `RECONFIGURATION_FORK`, unless one is a recovery that declares the other void. If keys that they retire
+   * could have made the document, the result has `retired: true`.
    */
   readonly successors?: readonly unknown[];
   /**
@@ -46,6 +48,8 @@ export interface Verifier {
   readonly suite: SignatureSuite;
   /** The manifest of the document's epoch: the one that the caller gave, or a successor. */
   readonly inForce: Manifest;
+  /** Returns the member that marks a verified seal with this resolution, if retired keys could have made it. */
+  markOf(resolution: ResolutionSummary | undefined): { readonly retired?: true };
 }
 
 /** Loads the checks of reconfigurations, with the complete suite. */
@@ -81,11 +85,15 @@ export async function verifyInForce<Verified extends { readonly epoch: number }>
   const documents = expectList(successors, 'successors');
   const suite = { bls: await loadBls(), identity };
   const trusted = readManifest(manifest, suite);
-  if (documents.length === 0) return check({ suite, inForce: trusted });
+  if (documents.length === 0) return check({ suite, inForce: trusted, markOf: () => ({}) });
   const full = await loadFullVerifier();
-  const { configuration, marks } = full.configurationInForce(trusted, documents, document, full.suite);
-  const verified = await check({ suite, inForce: configuration.manifest });
-  if (marks.skipped && !allowSkipped) {
+  const selection = full.configurationInForce(trusted, documents, document, full.suite);
+  const { manifest: inForce } = selection.configuration;
+  const markOf: Verifier['markOf'] = (resolution) =>
+    full.mayBeForged(inForce, selection.latest.manifest, resolution?.signers) ? { retired: true } : {};
+  const verified = await check({ suite, inForce, markOf });
+  if (!selection.isSkipped) return verified;
+  if (!allowSkipped) {
     throw new ConcordatError<SkippedEpochError>(
       { code: 'EPOCH_SKIPPED', epoch: verified.epoch },
       [
@@ -94,5 +102,5 @@ export async function verifyInForce<Verified extends { readonly epoch: number }>
       ].join(' '),
     );
   }
-  return { ...verified, ...marks };
+  return { ...verified, skipped: true };
 }

@@ -8,7 +8,7 @@ import type { VerifyOptions } from './verifier.js';
  *
  * The manifest must come from a source that you trust, because anybody can create a consortium with the same
  * names. Check `epoch` and `dryRun` yourself. A seal does not show that earlier epochs were sealed; for that,
- * compare its `parent` with the `next` of the previous one.
+ * compare its `parent` with the `next` of the previous one. With `successors`, check `retired` too.
  *
  * @param manifest the parsed JSON of `manifest.json`
  * @param seal the parsed JSON of `seal.json`
