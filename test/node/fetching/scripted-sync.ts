@@ -52,6 +52,7 @@ export class ScriptedSync {
       { manifest, chain: { epoch: 0 } } as never,
       { config, results, wake: () => {}, attempt: async () => {} } as never,
       { statuses: new Map(PEERS.map((peer) => [peer, { epoch: lacks.length }])) } as never,
+      { onPage: () => {} },
     );
   }
 

@@ -61,6 +61,7 @@ export class FetchingWorld {
   /** Returns the value that a bank's function gives the disputed key. It may throw. */
   resolve = (_bank: string, epoch: number): number => resolvedValueOf(epoch);
   onLog = (_bank: string, _event: string, _fields: LogFields): void => {};
+  onError = (_bank: string, _error: Error): void => {};
 
   private constructor(
     private readonly options: WorldOptions,
@@ -88,6 +89,7 @@ export class FetchingWorld {
           disputes.map(({ key }) => ({ row: { ...key, v: this.resolve(bank, epoch) } })),
       }),
       onLog: (bank, _, event, fields) => this.onLog(bank, event, fields),
+      onError: (bank, error) => this.onError(bank, error),
     });
     this.cluster.network.onSend = ({ manifest, from, to, bytes }) => {
       const frame = decodeFrame(bytes);
