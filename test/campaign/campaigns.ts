@@ -32,6 +32,7 @@ import {
   smallerNodeScenarios,
   withAbsenceAtChange,
   withCalmStart,
+  withRetiredKeys,
 } from './nodes/scenario.js';
 import { withWeek } from './nodes/week-scenario.js';
 import { ENGINES } from './replication/engines.js';
@@ -144,7 +145,7 @@ async function nodes(banks?: number, isGuarded = false): Promise<Campaign<NodeSc
   return {
     draw(seed) {
       const drawn = drawFullScenario(seed, banks ?? largeSize(seed) ?? drawSize(seed, 0.4), isGuarded);
-      return withWeek(withAbsenceAtChange(withCalmStart(drawn)));
+      return withWeek(withRetiredKeys(withAbsenceAtChange(withCalmStart(drawn))));
     },
     run: (scenario) => runNodes(scenario, cryptography),
     smaller: smallerNodeScenarios,

@@ -15,6 +15,7 @@ import { oprf } from './mutations/oprf.mjs';
 import { recovery } from './mutations/recovery.mjs';
 import { recoveryChecks } from './mutations/recovery-checks.mjs';
 import { resolution } from './mutations/resolution.mjs';
+import { retiredKeys } from './mutations/retired-keys.mjs';
 import { stop } from './mutations/stop.mjs';
 import { validity } from './mutations/validity.mjs';
 
@@ -29,6 +30,7 @@ export const MUTATIONS_BY_SUBJECT = {
   'Inclusion in the linear start': linearStart,
   Freshness: freshness,
   'Fetching results': fetching,
+  'Retired keys': retiredKeys,
   'Recovery and reconfiguration': recovery,
   'The stop for a change of manifest': stop,
   'The checks of a recovery': recoveryChecks,

@@ -2,15 +2,15 @@
 
 import type { EpochResult } from '../../../src/node/bank/types.js';
 import { epochsIn, sealedEpochs } from '../../../src/node/storage/result-folders.js';
-import type { SimulatedNode } from '../../../src/testing/cluster.js';
+import type { Cluster, SimulatedNode } from '../../../src/testing/cluster.js';
 
-/** Returns a result's whole and partial rows as text, with the root under which the bank holds them. */
+/** Returns a result's whole and partial rows as text, with the root and the counts of its seal. */
 async function tableIn(result: EpochResult): Promise<string | null> {
   if (result.state !== 'complete') return null;
   const rows: object[] = [...result.partialRows];
   for await (const row of result.rows) rows.push(row);
   const lines = rows.map((row) => Object.values(row).join(',')).sort();
-  return `${lines.join(' ')} under ${result.seal.resultRoot}`;
+  return `${lines.join(' ')} under ${result.seal.resultRoot}, counting ${Object.values(result.seal.totals)}`;
 }
 
 /**
@@ -53,6 +53,32 @@ async function hasRows(node: SimulatedNode, epoch: number): Promise<boolean> {
 }
 
 /**
+ * Returns the banks that must agree on an epoch. Those are all, unless its best table rests on retired keys, and
+ * at most f of them hold it. The others then cannot tell that table from a forgery.
+ */
+async function boundToAgree(
+  cluster: Cluster,
+  nodes: readonly SimulatedNode[],
+  epoch: number,
+): Promise<readonly SimulatedNode[]> {
+  const [sealer, latest] = [cluster.generationAt(epoch), cluster.generations.at(-1)!];
+  const inForce = (banks: Iterable<string>): number =>
+    [...banks].filter((bank) => sealer.keyNames.get(bank) === latest.keyNames.get(bank)).length;
+  if (inForce(sealer.keyNames.keys()) === sealer.manifest.size) return nodes;
+
+  const results = await Promise.all(nodes.map(({ handle }) => handle!.result(epoch).catch(() => null)));
+  const seals = results.map((result) => (result?.state === 'complete' ? result.seal : null));
+  const best = seals.find((seal) => seal?.resolution?.isCertified) ?? seals.find(Boolean);
+  const holders = nodes.filter((_, i) => seals[i] && seals[i].resultRoot === best!.resultRoot);
+  const faults = Math.min(sealer.manifest.faults, latest.manifest.faults);
+  if (!best || holders.length > faults) return nodes;
+  const needsRetiredKey = best.resolution?.isCertified
+    ? inForce(best.resolution.signers) < sealer.manifest.sealQuorum
+    : inForce(best.executors) <= faults;
+  return needsRetiredKey ? holders : nodes;
+}
+
+/**
  * Returns the first way in which the banks that have been members since one of these epochs differ on it, or null.
  * Banks that prune must still have its seal.
  * @param membersAt returns those banks
@@ -60,12 +86,13 @@ async function hasRows(node: SimulatedNode, epoch: number): Promise<boolean> {
  * banks still has its rows.
  */
 export async function differenceInHistory(
+  cluster: Cluster,
   membersAt: (epoch: number) => readonly SimulatedNode[],
   epochs: readonly number[],
   { prunes, firstIntact }: { readonly prunes: boolean; readonly firstIntact: number },
 ): Promise<string | null> {
   for (const epoch of epochs) {
-    const nodes = membersAt(epoch);
+    const nodes = await boundToAgree(cluster, membersAt(epoch), epoch);
     if (epoch < firstIntact) {
       const holders = await Promise.all(nodes.map((node) => hasRows(node, epoch)));
       if (!holders.includes(true)) continue;

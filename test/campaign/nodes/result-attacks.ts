@@ -24,18 +24,18 @@ const FORGED_VALUE = 666n;
 type Part = MessageOf<'result-part'>;
 
 /** Returns the result from which the bank answers in this step, if it has one. */
-const keptIn = ({ input }: AttackContext): KeptResult | null =>
+export const keptIn = ({ input }: AttackContext): KeptResult | null =>
   input.type === 'result-response' ? input.kept : null;
 
 /** Returns a well-formed list in which every row's last field is false, or whose secret is if it has no rows. */
-function forgedList({ list }: KeptResult, { manifest }: AttackContext): ResultList {
+export function forgedList({ list }: KeptResult, { manifest }: AttackContext): ResultList {
   const { rows, ...rest } = decode(resultListCodec(manifest.schema), list);
   if (rows.length === 0) return { ...rest, rows, secret: flipBit(rest.secret) };
   return { ...rest, rows: rows.map((row) => ({ ...row, values: row.values.with(-1, FORGED_VALUE) })) };
 }
 
 /** Returns an offer or a part as it would be for another list. */
-function withList(part: Part, list: ResultList, { manifest }: AttackContext): Part {
+export function withList(part: Part, list: ResultList, { manifest }: AttackContext): Part {
   const bytes = encode(resultListCodec(manifest.schema), list);
   const start = PART_BYTES * (part.part - 1);
   const own = part.part === OFFER ? part.bytes : bytes.subarray(start, start + PART_BYTES);

@@ -1,6 +1,7 @@
 /** The scenarios of the campaign of whole nodes. Times are milliseconds after all nodes have first started. */
 
 import type { Profile } from '../../../src/consortium/manifest/parameters.js';
+import { maxFaults, quorum } from '../../../src/consortium/manifest/quorum.js';
 import type { BuiltInName } from '../../../src/sim/adversaries/adversaries.js';
 import type { ManifestChange } from '../../../src/testing/types.js';
 import { Random } from '../../../src/virtual/random.js';
@@ -70,7 +71,7 @@ export interface NodeScenario {
   readonly skewsMs: readonly number[];
   readonly byzantine: {
     readonly bank: string;
-    readonly strategy: BuiltInName | ResultStrategy | SealStrategy | 'forge-stop';
+    readonly strategy: BuiltInName | ResultStrategy | SealStrategy | 'forge-stop' | 'retired-keys';
   } | null;
   /** The honest bank that has a wrong value in epoch 1, if any. */
   readonly mistaken: string | null;
@@ -274,6 +275,41 @@ export function withAbsenceAtChange(scenario: NodeScenario): NodeScenario {
     ],
     faults: [...faults, { type: 'shutdown', bank: victim, atMs: random.int(PERIOD_MS), forMs: healMs }],
     byzantine: mayAttack ? { bank: attacker, strategy } : byzantine,
+  };
+}
+
+/**
+ * In half of the scenarios without a change of manifest that can have a Byzantine bank, gives that bank a quorum
+ * of keys: enough other banks rotate theirs, at once or in two changes. One more bank is down meanwhile, and at
+ * first reaches only the thief. The other faults begin on its return. In half of these scenarios, the reconcile
+ * function fails at so many banks that nothing is certified.
+ */
+export function withRetiredKeys(scenario: NodeScenario): NodeScenario {
+  const { seed, banks, changes, faults, byzantine, mistaken, deadEnd } = scenario;
+  const random = new Random(seed).fork('retired keys');
+  const losesLog = faults.some(({ type }) => type === 'lost-disk' || type === 'restored-backup');
+  const isPossible = changes.length === 0 && scenario.protocol !== 12 && !(byzantine || losesLog || deadEnd);
+  if (!isPossible || banks.length > 7 || !random.chance(0.5)) return scenario;
+
+  const thief = mistaken ?? random.pick(banks);
+  const [victim, ...others] = random.shuffle(banks.filter((bank) => bank !== thief)) as [string, ...string[]];
+  const retired = others.slice(0, quorum(banks.length, maxFaults(banks.length)) - 1);
+  const rotations = random.pick([[retired], [retired.slice(0, 1), retired.slice(1)]]);
+  const delaysAfter = (periods: number) => banks.map(() => periods * PERIOD_MS + random.int(PERIOD_MS));
+  const returnMs = (3 + rotations.length) * PERIOD_MS;
+  const leaveMs = random.int(PERIOD_MS);
+  const absence: Fault[] = [
+    { type: 'shutdown', bank: victim, atMs: leaveMs, forMs: returnMs - leaveMs },
+    { type: 'cut', bank: victim, from: others, atMs: returnMs, forMs: 1 + random.int(2 * PERIOD_MS) },
+  ];
+  const faulty = random.pick([[], others]);
+  return {
+    ...scenario,
+    healMs: returnMs + scenario.healMs,
+    changes: rotations.map((rotate, i) => ({ rotate, delaysMs: delaysAfter(i === 0 ? 2 : 0) })),
+    faults: [...absence, ...faults.map((fault) => ({ ...fault, atMs: returnMs + fault.atMs }))],
+    byzantine: { bank: thief, strategy: 'retired-keys' },
+    reconcileFunction: scenario.reconcileFunction ?? { afterMs: 0, faulty, fault: 'throws' },
   };
 }
 
