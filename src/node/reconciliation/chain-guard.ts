@@ -4,6 +4,7 @@
  * a whole other chain. docs/explanation/security.md, "Retired keys", has the argument.
  */
 
+import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { parentOf } from '../../consortium/manifest/chain.js';
 import { keepsTable } from '../../consortium/reconfiguration/inheritance.js';
@@ -24,10 +25,11 @@ import { baseAfter } from '../../protocol/model/seal/sealed-epoch.js';
 import { vouchedPartOf } from '../../protocol/model/seal/vouched-seal.js';
 import { throwInputError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
+import { sealFileOf } from '../results/kept-seals.js';
 import type { NodeConfig } from '../service/config.js';
 import { type ConsortiumConfiguration, reconfigurationFile } from '../service/reconfiguration.js';
-import { folderWithSeal, sealedEpochs } from '../storage/result-folders.js';
-import { ownSealAt } from './own-seal.js';
+import { sealedEpochs } from '../storage/result-folders.js';
+import { ownSealAt } from './fetching/own-seals.js';
 import type { ResultWriter } from './result-writer.js';
 
 /** The codes with which a bank refuses a seal or a draft that does not fit its chain. */
@@ -228,7 +230,7 @@ export class ChainGuard {
   }
 
   #folderOf(epoch: number): string {
-    return folderWithSeal(this.config.results, epoch);
+    return dirname(sealFileOf(this.config.results, epoch));
   }
 
   /** Returns the file of the first change of manifest after an epoch. */

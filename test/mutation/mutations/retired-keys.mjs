@@ -45,7 +45,7 @@ export const retiredKeys = [
   {
     name: 'copied-seal-vouched-for',
     fault: 'serves a seal that its operator has copied',
-    file: 'node/reconciliation/own-seal.ts',
+    file: 'node/reconciliation/fetching/own-seals.ts',
     find: 'if (writer.hasCopiedSeal(epoch)) return null;',
     replace: '',
     campaign: 'fetching',
