@@ -1,11 +1,16 @@
-import { DAY_MS } from '../../src/consortium/manifest/oprf-terms.js';
+import { DAY_MS, NOTICE_DAYS, rationedBound } from '../../src/consortium/manifest/oprf-terms.js';
 import { decodeScalar, encodeScalar, GENERATOR, Scalars } from '../../src/crypto/oprf/ristretto.js';
 import type { OprfAnswer } from '../../src/protocol/bank/oprf/messages.js';
+import { BudgetConsortium } from '../campaign/budget/consortium.js';
 import type { NetworkAttack, NetworkTerms } from './oprf-network.js';
 import { noon, split } from './oprf-network.js';
 
 /** A bucket that holds 16 tokens, and gains 4 a day. */
 const SMALL = { allowance: 4 };
+
+/** An allowance that the ration halves, and the outputs that one honest bank needs beside it. */
+const A = 20_000;
+const HONEST_USE = 100;
 
 /** Attempts of a Byzantine client to exceed its budget, or to spend another bank's. */
 export const attacksOnServers: Readonly<Record<string, NetworkAttack>> = {
@@ -23,6 +28,25 @@ export const attacksOnServers: Readonly<Record<string, NetworkAttack>> = {
     check(net.evaluate(1), 'budget', 'granted for the same day again');
     server.advance(100 * DAY_MS);
     check(server.usage()[0], { bank: 'bank-0', left: 16, total: 20, repeated: 0, refused: 4 }, 'saved up');
+  },
+
+  'a guesser is held to the printed bound, which the busiest honest bank raises'({ check }) {
+    const consortiums = { four: [A, A, A, A], 'a large and a tiny guesser': [A, A, A, A, A, 1, 2 * A] };
+    for (const [name, allowances] of Object.entries(consortiums)) {
+      const consortium = new BudgetConsortium(allowances);
+      const { atOnce, perPeriod, perEvaluation } = rationedBound(allowances, consortium.faults)!;
+      check(consortium.obtain(0, HONEST_USE), true, 'an honest bank is served');
+      const used = consortium.honest[0]!.server.usage()[0]!.total;
+      for (; consortium.day < 6; consortium.nextDay()) {
+        consortium.guess();
+        const bound = atOnce + (perPeriod * consortium.day) / NOTICE_DAYS + perEvaluation * used;
+        check(
+          consortium.guesses <= bound,
+          true,
+          `guesses within the ration (${name}, day ${consortium.day})`,
+        );
+      }
+    }
   },
 
   'downtime counts once, and a time in the future stops no refill'({ network, check }) {

@@ -1,3 +1,5 @@
+import { rationedBound } from '../../consortium/manifest/oprf-terms.js';
+import { guessesInWords } from '../../consortium/manifest/profile.js';
 import type { Report } from '../model/report.js';
 import { counted, grouped } from './numbers.js';
 
@@ -30,6 +32,8 @@ export function oprfFacts({ oprf, faults, statistics }: Report): [string, string
       `${counted(faults, 'Byzantine bank')} can test ${grouped(bound.in30Days)} in 30 days, ${grouped(bound.soFar)} so far${obtained}`,
     ],
   ];
+  const allowances = perBank.map(({ allowance }) => allowance);
+  if (rationedBound(allowances, faults)) facts.push(['Ration', guessesInWords(allowances, faults)]);
   if (statistics) facts.push(['Warning', STATISTICS_LEAK]);
   if (daysWaited > 0) facts.push(['Delayed', `by ${counted(daysWaited, 'day')}, while banks saved tokens`]);
   return facts;

@@ -140,7 +140,10 @@ describe('the privacy notice', () => {
 
   it('gives an example while the allowances are unknown', () =>
     expect(privacyNotice({ ...hidden, banks: shared.banks.slice(3), faults: 1, oprf: {} })[1]).toContain(
-      'With 100,000 rows, 1 Byzantine bank can test 5,100,000 guesses in 30 days',
+      [
+        'With 100,000 rows, 1 Byzantine bank can test 600,000 guesses at once, 450,000 more every 30 days,',
+        'and 3 more for each evaluation that the busiest honest bank uses, but at most 5,100,000 guesses in 30 days',
+      ].join(' '),
     ));
 
   it('says who reads a record of two banks, and whether that takes its key', () => {

@@ -1,5 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { nodeFileSystem } from '../../../src/host/storage/file-system.js';
+import { LogFile } from '../../../src/host/storage/log-file.js';
 import { epochFolder } from '../../../src/node/storage/result-folders.js';
+import { BudgetCounts } from '../../../src/protocol/bank/oprf/budget-counts.js';
+import type { SimulatedNode } from '../../../src/testing/cluster.js';
 import { BANKS, TableCluster } from '../bank/table-cluster.js';
 
 const ROWS = 20;
@@ -99,5 +103,56 @@ describe('nodes with the proposed allowances', () => {
       'OPRF top-up failed',
     ]);
     expect(cluster.errors).toMatchObject([{ code: 'OPRF_UNAVAILABLE' }, { code: 'RECORDS_LEFT_OUT' }]);
+  });
+});
+
+/** Stores the counts of a bank's OPRF server. */
+function storeCounts(node: SimulatedNode, bank: string, counts: Uint8Array): Promise<void> {
+  return node.computer.operate(async () => {
+    await nodeFileSystem.makeDirectory(node.path('state/oprf'));
+    const identity = { kind: 'counts', consortiumId: new Uint8Array(32), bank } as const;
+    const file = await LogFile.overwrite(nodeFileSystem, node.path('state/oprf/counts'), identity, [counts]);
+    await file.close();
+  });
+}
+
+describe('nodes that have charged one bank for its whole ration', () => {
+  const ALLOWANCE = 100_000;
+
+  /** Starts the nodes from counts in which bank a has just spent a full bucket, and each other bank `use`. */
+  async function startAfterSpending(use: number) {
+    const nodes = clusterOf(Array(4).fill(ALLOWANCE));
+    const { cluster } = nodes;
+    const counts = new BudgetCounts(
+      { manifest: cluster.generations[0]!.manifest, now: Date.UTC(2026, 0, 1) },
+      null,
+    );
+    for (const [bank, paid] of [4 * ALLOWANCE, use, use, use].entries())
+      counts.charge(bank, { batch: new Uint8Array(32), paid, sequence: 0 });
+    nodes.write(BANKS, 'x');
+    const stored = [...BANKS].map((bank) => storeCounts(cluster.node(bank), bank, counts.encode()));
+    // The export takes 41 tokens. The allowance gives 69 in a minute, and its tenth 6.
+    await cluster.scheduler.advance(60_000);
+    await Promise.all(stored);
+    await cluster.start();
+    return nodes;
+  }
+
+  it('refill its budget at the whole allowance if the others have used half as much', async () => {
+    const { seal } = await startAfterSpending(2 * ALLOWANCE);
+    expect(await seal()).toBe(BANKS);
+  });
+
+  it('tell it the reduced rate if it is alone, and take it in after the top-up that it names', async () => {
+    const { cluster, seal } = await startAfterSpending(0);
+    expect(await seal()).toBe('bcd');
+    await cluster.until('a', () => cluster.problems('a').includes('too few tokens'));
+    expect(cluster.problems('a')).toContain('gains 100,000 tokens a day, but only 10,000 once');
+
+    const tokens = Number(/`concordat node top-up a (\d+) --reason/.exec(cluster.problems('a'))![1]);
+    const order = { bank: 'a', tokens, reason: 'a migration', user: 'operator', time: '' };
+    for (const bank of BANKS) cluster.node(bank).write('state/oprf/top-ups/1.pending.json', order);
+    await cluster.scheduler.advance(2000);
+    expect(await seal()).toBe(BANKS);
   });
 });
