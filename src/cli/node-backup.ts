@@ -3,16 +3,22 @@
 import type { Command } from 'commander';
 import type { BackupSummary } from '../node/backup/archive.js';
 import { backUpNode } from '../node/backup/backup.js';
+import { lossError } from '../node/backup/replace-archive.js';
 import { restoreNode } from '../node/backup/restore.js';
 import type { Fact } from '../report/text/facts.js';
 import { grouped } from '../report/text/numbers.js';
 import { type JsonFlag, printFacts, warn } from './output.js';
+
+const BACKUP_HELP = `
+It needs write access to the node’s folder. If the node has lost something that
+the archive has, it keeps that archive under a dated name, and exits with 1.`;
 
 /** Adds `backup` and `restore` to `concordat node`. */
 export function defineBackupCommands(node: Command): void {
   node
     .command('backup')
     .description('Save the keystore, manifests, results and tables. The node may keep running.')
+    .addHelpText('after', BACKUP_HELP)
     .argument('<archive>', 'the .tar.gz file to write or replace')
     .option('--config <file>', 'the node’s configuration, or the bank’s partitions.json', 'node.json')
     .option('--json', 'print the result as JSON')
@@ -42,6 +48,11 @@ async function backUp(archive: string, flags: JsonFlag & { config: string }): Pr
     ...summaryFacts(backup),
     ...backup.leftOut.map((path): Fact => ['Left out', path]),
   ]);
+  const loss = lossError(backup);
+  if (loss) {
+    warn(loss.message);
+    process.exitCode = 1;
+  } else if (backup.kept) warn(`the earlier archive could not be read, so it is kept as ${backup.kept}`);
   if (backup.nodes.some(({ lastEpoch }) => lastEpoch === null)) {
     warn('a node has no seal in this backup: unless it is new, check that its results folder is mounted');
   }

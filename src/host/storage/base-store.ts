@@ -7,7 +7,7 @@
  */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode, u32 } from '../../crypto/encoding/encoding.js';
 import type { BaseStore } from '../../data/base/base.js';
 import { PagedBaseStore } from '../../data/base/base-store.js';
@@ -97,6 +97,15 @@ export function expectBaseStore(path: string, format: WireRecordFormat): void {
   } catch (error) {
     if (!isMarkedDamaged(path)) throw error;
   }
+}
+
+/** Returns the root that a name of a `PagedBaseStore` stands for, or null if it names something else. */
+const rootNamed = (name: Uint8Array): Uint8Array | null => (name[0] === 0 ? name.subarray(1) : null);
+
+/** Returns the roots of the bases in a file, in hex. */
+export function rootsIn(file: SqliteFile): string[] {
+  const names = file.keys<string>('0', 'g').filter((key) => key !== 'format');
+  return names.flatMap((name) => rootNamed(fromHex(name)) ?? []).map(toHex);
 }
 
 /** Deletes a file of bases that no process writes, with the files beside it. */

@@ -68,16 +68,17 @@ export function textEntry(name: string, content: string): ArchiveEntry {
 }
 
 /**
- * Creates and syncs a file that only its owner can read. It neither overwrites a file nor follows a link at
- * `path`.
+ * Creates and syncs a file, which by default only its owner can read. It needs no hard link, and neither
+ * overwrites a file nor follows a link at `path`.
  * @throws `OUTPUT_FAILED`, and the errors of `chunks`
  */
-export async function createSecretFile(
+export async function createFile(
   path: string,
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  mode = SECRET_FILE,
 ): Promise<void> {
   const fail = (cause: unknown): never => throwOutputError(path, systemReason(cause), { cause });
-  const file = await asyncFiles().open(path, 'wx', SECRET_FILE).catch(fail);
+  const file = await asyncFiles().open(path, 'wx', mode).catch(fail);
   try {
     for await (const chunk of chunks) await file.writeFile(chunk).catch(fail);
     await file.sync().catch(fail);
@@ -103,14 +104,14 @@ export async function* packArchive(entries: AsyncIterable<ArchiveEntry>): AsyncG
 }
 
 /**
- * Reads and checks a whole archive, and returns its summary and the names of its other files.
- * @param onFile consumes each of those files, before the rest of the archive has been checked
+ * Reads and checks a whole archive, and returns its summary.
+ * @param onFile consumes each other file, before the rest of the archive has been checked
  * @throws `INPUT_UNREADABLE`, `VERSION_UNSUPPORTED`, and the `ConcordatError`s of `onFile`
  */
 export async function readArchive(
   archive: string,
-  onFile?: (name: string, chunks: AsyncIterable<Uint8Array>) => Promise<void>,
-): Promise<{ summary: BackupSummary; names: ReadonlySet<string> }> {
+  onFile: (name: string, chunks: AsyncIterable<Uint8Array>, size: number) => Promise<void>,
+): Promise<BackupSummary> {
   const names = new Set<string>();
   let summary: BackupSummary | undefined;
   const bytes = pipeline(createReadStream(archive), createGunzip(), () => {});
@@ -133,7 +134,7 @@ export async function readArchive(
         );
       }
       if (name === SUMMARY_FILE) summary = parseJsonAs(summaryShape, await text(body), archive);
-      else await (onFile ? onFile(name, body) : body.pipeTo(new WritableStream()));
+      else await onFile(name, body, header.size);
     }
   } catch (cause) {
     if (isConcordatError(cause)) throw cause;
@@ -162,5 +163,5 @@ export async function readArchive(
       `it has ${names.size} files, but was written with ${summary.files}. ${OTHER_BACKUP}`,
     );
   }
-  return { summary, names };
+  return summary;
 }

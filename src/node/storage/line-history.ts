@@ -5,6 +5,7 @@
  * written whole once its chain of deltas has become too expensive to read.
  */
 
+import { basename, dirname } from 'node:path';
 import { countOccurrences, takeOccurrence } from '../../data/maps.js';
 import { unlessRefused } from '../../errors/error.js';
 import { isDamage } from '../../host/storage/sqlite.js';
@@ -61,6 +62,42 @@ class VersionsFile extends StateFile {
   override throwDamaged(cause?: unknown): never {
     return throwInputError(this.path, 'it is truncated or damaged', {}, { cause });
   }
+}
+
+/**
+ * Returns a version's header and added lines, or null if it is missing.
+ * @throws `INPUT_UNREADABLE`
+ */
+function readDelta(file: StateFile, changedIn: number): (Header & { readonly added: string[] }) | null {
+  const [text, ...pieces] = Array.from(file.pieces(`${changedIn}`), (piece) =>
+    new TextDecoder().decode(piece),
+  );
+  if (!text) return null;
+  const header: Header = JSON.parse(text);
+  const added = pieces.flatMap((piece) => piece.split('\n'));
+  if (added.length !== header.count || (header.since !== null && header.since >= changedIn)) {
+    file.throwDamaged();
+  }
+  return { ...header, added };
+}
+
+/**
+ * Returns the versions that can be read from a copy of a history's file, with all the deltas that they need.
+ * @throws `INPUT_UNREADABLE` if not even their names can be read
+ */
+export function intactVersions(path: string): number[] {
+  const file = new VersionsFile(dirname(path), DATA_FILE, 'history', basename(path));
+  const intact = new Set<number>();
+  try {
+    const versions = file.names().filter((name) => /^\d+$/.test(name));
+    for (const version of versions.map(Number).sort((a, b) => a - b)) {
+      const delta = unlessRefused(() => readDelta(file, version));
+      if (delta && (delta.since === null || intact.has(delta.since))) intact.add(version);
+    }
+  } finally {
+    file.close();
+  }
+  return [...intact];
 }
 
 /** Deletes versions in one transaction. Returns false, and deletes none, if SQLite finds damage. */
@@ -130,15 +167,10 @@ export class LineHistory {
    * @throws `INPUT_UNREADABLE`
    */
   read(changedIn: number): ReadVersion | null {
-    const file = this.#file;
     if (this.#last?.changedIn === changedIn) return this.#last;
-    const [header, ...pieces] = Array.from(file.pieces(`${changedIn}`), (piece) =>
-      new TextDecoder().decode(piece),
-    );
-    if (!header) return null;
-    const { since, removed, count }: Header = JSON.parse(header);
-    const added = pieces.flatMap((piece) => piece.split('\n'));
-    if (added.length !== count || (since !== null && since >= changedIn)) file.throwDamaged();
+    const delta = readDelta(this.#file, changedIn);
+    if (!delta) return null;
+    const { since, removed, added } = delta;
     const before = since === null ? { lines: [], chain: [], linesRead: 0 } : this.read(since);
     if (!before) return null;
     const gone = new Set(removed);

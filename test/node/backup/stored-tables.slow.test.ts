@@ -1,7 +1,7 @@
 /** A backup has the rows and breaks of all epochs, so a restored bank needs no peer for them. */
 
-import * as fs from 'node:fs';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import nodeFs, * as fs from 'node:fs';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { backUpNode } from '../../../src/node/backup/backup.js';
 import { restoreNode } from '../../../src/node/backup/restore.js';
 import { openBank, runOnce } from '../../../src/node/index.js';
@@ -117,16 +117,21 @@ function flipBitOfRow(folder: Folder): void {
   fs.writeFileSync(folder.at(BASES), bytes);
 }
 
-it.each([
-  ['bases: it is damaged', flipBitOfRow],
-  ['which is missing', (folder: Folder) => fs.rmSync(folder.at('a/state'), { recursive: true })],
-  ['lost to damage', (folder: Folder) => fs.renameSync(folder.at(BASES), folder.at(`${BASES}.damaged-1`))],
-])('keeps the archive that has the rows if it fails with "%s"', async (reason, damage) => {
+it('fails on a damaged table, and leaves the archive that has its rows', async () => {
   const folder = copy();
   await backUp(folder);
   const [bytes, names] = [fs.readFileSync(folder.at('a.tgz')), fs.readdirSync(folder.path)];
-  damage(folder);
-  await expect(backUp(folder)).rejects.toThrow(reason);
+  flipBitOfRow(folder);
+  await expect(backUp(folder)).rejects.toThrow('bases: it is damaged');
   expect(fs.readFileSync(folder.at('a.tgz'))).toEqual(bytes);
   expect(fs.readdirSync(folder.path)).toEqual(names);
+});
+
+it('needs no hard links on the disk of the archive', async () => {
+  const folder = copy();
+  const link = vi.spyOn(nodeFs, 'linkSync').mockImplementation(() => {
+    throw Object.assign(new Error('operation not permitted'), { code: 'EPERM' });
+  });
+  onTestFinished(() => link.mockRestore());
+  expect((await backUp(folder)).nodes).toMatchObject([{ lastEpoch: 1 }]);
 });
