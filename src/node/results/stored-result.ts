@@ -4,7 +4,7 @@
  */
 
 import { join, resolve } from 'node:path';
-import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import type { Base } from '../../data/base/base.js';
 import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
@@ -20,7 +20,9 @@ import {
   resultListCodec,
   rowsCodec,
 } from '../../protocol/model/outcome/result.js';
+import { resultRoot } from '../../protocol/model/outcome/result-tree.js';
 import { type Configuration, configurationAt } from '../../protocol/model/seal/reconfiguration-document.js';
+import { resultRootOf } from '../../protocol/model/seal/seal.js';
 import { SketchKey } from '../../protocol/model/sketch/sketch-key.js';
 import type { ReportedOutcome } from '../../report/model/outcome-details.js';
 import { asInput, throwInputError } from '../../system/errors.js';
@@ -34,6 +36,7 @@ import { basesPath } from '../storage/store.js';
 import { storeFolder, tableEpochOf } from '../storage/store-folder.js';
 import { encodedListOf, LIST_FILE, type ListFile, type ResultReference, readListFile } from './list-file.js';
 import { listItemsOf, OutcomeLines, reportedOutcomeOf, type StoredLines } from './outcome-lines.js';
+import type { CompleteResult } from './stored-epochs.js';
 
 /** Returns the folder of the history of breaks in a node's state folder. */
 export const breaksFolder = (directory: string): string => join(directory, 'breaks');
@@ -214,6 +217,27 @@ export class StoredResults {
     this.#history.close();
     this.#bases?.close();
     this.#earlierTable?.close();
+  }
+}
+
+/**
+ * Opens the store that has the rows and breaks of a result. The caller must close it.
+ * @throws `RESULT_UNAVAILABLE` if the result has been pruned since it was opened; `INPUT_UNREADABLE`,
+ * `VERSION_UNSUPPORTED`
+ */
+export function openRows({ epoch, manifest, folder, directory, list }: CompleteResult): StoredResults {
+  if (!existsSync(folder)) throwUnavailable(epoch, `this bank has pruned epoch ${epoch}`);
+  readStateLabel(directory);
+  return new StoredResults(manifest, directory, list.tableEpoch);
+}
+
+/**
+ * Checks the rows that a store has given for a result against its seal.
+ * @throws `INPUT_UNREADABLE`
+ */
+export function expectSealedRows({ folder, seal }: CompleteResult, rows: Result): void {
+  if (!equalBytes(resultRoot(rows), resultRootOf(seal))) {
+    throwInputError(folder, 'its rows are not the sealed ones');
   }
 }
 

@@ -1,0 +1,184 @@
+/**
+ * The folder `results` owns what a node has stored of each epoch. It writes, prunes, lists and reads the
+ * epochs' folders, and all other code asks it. Within the node, it depends only on `storage`.
+ *
+ * This file opens a stored epoch. A mistaken restore can put any file of one epoch into the folder of another,
+ * and each would be valid by itself. The seal, the details and the list are therefore each checked against the
+ * epoch that was asked for.
+ */
+
+import { basename, dirname, join, resolve } from 'node:path';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { Suite } from '../../consortium/signing/suite.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { unlessRefused } from '../../errors/error.js';
+import { sealDocument } from '../../protocol/model/seal/documents.js';
+import { checkSeal, type Seal } from '../../protocol/model/seal/seal.js';
+import { asInput, throwInputError } from '../../system/errors.js';
+import { existsSync } from '../../system/files.js';
+import { bestFolder, epochFolder, epochOfName, lateFolder, SEAL_FILE } from '../storage/result-folders.js';
+import { EPOCH_FILE, type EpochDetails, readEpochFile, throwOtherEpoch } from './epoch-file.js';
+import { hasSeal, readSealFile, type SealRefusal } from './kept-seals.js';
+import { LIST_FILE, type ListFile, readListFile } from './list-file.js';
+import type { NodeFolders } from './node-folders.js';
+
+/** A folder whose seal is that of its epoch. */
+interface SealedFolder {
+  readonly epoch: number;
+  /** The manifest that was in force in the epoch. */
+  readonly manifest: Manifest;
+  readonly seal: Seal;
+  readonly folder: string;
+  readonly sealFile: string;
+  /** Whether this result came after the epoch's folder was written. */
+  readonly isLate: boolean;
+}
+
+/** A result of which the bank did not have the rows, or had other rows than the sealed ones. */
+interface RowlessResult extends SealedFolder {
+  readonly state: 'seal-only' | 'differs';
+  readonly details: EpochDetails;
+}
+
+/** A result that refers to the sealed rows. The store may still have lost them, which only reading shows. */
+export interface CompleteResult extends SealedFolder {
+  readonly state: 'complete';
+  readonly details: EpochDetails;
+  readonly list: ListFile;
+  /** The node's state folder, which has the store. */
+  readonly directory: string;
+}
+
+/** An epoch that has a folder. */
+export type FolderResult = RowlessResult | CompleteResult;
+
+/** What a node has of an epoch. Of a pruned epoch it has kept only the seal, and of a missing one nothing. */
+export type StoredEpoch = FolderResult | { readonly state: 'missing' } | { readonly state: 'pruned' };
+
+/**
+ * Opens the stored epochs of a node, which may run meanwhile. It verifies the signatures of each seal, because
+ * checking rows against a root shows nothing unless the banks signed that root.
+ *
+ * Methods throw `INPUT_UNREADABLE` if a file is damaged, lost or of another epoch, and `VERSION_UNSUPPORTED`.
+ */
+export class StoredEpochs {
+  /** The encoding of the last seal that has verified. A program may ask for many receipts of one epoch. */
+  #lastVerified: string | null = null;
+
+  constructor(
+    private readonly node: NodeFolders,
+    private readonly manifestAt: (epoch: number) => Manifest,
+    private readonly suite: Suite,
+    private readonly refuseSeal: SealRefusal = asInput,
+  ) {}
+
+  /** Returns the best that the node has of an epoch, which is its late result if there is one. */
+  open(epoch: number): StoredEpoch {
+    return this.#openIn(bestFolder(epochFolder(this.node.results, epoch)), epoch);
+  }
+
+  /** Returns an epoch as its folder was first written. Its changes, and those of later epochs, rely on that. */
+  openFirst(epoch: number): StoredEpoch {
+    return this.#openIn(epochFolder(this.node.results, epoch), epoch);
+  }
+
+  /** Returns the seal of {@link open}, even if another file is damaged. Returns null if there is no folder. */
+  openSeal(epoch: number): Seal | null {
+    const folder = bestFolder(epochFolder(this.node.results, epoch));
+    return existsSync(folder) ? this.#verifiedIn(folder, epoch).seal : null;
+  }
+
+  #openIn(folder: string, epoch: number): StoredEpoch {
+    if (existsSync(folder)) return readResult(this.#verifiedIn(folder, epoch), this.node.directory);
+    return { state: hasSeal(this.node.results, epoch) ? 'pruned' : 'missing' };
+  }
+
+  #verifiedIn(folder: string, epoch: number): SealedFolder {
+    const sealed = readSealedFolder(folder, epoch, this.manifestAt(epoch), this.refuseSeal);
+    const { manifest, seal, sealFile } = sealed;
+    const { canonical } = sealDocument(manifest, seal);
+    if (canonical !== this.#lastVerified) {
+      this.refuseSeal(sealFile, () => checkSeal(manifest, seal, this.suite));
+      this.#lastVerified = canonical;
+    }
+    return sealed;
+  }
+}
+
+/** Returns whether a folder that a user has named is a node's folder of one epoch, or its late subfolder. */
+export const isEpochFolder = (folder: string): boolean =>
+  [join(folder, EPOCH_FILE), join(folder, LIST_FILE), lateFolder(folder)].some((path) => existsSync(path));
+
+/**
+ * Like {@link StoredEpochs.open}, for a command that is given only the epoch's folder. The name of that folder
+ * says which epoch it must have. Under any other name, such as that of a link, it may have any.
+ */
+export function openEpochFolder(
+  given: string,
+  manifest: Manifest,
+  suite: Suite,
+  refuseSeal: SealRefusal,
+): FolderResult {
+  const path = resolve(given);
+  const epoch = epochOfName(basename(isLateFolder(path) ? dirname(path) : path));
+  const sealed = readSealedFolder(bestFolder(given), epoch, manifest, refuseSeal);
+  refuseSeal(sealed.sealFile, () => checkSeal(manifest, sealed.seal, suite));
+  return readResult(sealed, null);
+}
+
+/**
+ * Like {@link StoredEpochs.open}, for the search for results that a node must fetch, which may read all kept
+ * epochs. It verifies no signature, because a peer verifies what it is sent, and no fetch repairs a seal. It
+ * returns null if the seal cannot be read, and no list if any other file cannot.
+ */
+export function examineEpoch(
+  { results, directory }: NodeFolders,
+  epoch: number,
+  manifest: Manifest,
+): { readonly seal: Seal; readonly list: ListFile | null } | null {
+  const folder = bestFolder(epochFolder(results, epoch));
+  const sealed = unlessRefused(() => readSealedFolder(folder, epoch, manifest, asInput));
+  if (!sealed) return null;
+  const result = unlessRefused(() => readResult(sealed, directory));
+  return { seal: sealed.seal, list: result?.state === 'complete' ? result.list : null };
+}
+
+const isLateFolder = (path: string): boolean => path === lateFolder(dirname(path));
+
+function readSealedFolder(
+  folder: string,
+  epoch: number | null,
+  manifest: Manifest,
+  refuseSeal: SealRefusal,
+): SealedFolder {
+  const sealFile = join(folder, SEAL_FILE);
+  const seal = readSealFile(sealFile, epoch, manifest, refuseSeal);
+  const isLate = isLateFolder(resolve(folder));
+  return { epoch: seal.header.epoch, manifest, seal, folder, sealFile, isLate };
+}
+
+/** @param directory the node's state folder, or null for the one that the list names */
+function readResult(sealed: SealedFolder, directory: string | null): FolderResult {
+  const { epoch, folder } = sealed;
+  const details = readEpochFile(folder, epoch);
+  const state = details.state ?? throwInputError(join(folder, EPOCH_FILE), 'it has no valid "state"');
+  if (state !== 'complete') return { ...sealed, state, details };
+
+  const list = readListOf(sealed);
+  return { ...sealed, state, details, list, directory: directory ?? resolve(folder, list.directory) };
+}
+
+/** Reads a folder's list, and checks that it belongs to the seal beside it. */
+function readListOf({ epoch, seal, folder, isLate }: SealedFolder): ListFile {
+  const list =
+    readListFile(folder) ?? throwInputError(folder, `it has no rows, because it lacks ${LIST_FILE}`);
+  const file = join(folder, LIST_FILE);
+  const { result } = list;
+  // The seal does not cover the breaks, so the root would not tell two epochs with the same table apart.
+  if (result.epoch !== epoch) throwOtherEpoch(file, result.epoch, epoch);
+  if (result.base !== toHex(seal.base.root)) throwInputError(file, 'its rows are not the sealed ones');
+  if (isLate !== (result.wholeList !== undefined)) {
+    throwInputError(file, `it belongs ${isLate ? 'beside' : 'in'} the subfolder late`);
+  }
+  return list;
+}
