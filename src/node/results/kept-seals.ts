@@ -12,9 +12,12 @@ import {
   epochFolder,
   folderWithSeal,
   SEAL_FILE,
+  sealedEpochs,
   sealsFolder,
 } from '../storage/result-folders.js';
 import { throwOtherEpoch } from './epoch-file.js';
+import type { NodeFolders } from './node-folders.js';
+import { readProgress } from './node-progress.js';
 
 /** Runs a check of a seal's file, and rethrows its failure with the code that the caller's users expect. */
 export type SealRefusal = <T>(file: string, check: () => T) => T;
@@ -22,6 +25,15 @@ export type SealRefusal = <T>(file: string, check: () => T) => T;
 /** Returns whether an epoch has a folder, or had one that was pruned. */
 export const hasSeal = (results: string, epoch: number): boolean =>
   existsSync(folderWithSeal(results, epoch));
+
+/**
+ * Returns the newest epoch of which a node has stored a seal, even if its folder has been lost since.
+ * @throws `INPUT_UNREADABLE`
+ */
+export function newestSealedEpoch({ results, directory }: NodeFolders): number | undefined {
+  const newest = Math.max(readProgress(directory).published - 1, sealedEpochs(results).at(-1) ?? -1);
+  return newest < 0 ? undefined : newest;
+}
 
 /** Returns the file with an epoch's seal, which may lack a certificate that came late. */
 export const sealFileOf = (results: string, epoch: number): string =>

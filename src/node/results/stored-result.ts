@@ -30,7 +30,6 @@ import { existsSync } from '../../system/files.js';
 import { SECRET_FILE } from '../../system/output.js';
 import { monotonicTime, nextTurn } from '../../system/time.js';
 import { LineHistory } from '../storage/line-history.js';
-import { bestFolder, epochFolder, epochsIn } from '../storage/result-folders.js';
 import { readStateLabel } from '../storage/state-version.js';
 import { basesPath } from '../storage/store.js';
 import { storeFolder, tableEpochOf } from '../storage/store-folder.js';
@@ -46,16 +45,6 @@ export const breaksFolder = (directory: string): string => join(directory, 'brea
  * JSON files.
  */
 const MAX_FORGOTTEN_BYTES = 2 ** 24;
-
-/**
- * Returns the latest epoch whose rows the node has, also if they came late.
- * @throws `INPUT_UNREADABLE`
- */
-export function latestEpochWithRows(results: string): number | undefined {
-  return epochsIn(results).findLast((epoch) =>
-    existsSync(join(bestFolder(epochFolder(results, epoch)), LIST_FILE)),
-  );
-}
 
 function throwUnavailable(epoch: number, message: string): never {
   throw new ConcordatError({ code: 'RESULT_UNAVAILABLE', epoch }, message);
