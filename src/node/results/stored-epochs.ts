@@ -55,6 +55,9 @@ export type FolderResult = RowlessResult | CompleteResult;
 /** What a node has of an epoch. Of a pruned epoch it has kept only the seal, and of a missing one nothing. */
 export type StoredEpoch = FolderResult | { readonly state: 'missing' } | { readonly state: 'pruned' };
 
+/** Returns whether an epoch has a folder. */
+export const hasFolder = (stored: StoredEpoch): stored is FolderResult => 'folder' in stored;
+
 /**
  * Opens the stored epochs of a node, which may run meanwhile. It verifies the signatures of each seal, because
  * checking rows against a root shows nothing unless the banks signed that root.

@@ -33,7 +33,7 @@ import { LineHistory } from '../storage/line-history.js';
 import { readStateLabel } from '../storage/state-version.js';
 import { basesPath } from '../storage/store.js';
 import { storeFolder, tableEpochOf } from '../storage/store-folder.js';
-import { encodedListOf, LIST_FILE, type ListFile, type ResultReference, readListFile } from './list-file.js';
+import { encodedListOf, LIST_FILE, type ResultReference, readListFile } from './list-file.js';
 import { listItemsOf, OutcomeLines, reportedOutcomeOf, type StoredLines } from './outcome-lines.js';
 import type { CompleteResult } from './stored-epochs.js';
 
@@ -220,6 +220,16 @@ export function openRows({ epoch, manifest, folder, directory, list }: CompleteR
   return new StoredResults(manifest, directory, list.tableEpoch);
 }
 
+/** Calls a function while the store of a result is open. It throws what {@link openRows} throws. */
+export function withRows<T>(result: CompleteResult, use: (store: StoredResults) => T): T {
+  const store = openRows(result);
+  try {
+    return use(store);
+  } finally {
+    store.close();
+  }
+}
+
 /**
  * Checks the rows that a store has given for a result against its seal.
  * @throws `INPUT_UNREADABLE`
@@ -247,15 +257,15 @@ export function openResultFolder(folder: string, format: WireRecordFormat, direc
 /** The milliseconds after which a long read lets the node handle its messages. */
 const SLICE_MS = 10;
 
-/** Yields what `read` finds in the store of an epoch's folder, without holding up the node. */
-export async function* streamResultFolder<T>(
-  open: () => ReturnType<typeof openResultFolder>,
-  read: (results: StoredResults, file: ListFile) => Iterable<T>,
+/** Yields what `read` finds in the store of a result, without holding up the node. */
+export async function* streamRows<T>(
+  result: CompleteResult,
+  read: (store: StoredResults) => Iterable<T>,
 ): AsyncGenerator<T, void> {
-  const { file, results } = open();
+  const results = openRows(result);
   try {
     let pauseAt = monotonicTime() + SLICE_MS;
-    for (const item of read(results, file)) {
+    for (const item of read(results)) {
       yield item;
       if (monotonicTime() < pauseAt) continue;
       await nextTurn();

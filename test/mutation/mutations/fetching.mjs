@@ -77,7 +77,7 @@ export const fetching = [
     name: 'late-result-without-removals',
     fault: 'gives a late certificate no changes since the previous result',
     file: 'node/bank/result-store.ts',
-    find: 'this.#startOfFirstFolder(place, results, file)',
+    find: 'this.#startOfFirstFolder(stored, store)',
     replace: 'null',
     campaign: 'fetching',
     attack: 'a program mirrors a late certificate',
