@@ -3,7 +3,7 @@
  * bases and to its history of breaks.
  */
 
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import type { Base } from '../../data/base/base.js';
@@ -33,7 +33,7 @@ import { LineHistory } from '../storage/line-history.js';
 import { readStateLabel } from '../storage/state-version.js';
 import { basesPath } from '../storage/store.js';
 import { storeFolder, tableEpochOf } from '../storage/store-folder.js';
-import { encodedListOf, LIST_FILE, type ResultReference, readListFile } from './list-file.js';
+import { encodedListOf, LIST_FILE, type ResultReference } from './list-file.js';
 import { listItemsOf, OutcomeLines, reportedOutcomeOf, type StoredLines } from './outcome-lines.js';
 import type { CompleteResult } from './stored-epochs.js';
 
@@ -238,20 +238,6 @@ export function expectSealedRows({ folder, seal }: CompleteResult, rows: Result)
   if (!equalBytes(resultRoot(rows), resultRootOf(seal))) {
     throwInputError(folder, 'its rows are not the sealed ones');
   }
-}
-
-/**
- * Opens the store that has the rows of an epoch's folder. The caller must close it.
- * @param directory the node's state folder, if it is known
- * @throws `INPUT_UNREADABLE`, `VERSION_UNSUPPORTED`
- */
-export function openResultFolder(folder: string, format: WireRecordFormat, directory?: string) {
-  const file =
-    readListFile(folder) ?? throwInputError(folder, `it has no rows, because it lacks ${LIST_FILE}`);
-  const state = directory ?? resolve(folder, file.directory);
-  readStateLabel(state);
-  const results = new StoredResults(format, state, file.tableEpoch);
-  return { file, results };
 }
 
 /** The milliseconds after which a long read lets the node handle its messages. */
