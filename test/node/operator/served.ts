@@ -4,6 +4,7 @@ import { Monitor, type NodeStatus } from '../../../src/node/operator/monitor.js'
 import type { Panel } from '../../../src/node/operator/panel.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
 import { epochsPanel } from '../../../src/node/reconciliation/epochs-panel.js';
+import { bankError } from '../../../src/node/service/bank-error.js';
 import type { SealedOutput } from '../../../src/protocol/effects/effects.js';
 import type { Evidence } from '../../../src/protocol/model/evidence/format.js';
 import { wholeTableFiles } from '../../../src/report/files/tree-file.js';
@@ -66,7 +67,11 @@ export async function served(...others: Panel[]) {
     results: folder.path,
     // Every epoch's folder is a copy of the first, and has the files that a store would render.
     store: {
-      async *render() {},
+      checkSeal() {},
+      checkFirstFiles() {},
+      render(epoch: number): AsyncIterable<string> {
+        throw bankError({ code: 'RESULT_UNAVAILABLE', epoch }, 'the epoch has no folder');
+      },
       breakExcerpt: () => excerptOf(manifest, 'bank-3', sealed.outcome!),
     },
     requestEpoch,
