@@ -7,18 +7,10 @@
  */
 
 import { basename, dirname, join } from 'node:path';
+import { copySeal, observedFolderOf } from '../../node/results/observed-epochs.js';
 import { LineHistory } from '../../node/storage/line-history.js';
 import { readMissedDays, writeMissedDays } from '../../node/storage/missed-days.js';
-import {
-  bestSealFile,
-  epochFolder,
-  folderWithSeal,
-  hasLateSeal,
-  LATE_SEAL_FILE,
-  OBSERVATIONS_FILE,
-  observationsFolder,
-  sealedEpochs,
-} from '../../node/storage/result-folders.js';
+import { OBSERVATIONS_FILE, observationsFolder, sealedEpochs } from '../../node/storage/result-folders.js';
 import { asOutput } from '../../system/errors.js';
 import { renameSync } from '../../system/files.js';
 import { pathsIn, readInput } from '../../system/input.js';
@@ -106,12 +98,11 @@ function copyEpochs(ledger: Ledger, target: string): void {
 
   try {
     for (const epoch of sealedEpochs(results).filter((each) => each <= ledger.epoch)) {
-      const folder = folderWithSeal(results, epoch);
-      const files = new Map<string, FileContent>([['seal.json', [readInput(bestSealFile(folder))]]]);
-      if (hasLateSeal(folder)) files.set(LATE_SEAL_FILE, '');
-      const changedIn = copyObservations(folder, epoch);
+      const folder = observedFolderOf(results, epoch);
+      const changedIn = folder === null ? null : copyObservations(folder, epoch);
+      const files = new Map<string, FileContent>();
       if (changedIn !== null) files.set(OBSERVATIONS_FILE, withChecksum(jsonText({ version: 1, changedIn })));
-      replaceDirectory(epochFolder(target, epoch), files);
+      copySeal(results, epoch, target, files);
       const days = readMissedDays(results, epoch);
       if (days) writeMissedDays(target, epoch, days);
     }

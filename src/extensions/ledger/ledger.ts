@@ -5,24 +5,18 @@
  */
 
 import { createHmac } from 'node:crypto';
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 import * as v from 'valibot';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { getOrInsert } from '../../data/maps.js';
 import { isConcordatError } from '../../errors/error.js';
+import { readSealFile, sealFileOf } from '../../node/results/kept-seals.js';
+import { isSealLate, observedFolderOf } from '../../node/results/observed-epochs.js';
 import { LineHistory } from '../../node/storage/line-history.js';
 import { readMissedDays } from '../../node/storage/missed-days.js';
-import {
-  epochFolder,
-  epochsIn,
-  folderWithSeal,
-  hasLateSeal,
-  observationsFolder,
-  sealedEpochs,
-} from '../../node/storage/result-folders.js';
+import { epochsIn, observationsFolder, sealedEpochs } from '../../node/storage/result-folders.js';
 import { hex32 } from '../../node/storage/shapes.js';
-import { readSeal } from '../../protocol/model/seal/documents.js';
 import { checkSeal, resultRootOf, type Seal } from '../../protocol/model/seal/seal.js';
 import { compareKeyText, URGENCY } from '../../report/model/break-order.js';
 import { failureLine } from '../../report/terminal/failure.js';
@@ -127,7 +121,7 @@ export class Ledger {
    * a break.
    */
   readonly #gaps: { readonly first: number; last: number }[] = [];
-  readonly #read = new Set<string>();
+  readonly #read = new Set<string | number>();
   readonly #epochs = new Map<number, { readonly manifest: Manifest; readonly seal: Seal }>();
   /**
    * The seals that were fetched after later ones. They are only verified, because statements may refer to the
@@ -179,29 +173,33 @@ export class Ledger {
 
   async #readResults(): Promise<void> {
     try {
-      await this.#readNew(this.#epochFolders(), (folder) => this.#addEpoch(Number(basename(folder))));
+      const pathOf = (epoch: number): string => dirname(sealFileOf(this.options.results, epoch));
+      await this.#readNew(this.#listEpochs(), (epoch) => this.#addEpoch(epoch), pathOf);
     } finally {
       this.#observations.close();
     }
   }
 
-  /** Lists the folders of all unread epochs at least, including those that were pruned in the meantime. */
-  #epochFolders(): string[] {
+  /** Lists all unread epochs at least, including those that were pruned in the meantime. */
+  #listEpochs(): number[] {
     const { results, index } = this.options;
     const kept = index?.allFrom(this.epoch) ?? epochsIn(results);
     const unread = kept.filter((epoch) => epoch > this.epoch);
     // The folder of kept seals grows without limit, so it is listed only if an epoch may be there alone.
     const hasGap = kept.length === 0 || unread.some((epoch, i) => epoch !== this.epoch + 1 + i);
-    return (hasGap ? sealedEpochs(results) : kept).map((epoch) => epochFolder(results, epoch));
+    return hasGap ? sealedEpochs(results) : kept;
   }
 
-  #addEpoch(number: number): void {
-    const folder = folderWithSeal(this.options.results, number);
-    const json = readJsonAs(v.looseObject({ epoch: v.number() }), join(folder, 'seal.json'));
-    const { epoch } = json;
+  #addEpoch(epoch: number): void {
+    const { results } = this.options;
     const manifest = this.options.manifestAt(epoch);
-    const seal = readSeal(json, manifest);
-    if (hasLateSeal(folder)) {
+    const seal = readSealFile(sealFileOf(results, epoch), null, manifest, (_, read) => read());
+    if (seal.header.epoch !== epoch) {
+      throwLedgerError(
+        `its seal belongs to epoch ${seal.header.epoch}. Stop the node, and restore this folder`,
+      );
+    }
+    if (isSealLate(results, epoch)) {
       if (!this.use.isForCounting) this.#lateEpochs.set(epoch, { manifest, seal });
       return;
     }
@@ -209,8 +207,9 @@ export class Ledger {
       throwLedgerError('its seal is out of order. Stop the node, and restore this folder');
     }
     if (!this.#copiedIds) this.#ownSecret();
-    const observations = readObservations(folder, this.#observations);
-    const days = readMissedDays(this.options.results, epoch);
+    const folder = observedFolderOf(results, epoch);
+    const observations = folder === null ? null : readObservations(folder, this.#observations);
+    const days = readMissedDays(results, epoch);
     this.#trackMissingFolders(epoch);
     if (days) this.#addMissed(missedDays(this.options.bank, epoch, days), epoch, epoch);
     if (observations) this.#track(epoch, observations);
@@ -230,17 +229,24 @@ export class Ledger {
     return seal && toHex(resultRootOf(seal));
   }
 
-  async #readNew(paths: readonly string[], take: (path: string) => void): Promise<void> {
+  /** Takes each file or epoch that has not been read before. */
+  async #readNew<Item extends string | number>(
+    items: readonly Item[],
+    take: (item: Item) => void,
+    pathOf: (item: Item) => string = String,
+  ): Promise<void> {
     let resumedAt = monotonicTime();
-    for (const path of paths) {
-      if (this.#read.has(path)) continue;
+    for (const item of items) {
+      if (this.#read.has(item)) continue;
       try {
-        take(path);
+        take(item);
       } catch (error) {
-        if (isConcordatError(error, 'LEDGER_REFUSED')) throwLedgerError(`${path}: ${failureLine(error)}`);
+        if (isConcordatError(error, 'LEDGER_REFUSED')) {
+          throwLedgerError(`${pathOf(item)}: ${failureLine(error)}`);
+        }
         throw error;
       }
-      this.#read.add(path);
+      this.#read.add(item);
       if (monotonicTime() - resumedAt < TURN_MS) continue;
       await nextTurn();
       resumedAt = monotonicTime();

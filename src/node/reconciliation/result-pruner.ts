@@ -4,9 +4,10 @@ import { removeBaseStore } from '../../host/storage/base-store.js';
 import { asOutput } from '../../system/errors.js';
 import { existsSync, readdirSync, renameSync, rmSync, statSync } from '../../system/files.js';
 import { readInput } from '../../system/input.js';
-import { type FileContent, replaceDirectory, temporaryBeside } from '../../system/output.js';
+import { type FileContent, temporaryBeside } from '../../system/output.js';
 import { type ListFile, readListFile } from '../results/list-file.js';
 import type { NodeProgress } from '../results/node-progress.js';
+import { copySeal } from '../results/observed-epochs.js';
 import { ResultIndex } from '../results/result-index.js';
 import { breaksFolder } from '../results/stored-result.js';
 import { LineHistory } from '../storage/line-history.js';
@@ -14,7 +15,6 @@ import { missedDaysFolder } from '../storage/missed-days.js';
 import {
   bestSealFile,
   epochFolder,
-  LATE_SEAL_FILE,
   OBSERVATIONS_FILE,
   observationsFolder,
   sealsFolder,
@@ -188,18 +188,11 @@ export class ResultPruner {
   #keepSeal(epoch: number): void {
     const { results } = this.config;
     const folder = epochFolder(results, epoch);
-    const sources = {
-      'seal.json': bestSealFile(folder),
-      [LATE_SEAL_FILE]: join(folder, LATE_SEAL_FILE),
-      [OBSERVATIONS_FILE]: join(folder, OBSERVATIONS_FILE),
-    };
-    const files = new Map<string, FileContent>();
-    for (const [name, file] of Object.entries(sources)) {
-      if (existsSync(file)) files.set(name, [readInput(file)]);
-    }
-    if (files.has('seal.json')) {
-      replaceDirectory(epochFolder(sealsFolder(results), epoch), files);
-      this.sealIndex.add(epoch);
-    }
+    if (!existsSync(bestSealFile(folder))) return;
+    const observations = join(folder, OBSERVATIONS_FILE);
+    const further = new Map<string, FileContent>();
+    if (existsSync(observations)) further.set(OBSERVATIONS_FILE, [readInput(observations)]);
+    copySeal(results, epoch, sealsFolder(results), further);
+    this.sealIndex.add(epoch);
   }
 }
