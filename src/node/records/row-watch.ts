@@ -3,7 +3,6 @@
  * Agreement cannot find a collapse, if the exports of most banks fail in the same way.
  */
 
-import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { bool, struct, u53 } from '../../crypto/encoding/encoding.js';
 import type { BaseSummary } from '../../data/base/base.js';
@@ -11,13 +10,12 @@ import { unlessRefused } from '../../errors/error.js';
 import type { StateFile } from '../../host/storage/state-file.js';
 import { counted, grouped } from '../../report/text/numbers.js';
 import { type Notice, noticeText, topicOf, withoutCell } from '../../sources/notice.js';
-import { readJson } from '../../system/input.js';
 import { facility } from '../../system/platform.js';
 import { wallTime } from '../../system/time.js';
-import type { EpochInfo } from '../results/epoch-file.js';
+import { firstDetailsOf } from '../results/epoch-notes.js';
 import { bankError } from '../service/bank-error.js';
 import { errorFields, type NodeLog } from '../service/logger.js';
-import { epochFolders } from '../storage/result-folders.js';
+import { epochsIn } from '../storage/result-folders.js';
 
 /**
  * The notices that only repeat what the operator has configured. One that quotes a day is new in every epoch.
@@ -106,11 +104,10 @@ export const NO_EXPORT: LastExport = { rows: 0, hasLineEnd: false };
 
 /** Returns the last export that the results mention. Unlike the state folder, they are part of a backup. */
 function lastOffered(results: string): LastExport {
-  const folders = unlessRefused(() => epochFolders(results)) ?? [];
-  for (const folder of folders.reverse()) {
-    const info = unlessRefused(() => readJson(join(folder, 'epoch.json')) as EpochInfo | null);
-    const { records, otherPartitionRows = 0, hasLineEnd = false } = info ?? {};
-    if (Number.isSafeInteger(records)) return { rows: records! + otherPartitionRows, hasLineEnd };
+  const epochs = unlessRefused(() => epochsIn(results)) ?? [];
+  for (const epoch of epochs.reverse()) {
+    const { records, otherPartitionRows = 0, hasLineEnd = false } = firstDetailsOf(results, epoch) ?? {};
+    if (records !== undefined) return { rows: records + otherPartitionRows, hasLineEnd };
   }
   return NO_EXPORT;
 }
