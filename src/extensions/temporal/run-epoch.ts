@@ -4,12 +4,11 @@ import { ConcordatError, isError } from '../../errors/error.js';
 import { readPartitions, tableReport, tableSummary } from '../../node/jobs/partitioned-result.js';
 import { readNode } from '../../node/jobs/read-node.js';
 import type { TableSummary } from '../../node/jobs/table-summary.js';
+import { hasSeal } from '../../node/results/kept-seals.js';
 import { partitionConfig, partitionConfigs } from '../../node/service/partition-nodes.js';
 import { batchGatherMs } from '../../node/service/schedule.js';
 import { combinedSealFile, readPartitionedBank } from '../../node/setup/partitions.js';
-import { epochFolder } from '../../node/storage/result-folders.js';
 import { throwUsageError } from '../../system/errors.js';
-import { existsSync } from '../../system/files.js';
 import { type PartitionProgress, progressOf } from './progress.js';
 import {
   connectionOptions,
@@ -157,7 +156,7 @@ export async function sealEpoch(
       throwUsageError(`${name} must be a whole number from ${min}`);
     }
   }
-  const folders = partitionConfigs(bank).map(({ results }) => epochFolder(results, epoch));
+  const configs = partitionConfigs(bank);
   const limitMs = Math.ceil(count / parallel) * timeoutMs + HEARTBEATS_TO_FINISH * heartbeatTimeoutMs;
 
   const { Client, Connection, TimeoutFailure, WorkflowFailedError } = await withPackages(
@@ -182,7 +181,7 @@ export async function sealEpoch(
       const { raw, historyLength } = await handle.describe();
       // Until a worker takes the workflow, the results of an earlier call do not count.
       const isTaken = historyLength > EVENTS_OF_NEW_WORKFLOW;
-      const hasResult = folders.map((folder) => isTaken && existsSync(folder));
+      const hasResult = configs.map(({ results }) => isTaken && hasSeal(results, epoch));
       if (timer) onProgress?.(progressOf(raw.pendingActivities ?? [], hasResult));
     };
     // A lost connection shows in the result.
