@@ -52,6 +52,7 @@ export interface CsvSyntax {
 
 const RFC_4180: CsvSyntax = { delimiter: ',', quote: '"' };
 
+const TAB = 0x09;
 const LF = 0x0a;
 const CR = 0x0d;
 const SPACE = 0x20;
@@ -77,7 +78,7 @@ export const isEscapedText = (syntax: CsvSyntax): boolean => syntax.quote === nu
  *
  * Lines may end in CRLF, LF or CR, and the last line needs no ending. A quoted cell may contain delimiters,
  * line ends and doubled quotes. A quote inside an unquoted cell is an ordinary character, as in spreadsheets.
- * Empty lines are skipped, and nothing is trimmed.
+ * Empty lines are skipped, and so are spaces and tabs after a closing quote. Nothing else is trimmed.
  *
  * In the text format of databases, a CR without an LF belongs to its cell, because MariaDB does not escape
  * it. All rows must then end alike, or else a CR before an LF could be either part of a value or of the line
@@ -165,7 +166,8 @@ export function* parseCsv(
       }
       at++;
     }
-    const after = text.charCodeAt(++at);
+    let after = text.charCodeAt(++at);
+    while (after !== delimiter && (after === SPACE || after === TAB)) after = text.charCodeAt(++at);
     if (at < text.length && after !== delimiter && after !== LF && after !== CR) {
       throwMalformed(
         line,

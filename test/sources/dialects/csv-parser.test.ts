@@ -53,7 +53,13 @@ describe('parseCsv', () => {
     ['quotes only', '""""', [['"']]],
     ['a comma at the very end', 'a,', [['a', '']]],
     ['a line of one space', ' \n', [[' ']]],
+    ['white space after a closing quote', '"a "\t ,"b" \n"c"\t', [['a ', 'b'], ['c']]],
   ])('reads %s', (_, text, expected) => expect(cells(text)).toEqual(expected));
+
+  it('takes a tab after a closing quote for the delimiter, if it is that', () => {
+    const [row] = parseCsv('"a" \t\t"b"', { delimiter: '\t', quote: '"' });
+    expect(row!.cells).toEqual(['a', '', 'b']);
+  });
 
   it('tells the physical line on which a row starts', () => {
     expect(lines('h\n"x\r\ny\nz",1\r\n\r\nb\rc')).toEqual([1, 2, 6, 7]);
@@ -64,7 +70,8 @@ describe('parseCsv', () => {
     ['a lone quote', '"', 1],
     ['a cell that ends in an escaped quote', '"a""', 1],
     ['text after a closing quote', 'a\n"b"c', 2],
-    ['a space after a closing quote', '"b" ,c', 1],
+    ['text after a closing quote and a space', '"b" x,c', 1],
+    ['a quote after a closing quote and a space', '"b" "x",c', 1],
     ['text after a closing quote lines below', '"a\nb"c', 2],
   ])('refuses %s, naming the line', (_, text, line) => {
     expect(() => cells(text)).toThrow(
