@@ -8,6 +8,7 @@ import { dialectFileOf } from '../bank-tables.js';
 import { defineDialect, respellDialect } from '../dialects/dialect.js';
 import { encodingSetting } from '../encoding-option.js';
 import type { Encoding } from '../encodings/encodings.js';
+import { hasNumber } from '../layout/header-row.js';
 import { isUrl } from '../locate.js';
 import type { Source } from '../source.js';
 import type { DialectJson } from './notation.js';
@@ -53,9 +54,14 @@ interface Headed {
   readonly hasLayout: boolean;
 }
 
+/** Returns a file's names, or none if its first row may be a record, which the other files would have too. */
+const namesOf = ({ columns, hasLayout }: Headed): readonly string[] =>
+  hasLayout && hasNumber({ line: 1, cells: columns }) ? [] : columns;
+
 /**
  * Reads each file with the names of the key as the expected columns. If that leaves a file's layout in doubt,
- * or gives it names that no other file has, it is read again with the names of the others.
+ * or gives it names that no other file has, it is read again with the names of the others. That reading
+ * knows more, so its refusal stands.
  * @param keyValues the values of `--key`, each of which is a header or a list of them
  * @param read reads the file with this index, and gets the results so far by their indexes
  */
@@ -68,23 +74,22 @@ export async function readByCommonNames<T extends Headed>(
   const keyNames = keyValues.flatMap((value) => value.split(',').flatMap((part) => [part, value]));
   const results: (T | undefined)[] = [];
   const doubts: unknown[] = [];
-  const attempt = async (index: number, names: readonly string[]): Promise<void> => {
+  for (let i = 0; i < count; i++) {
     try {
-      results[index] = await read(index, names, results);
+      results[i] = await read(i, keyNames, results);
     } catch (error) {
       if (!isConcordatError(error, 'CSV_MALFORMED')) throw error;
-      doubts[index] ??= error;
+      doubts[i] = error;
     }
-  };
-  for (let i = 0; i < count; i++) await attempt(i, keyNames);
+  }
 
   for (let i = 0; i < count; i++) {
-    const others = results.flatMap((other, j) => (j === i ? [] : (other?.columns ?? [])));
+    const others = results.flatMap((other, j) => (j === i || !other ? [] : namesOf(other)));
     const known = new Set(others.map(columnKey).filter(Boolean));
     const own = results[i];
     const shared = own?.columns.filter((name) => known.has(columnKey(name))) ?? [];
     const isOdd = !own || (own.hasLayout && shared.length < Math.min(own.columns.length, known.size));
-    if (isOdd && known.size > 0) await attempt(i, [...keyNames, ...known]);
+    if (isOdd && known.size > 0) results[i] = await read(i, [...keyNames, ...known], results);
     if (!results[i]) throw doubts[i];
   }
   return results as T[];
