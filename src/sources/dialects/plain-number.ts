@@ -17,6 +17,9 @@ const NO_CENTS = /(?<=\d[.,])(?:--?|[–—])$/;
 
 const DIRECTION_SUFFIX = /(?<![a-z])(CR|DR)\.?$/i;
 
+/** Returns the decimal separator of a dialect, which is the point unless it declares another. */
+export const decimalOf = ({ decimal }: Pick<Dialect, 'decimal'>): string => decimal ?? '.';
+
 /** Returns the `CR` or `DR` that follows an amount, in any case and perhaps with a point, or null. */
 export function directionSuffix(text: string): 'CR' | 'DR' | null {
   const match = DIRECTION_SUFFIX.exec(text.trimEnd());
@@ -29,7 +32,7 @@ export function directionSuffix(text: string): 'CR' | 'DR' | null {
  * separator is never ignored.
  */
 export function plainNumber(dialect: Dialect, text: string): string | null {
-  if (dialect.decimal === '.' && /^-?[0-9]+(?:\.[0-9]+)?$/.test(text)) return text;
+  if (decimalOf(dialect) === '.' && /^-?[0-9]+(?:\.[0-9]+)?$/.test(text)) return text;
   if (NO_CENTS.test(text) && !dialect.negative.includes('trailing')) {
     return plainNumber(dialect, text.replace(NO_CENTS, '00'));
   }
@@ -59,7 +62,7 @@ export function plainNumber(dialect: Dialect, text: string): string | null {
   const mark = dialect.thousands;
   if (mark === ' ') digits = digits.replace(SPACES, ' ');
   if (mark === "'") digits = digits.replaceAll('’', mark);
-  const point = digits.indexOf(dialect.decimal);
+  const point = digits.indexOf(decimalOf(dialect));
   const whole = point < 0 ? digits : digits.slice(0, point);
   const fraction = point < 0 ? null : digits.slice(point + 1);
   if (fraction !== null && !/^[0-9]+$/.test(fraction)) return null;
@@ -80,7 +83,7 @@ export function certainNumber(dialect: Dialect, text: string): string | null {
   const declared = plainNumber(dialect, text);
   if (declared !== null || dialect.thousands !== null) return declared;
   const mark = /\d([.,'’\s])\d{2}/.exec(text)?.[1];
-  if (mark === undefined || mark === dialect.decimal) return null;
+  if (mark === undefined || mark === decimalOf(dialect)) return null;
   if (mark === '.' || mark === ',') {
     return /[.,]\d+[.,]/.test(text) ? plainNumber({ ...dialect, thousands: mark }, text) : null;
   }
