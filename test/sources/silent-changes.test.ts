@@ -55,9 +55,11 @@ describe('numbered rows', () => {
           entries.map(([amount, reference]) => `${amount},NTRF${reference}`),
           `${total},`,
         );
-        // Another entry carries the balance once the lowest is removed.
+        // Another entry carries the balance and the summaries once the lowest is removed.
         const { rows } = await read(schema, 'a.sta', text);
-        return rows.map(({ day_opening_balance: _, ...entry }) => Object.values(entry).join());
+        const isOfEntry = ([field]: [string, unknown]) =>
+          !/^(day_opening_balance|quiet_|undated_)/.test(field);
+        return rows.map((row) => Object.entries(row).filter(isOfEntry).join());
       };
       const anyEntry = fc.tuple(fc.integer({ min: 1, max: 4 }), fc.constantFrom('NONREF', 'BATCH7'));
       const property = fc.asyncProperty(

@@ -19,6 +19,8 @@ import type { RowFilter } from './row-filter.js';
 const STATEMENT_COLUMNS = ['account', 'currency', 'booked'];
 /** The columns that a schema leaves out to pair entries in another way, or to keep balances private. */
 const MAIN_COLUMNS = [...STATEMENT_COLUMNS, 'amount', 'reference', BALANCE_COLUMN];
+/** The columns whose texts the reader reports as unread elements, unless a field reads them. */
+export const ULTIMATE_PARTY_COLUMNS = ['ultimate_debtor', 'ultimate_creditor'];
 /**
  * The unread details that count even against a file without any: they may be money, or stand for many names.
  * A program may never write any other one, which is no difference between the statements.
@@ -54,7 +56,8 @@ export class DetailWatch {
     );
     const isRead = (name: string): boolean => columnOf.includes(names.indexOf(name));
     const isDetail = (name: string): boolean =>
-      !MAIN_COLUMNS.includes(name) && (name !== 'owner_reference' || isRead('reference'));
+      ![...MAIN_COLUMNS, ...ULTIMATE_PARTY_COLUMNS].includes(name) &&
+      (name !== 'owner_reference' || isRead('reference'));
     this.#detailColumns = names.flatMap((name, column) =>
       isDetail(name) && !isRead(name) && !ignoresDetail(dialect, name) ? column : [],
     );

@@ -55,8 +55,9 @@ describe('account statements', () => {
       '--json',
       ...FILES,
     );
-    expect(JSON.parse(run.stdout).keys).toMatchObject({ total: 5, unanimous: 5 });
-    expect(folder.text('out/reconciled.csv')).toBe(TABLE);
+    // Only the first record has the summaries, in the last three columns, on which some formats abstain.
+    expect(JSON.parse(run.stdout)).toMatchObject({ isClean: true, keys: { total: 5, unanimous: 4 } });
+    expect(folder.text('out/reconciled.csv').replace(/(,\w*){3}$/gm, '')).toBe(TABLE);
     const cut = folder.write('cut.sta', MT.replace('D0,25', 'D0,26'));
     expect(
       refusal(await concordat(folder.path, 'reconcile', '--schema', 's.json', '--skip-bad-rows', cut), 2),
@@ -64,7 +65,10 @@ describe('account statements', () => {
   });
 
   it('fit each ready schema', async () => {
-    expect(await records('statement-by-amount', MT)).toEqual(await records('statement-by-amount', NEW));
+    // The last field is only for camt.
+    const common = async (text: string) =>
+      (await records('statement-by-amount', text)).map((each) => each.slice(0, -1));
+    expect(await common(MT)).toEqual(await common(NEW));
     expect(await records('statement-by-amount', MT)).toHaveLength(5);
     expect(await records('camt053', OLD)).toEqual(await records('camt053', NEW));
     expect((await read(NEW)).rows[0]).toMatchObject({

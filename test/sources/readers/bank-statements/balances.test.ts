@@ -152,9 +152,9 @@ describe('day_opening_balance', () => {
   });
 });
 
-it('the balance of an account without entries gets a notice', async () => {
+it('the balance of an account without entries gets no notice, because a record carries it', async () => {
   const { said } = await read('a.sta', mt940(1, 2, 1000, DEBITS) + mt940(1, 2, 5, [], '8'));
-  expect(said).toContain('an account has no entries');
+  expect(said).not.toContain('an account has no entries');
 });
 
 describe.each([
