@@ -6,7 +6,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, renameSync, utimesSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
 import { epochFolder } from '../../src/node/storage/result-folders.js';
@@ -16,19 +16,20 @@ import { PASSWORD, until } from '../node/service/world.js';
 import { blocksOf, textOf } from '../package/documents.js';
 import { PACKAGE } from '../package/installed.js';
 import { BUNDLED_CLI, bundle } from '../runner/bundled-cli.js';
-import { PREVIOUS_DIST, PREVIOUS_VERSION, usePreviousRelease } from './previous-release.js';
+import { type EarlierRelease, PREVIOUS, usePreviousRelease } from './previous-release.js';
 
 export interface Release {
   readonly cli: string;
   readonly version: string;
 }
 
-const OLD_BUNDLE = join(process.env.CONCORDAT_TEST_RUN!, 'previous-cli');
-const OLD_CACHE = join(process.env.CONCORDAT_TEST_RUN!, 'previous-cache');
-export const OLD: Release = {
-  cli: join(OLD_BUNDLE, 'main.mjs'),
-  version: PREVIOUS_VERSION,
-};
+/** Returns an earlier release as the stories run it. {@link useStory} bundles its command line. */
+export const bundled = ({ version }: EarlierRelease): Release => ({
+  cli: join(process.env.CONCORDAT_TEST_RUN!, `cli-${version}`, 'main.mjs'),
+  version,
+});
+
+export const OLD = bundled(PREVIOUS);
 export const NEW: Release = { cli: BUNDLED_CLI, version: PACKAGE.version };
 export const BANKS = ['north', 'south', 'east', 'west'];
 export const HOUR_MS = 3_600_000;
@@ -71,7 +72,7 @@ const wordsOf = (line: string, bank: string): string[] => line.replaceAll('$BANK
 
 /** Returns a release's own folder for cached cryptography. A shared cache would hide a difference between the releases. */
 const cacheOf = (release: Release): string | undefined =>
-  release === OLD ? OLD_CACHE : process.env.CONCORDAT_TEST_CACHE;
+  release === NEW ? process.env.CONCORDAT_TEST_CACHE : `${dirname(release.cli)}-cache`;
 
 export function start(release: Release, line: string, bank = ''): Run {
   const child = spawn(process.execPath, ['-r', folder.at('clock.cjs'), release.cli, ...wordsOf(line, bank)], {
@@ -146,13 +147,15 @@ export async function recover(...options: string[]) {
 }
 
 /** Gives the calling suite an empty folder, skips its remaining tests after a failure, and finally kills its processes. */
-export function useStory(): void {
-  usePreviousRelease();
+export function useStory(earlier = PREVIOUS): void {
+  usePreviousRelease(earlier);
 
   beforeEach(async () => {
-    mkdirSync(OLD_CACHE, { recursive: true });
-    const programs = { partition: 'node/temporal/job-process.js' };
-    if (!existsSync(OLD_BUNDLE)) await bundle({ folder: OLD_BUNDLE, dist: PREVIOUS_DIST, programs });
+    const release = bundled(earlier);
+    const target = dirname(release.cli);
+    mkdirSync(cacheOf(release)!, { recursive: true });
+    const programs = earlier === PREVIOUS ? { partition: 'node/temporal/job-process.js' } : {};
+    if (!existsSync(target)) await bundle({ folder: target, dist: earlier.dist, programs });
   });
 
   let hasFailed = false;
