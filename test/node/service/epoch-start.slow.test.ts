@@ -95,6 +95,27 @@ class Nodes {
   }
 }
 
+it('nodes check their links ten minutes before a scheduled epoch, and send nothing before and after it', async () => {
+  const minute = 60_000;
+  const nodes = new Nodes({ banks: [...'ab'], configOf: () => ({ epochs: { cron: '11 0 * * *' } }) });
+  const dueAt = MINUTE_AT + 11 * minute;
+  const checks: number[] = [];
+  nodes.node('a').wrapLinks = (links) => Object.assign(links, { check: () => void checks.push(nodes.now) });
+  await nodes.start('ab');
+  await nodes.pass(8000);
+  const frames: SentFrame[] = [];
+  nodes.cluster.network.onSend = (frame) => void frames.push(frame);
+  await nodes.pass(dueAt - nodes.now - 1);
+  expect(checks.map((at) => Math.round((dueAt - at) / 1000))).toEqual([600]);
+  expect(frames).toEqual([]);
+
+  await nodes.pass(10_000);
+  expect(nodes.logged('epoch sealed')).toHaveLength(2);
+  frames.length = 0;
+  await nodes.pass(3 * minute);
+  expect([frames, checks.length]).toEqual([[], 1]);
+});
+
 // A bank merges changes that fall close together, so it may send fewer.
 it.each([4, 5, 6, 7])(
   'each of %i banks sends each other one up to four statuses under varying latency',
