@@ -10,6 +10,7 @@ import { allBut, DELTA, STORE, WatchedCluster } from './watched-cluster.js';
 
 /** This many rows take two transactions. */
 const ROWS = 17_000;
+const LARGE = sampleDataset({}, ROWS);
 
 it('a paused first base is invisible, and cannot damage one that was written during its pause', () => {
   const store = memoryBases(SHARED);
@@ -38,8 +39,7 @@ function storedRows(cluster: WatchedCluster): number {
 it('closing a node interrupts its first base, which it writes after a restart', async () => {
   await using cluster = await new WatchedCluster({ size: 1 }).start([0]);
   const node = cluster.node(0);
-  const dataset = sampleDataset({}, ROWS);
-  cluster.recordsOf = () => dataset;
+  cluster.recordsOf = () => LARGE;
   // Computing takes no simulated time, so the pauses are lengthened to let the service act in one.
   const { process } = node.computer;
   const time = process.enter(timeSource);
@@ -66,8 +66,8 @@ it('a node that is killed between two transactions of its first base seals after
   const node = cluster.node(0);
   // With one bank down, the others can neither leave the killed one out nor seal without it.
   const banks = allBut(3);
-  const datasets = banks.map((bank) => sampleDataset({ [bank]: 7 }, ROWS));
-  cluster.recordsOf = (bank) => datasets[bank]!;
+  const own = sampleDataset({ 0: 7 }, ROWS);
+  cluster.recordsOf = (bank) => (bank === 0 ? own : LARGE);
   let isComputing = false;
   let commits = 0;
   cluster.onOutput = (bank, { type }) => {

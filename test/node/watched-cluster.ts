@@ -176,8 +176,12 @@ export class WatchedCluster extends Cluster {
 
   /** Lets time pass until a condition holds, for at most this long. Returns whether it holds. */
   async within(milliseconds: number, holds: () => unknown): Promise<boolean> {
-    const end = this.scheduler.now + milliseconds;
-    while (!holds() && this.scheduler.now < end) await this.scheduler.advance(POLL_MS);
+    const { scheduler } = this;
+    const start = scheduler.now;
+    while (!holds() && scheduler.now - start < milliseconds) {
+      // A long wait looks less often.
+      await scheduler.advance(Math.max(POLL_MS, Math.floor((scheduler.now - start) / 100)));
+    }
     return Boolean(holds());
   }
 

@@ -3,7 +3,7 @@ import { verifyOprfTranscript } from '../../src/protocol/model/oprf/transcript.j
 import { setUpReconcile } from '../../src/virtual/options.js';
 import { runLocally } from '../../src/virtual/run-locally.js';
 import { localTranscript } from '../../src/virtual/virtual-oprf.js';
-import { datasetOf, FOUNDED, suite } from '../node/oprf/harness.js';
+import { datasetOf, FOUNDED, suite } from '../node/oprf/fixture.js';
 
 /** Makes a dry run in which four banks have the same records, and buckets of 20 tokens. */
 async function recordOf(size: number) {

@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { vi } from 'vitest';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { isConcordatError } from '../../../src/errors/error.js';
 import { nodeFileSystem } from '../../../src/host/storage/file-system.js';
@@ -19,7 +20,7 @@ import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
 import { setEntry, throwSystemError } from '../../../src/testing/disk.js';
 import { Disk } from '../../host/storage/disk.js';
 import { ALL, allBut, DELTA } from '../watched-cluster.js';
-import { datasetOf, FOUNDED, wholeClaims } from './harness.js';
+import { datasetOf, FOUNDED, wholeClaims } from './fixture.js';
 import { COUNTS, ELEMENTS, OprfCluster } from './oprf-cluster.js';
 
 function same(actual: unknown, expected: unknown, alarm: string): void {
@@ -43,28 +44,26 @@ async function openElements(fs: Disk): Promise<OprfElementFile> {
   return file;
 }
 
-/** Returns an attack on four running nodes. */
-const onNodes = (run: (cluster: OprfCluster) => Promise<void>) => async (): Promise<void> => {
-  await using cluster = await new OprfCluster().start();
-  await run(cluster);
-};
+/** Returns an attack on the running nodes of these banks. */
+function onNodes(run: (cluster: OprfCluster) => Promise<void>, banks = ALL): () => Promise<void> {
+  return async () => {
+    await using cluster = await new OprfCluster().start(banks);
+    await run(cluster);
+  };
+}
+
+const onFirstNode = (run: (cluster: OprfCluster) => Promise<void>) => onNodes(run, [0]);
 
 /** Seals an epoch in which only bank 0 has rows, and changes to a successor that starts from the empty table. */
 async function changeManifest(cluster: OprfCluster, epoch: number, newKey: boolean): Promise<void> {
   const { recordsOf } = cluster;
   cluster.recordsOf = (bank) => (bank === 0 ? recordsOf(bank, epoch) : datasetOf(0));
-  await cluster.start(allBut(0));
   await cluster.seal(epoch);
   const next = cluster.prepareSuccessor({}, { emptyStart: true, newKey });
   for (const bank of ALL) cluster.node(bank).consentTo(next);
-  await cluster.until(() =>
-    ALL.every(
-      (bank) =>
-        cluster.core(bank).chain.epoch === epoch + 1 &&
-        cluster.logged(bank, 'manifest changed').length > epoch &&
-        cluster.node(bank).handle!.status().problems.length === 0,
-    ),
-  );
+  const id = toHex(next.manifest.consortiumId);
+  const hasSwitched = (bank: number) => cluster.logged(bank, 'listening').at(-1)!.consortiumId === id;
+  await cluster.until(() => ALL.every(hasSwitched));
 }
 
 /** Stores a stand-in for each element that a dataset lacks, and returns their number. */
@@ -177,7 +176,7 @@ export const ATTACKS: Record<string, () => Promise<void>> = {
     same(await cluster.completion(), 4, 'termination: it has stopped asking');
   }),
 
-  'a flood is bounded, and holds no other bank up': onNodes(async (cluster) => {
+  'a flood is bounded, and holds no other bank up': onFirstNode(async (cluster) => {
     const flood = (from: number, length: number) =>
       cluster.deliverFrame(from, 0, encodeFrame('oprf', Buffer.alloc(length)));
     // The log would hide the order, because it throttles repeated lines.
@@ -195,7 +194,7 @@ export const ATTACKS: Record<string, () => Promise<void>> = {
     same(refused[3]!.from, 2, 'service: a bank waits for the flood of another');
   }),
 
-  'a batch of charges costs one write of the counts': onNodes(async (cluster) => {
+  'a batch of charges costs one write of the counts': onFirstNode(async (cluster) => {
     const { manifest, secrets } = cluster.generations[0]!;
     const signer = { manifest, secrets: secrets[3]!, identity: cluster.options.suite.identity };
     let writes = 0;

@@ -7,7 +7,7 @@ import { decodeBarrierStatus } from '../../../src/protocol/bank/barrier/status.j
 import { countsCodec } from '../../../src/protocol/bank/oprf/budget-counts.js';
 import { setEntry, syncEntry } from '../../../src/testing/disk.js';
 import { ALL, WatchedCluster } from '../watched-cluster.js';
-import { TERMS } from './harness.js';
+import { TERMS } from './fixture.js';
 
 export const COUNTS = 'state/oprf/counts';
 export const ELEMENTS = 'state/oprf/witnesses';

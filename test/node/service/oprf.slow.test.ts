@@ -16,7 +16,7 @@ import { verifyOprfTranscript } from '../../../src/protocol/model/oprf/transcrip
 import { type Consortium, createConsortium, keysFrom } from '../../../src/virtual/consortium.js';
 import { Random } from '../../../src/virtual/random.js';
 import { expectMode } from '../../platform.js';
-import { wholeClaims } from '../oprf/harness.js';
+import { wholeClaims } from '../oprf/fixture.js';
 import { BANKS, KEYS, MANIFEST, suite, until, World } from './world.js';
 
 /** Counts the banks that a barrier sees in one of these stages of the first epoch. */

@@ -9,7 +9,9 @@ import { sleep } from '../../../src/system/time.js';
 import { allBut, DELTA, STORE, WatchedCluster } from '../watched-cluster.js';
 
 const JUNK = encodeFrame('epochs', Uint8Array.of(255, 1, 2));
-const EMPTY = encodeFrame('epochs', new Uint8Array(0));
+
+/** Returns the frame of a message of zeros. Its first byte, also a zero, names the channel of epochs. */
+const zerosOf = (length: number): Uint8Array => new Uint8Array(1 + length);
 
 function ask(cluster: WatchedCluster, from: number, epoch: number): void {
   cluster.deliver({
@@ -28,9 +30,7 @@ const answers = ({ sent }: WatchedCluster): [number, number][] =>
   );
 
 /** Watches the listener of the nodes' outputs. The log would not show a repeated report, which it throttles. */
-function spyOnListener() {
-  return vi.spyOn(EpochReporter.prototype, 'onOutput');
-}
+const spyOnListener = () => vi.spyOn(EpochReporter.prototype, 'onOutput');
 
 describe('a node that is flooded', () => {
   it('answers the others first, and lets timers and links do their work', async () => {
@@ -59,8 +59,11 @@ describe('a node that is flooded', () => {
       listener.mock.calls
         .flat()
         .filter((output) => output.type === 'refused' && output.code === 'NODE_INBOX_FULL');
-    const flood = MAX_QUEUED_BYTES / MESSAGE_COST + 7000;
-    for (let i = 0; i < flood; i++) cluster.deliverFrame(1, 0, EMPTY);
+    // One long message leaves room for less than a hundred, and even empty ones take room.
+    cluster.deliverFrame(1, 0, zerosOf(MAX_QUEUED_BYTES - 100 * MESSAGE_COST));
+    expect(overflows()).toEqual([]);
+    const flood = 200;
+    for (let i = 0; i < flood; i++) cluster.deliverFrame(1, 0, zerosOf(0));
     expect(overflows()).toEqual([{ type: 'refused', from: 1, code: 'NODE_INBOX_FULL' }]);
     await cluster.scheduler.advance(DELTA);
     expect(refusals(cluster)).toBeLessThan(flood);
@@ -76,9 +79,7 @@ describe('a node that is flooded', () => {
     listener.mockImplementation(() => {
       throw new Error('no more');
     });
-    // Its first byte, a zero, names the channel of epochs.
-    const frame = new Uint8Array(1 + MAX_QUEUED_BYTES);
-    expect(() => cluster.deliverFrame(1, 0, frame)).not.toThrow();
+    expect(() => cluster.deliverFrame(1, 0, zerosOf(MAX_QUEUED_BYTES))).not.toThrow();
     await expect(cluster.node(0).handle!.closed).rejects.toMatchObject({ code: 'NODE_LISTENER_FAILED' });
   });
 
