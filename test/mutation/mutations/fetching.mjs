@@ -247,7 +247,7 @@ export const fetching = [
     name: 'late-seal-read-by-ledger',
     fault: "lets a late seal replace the ledger's entry for the missing epochs",
     file: 'extensions/ledger/ledger.ts',
-    find: 'hasLateSeal(folder)',
+    find: 'isSealLate(results, epoch)',
     replace: 'false',
     campaign: 'fetching',
     attack: 'seals come after the ledger',
