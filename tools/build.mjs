@@ -121,14 +121,14 @@ async function emitJavaScript() {
 /** Gives the decoder for browsers the characters that the decoder for Node.js reads in the code pages of DOS and Windows. */
 async function addCodePages() {
   const { getEncodings } = await import('iconv-lite');
-  const { encodingNamed, isSingleByte } = await import('../dist/sources/encodings/encodings.js');
+  const { encodingNamed } = await import('../dist/sources/encodings/encodings.js');
   const { decodeStrictly } = await import('../dist/sources/encodings/decoder.js');
   const pageOf = (encoding) =>
     Array.from({ length: 256 }, (_, byte) => decodeStrictly(encoding, Uint8Array.of(byte)) ?? '\ufffd').join(
       '',
     );
-  const numbered = getEncodings().filter((name) => /^(ibm[478]\d\d|windows125\d|latin1)$/.test(name));
-  const encodings = numbered.map(encodingNamed).filter(isSingleByte);
+  const numbered = getEncodings().filter((name) => /^(cp[478]\d\d|windows125\d)$/.test(name));
+  const encodings = [...numbered, 'iso-8859-1'].map(encodingNamed);
   const pages = encodings.map((encoding) => [encoding, pageOf(encoding)]);
   const file = join(ROOT, 'dist/sources/encodings/browser-decoder.js');
   writeFileSync(file, `const CODE_PAGES = new Map(${JSON.stringify(pages)});\n${readFileSync(file, 'utf8')}`);
