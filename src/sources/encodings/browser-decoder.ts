@@ -1,16 +1,14 @@
 // Takes the place of `decoder.ts` in bundles for browsers, through the field `browser` of package.json.
 // Bundlers cannot drop iconv-lite's tables for Asian encodings, which every browser has already.
 
-import type { Encoding } from './encodings.js';
-
 /** The character of each byte in the numbered code pages, or U+FFFD. The build takes them from iconv-lite. */
-declare const CODE_PAGES: ReadonlyMap<Encoding, string>;
+declare const CODE_PAGES: ReadonlyMap<string, string>;
 
 /** Returns whether the decoder knows an encoding by this name. */
 export const hasDecoder = (name: string): boolean => decodeStrictly(name, new Uint8Array()) !== null;
 
 /** Decodes bytes, or returns null if they are invalid. A byte-order mark stays in the text. */
-export function decodeStrictly(encoding: Encoding, bytes: Uint8Array): string | null {
+export function decodeStrictly(encoding: string, bytes: Uint8Array): string | null {
   const page = CODE_PAGES.get(encoding);
   if (page) {
     const text = new TextDecoder('utf-16le').decode(

@@ -1,5 +1,4 @@
 import { decode, encodingExists } from 'iconv-lite';
-import type { Encoding } from './encodings.js';
 
 /** Returns whether the decoder knows an encoding by this name. */
 export const hasDecoder = (name: string): boolean => encodingExists(name);
@@ -8,7 +7,7 @@ export const hasDecoder = (name: string): boolean => encodingExists(name);
  * Decodes bytes, or returns null if they are invalid. A byte-order mark stays in the text. Node.js's own
  * decoder is not used, because it misreads Big5, EUC-KR and Shift JIS, and in some releases windows-1252.
  */
-export function decodeStrictly(encoding: Encoding, bytes: Uint8Array): string | null {
+export function decodeStrictly(encoding: string, bytes: Uint8Array): string | null {
   try {
     return decode(bytes, encoding, { fatal: true, stripBOM: false });
   } catch {
