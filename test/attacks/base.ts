@@ -22,6 +22,7 @@ import { consortium, Net } from '../protocol/fixtures/network.js';
 import { type KeyState, outcomesOf, requestFor, schema } from '../protocol/model/outcome/history-fixture.js';
 import { forgedReceipt, sealFor } from '../protocol/model/seal/receipts/forged-receipt.js';
 import type { Attacks } from './attack.js';
+import { transferAttacks } from './base-transfer.js';
 
 const AGREED: KeyState = { held: [0, 0, 0, 0] };
 const LACKING: KeyState = { held: [null, null, null, null] };
@@ -79,6 +80,8 @@ export async function baseAttacks(): Promise<Attacks> {
     new OwnData(claims, secrets[0]!.vault, ownDataScope(manifest, 0, 1)).statistics('on').blinding;
 
   return {
+    ...transferAttacks(),
+
     'the other banks change, add and remove rows'() {
       const own = { 1: 'a', 2: 'a', 3: 'a' };
       const base = baseAfter(own);

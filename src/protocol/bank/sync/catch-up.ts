@@ -16,6 +16,7 @@ import type { ResponseMeter } from '../../wire/response-meter.js';
 import { BASE_FETCH_TIMER, BaseFetcher } from './base-fetcher.js';
 import { BASE_RENEW_TIMER, BASE_SERVE_TIMER, BaseServer } from './base-server.js';
 import { EPOCH_SYNC_TIMERS, EpochSync, type EpochSyncHost } from './epoch-sync.js';
+import { PEER_TIME_TIMER } from './peer-times.js';
 import { RESULT_FETCH_TIMER, ResultFetcher } from './result-fetcher.js';
 import { ResultServer } from './result-server.js';
 import { SEAL_FETCH_TIMER, SealFetcher } from './seal-fetcher.js';
@@ -24,6 +25,7 @@ import { SEAL_FETCH_TIMER, SealFetcher } from './seal-fetcher.js';
 export const CATCH_UP_TIMERS: ReadonlySet<string> = new Set([
   ...EPOCH_SYNC_TIMERS,
   BASE_FETCH_TIMER,
+  PEER_TIME_TIMER,
   BASE_SERVE_TIMER,
   BASE_RENEW_TIMER,
   RESULT_FETCH_TIMER,
@@ -39,6 +41,7 @@ type CatchUpInput = Extract<
       | 'pruned'
       | 'overtaken'
       | 'stalled'
+      | 'peer-linked'
       | 'prune-bases'
       | 'fetch-result'
       | 'result-response'
@@ -127,6 +130,9 @@ export class CatchUp {
       case 'stalled':
         if (input.epoch === this.#firstUnsealed) this.#baseServer.onEpoch(input.epoch, true);
         break;
+      case 'peer-linked':
+        this.#baseFetcher.onPeerLinked(input.peer);
+        break;
       case 'prune-bases':
         this.pruneBases(input.before);
         break;
@@ -150,6 +156,9 @@ export class CatchUp {
     switch (id) {
       case BASE_FETCH_TIMER:
         this.#baseFetcher.onTimer();
+        break;
+      case PEER_TIME_TIMER:
+        this.#baseFetcher.times.onTimer();
         break;
       case BASE_SERVE_TIMER:
         this.#baseServer.onTimer();
