@@ -72,9 +72,10 @@ export class ResultSupplier {
   }
 
   #find({ to, epoch }: ResultRequest, bases: BaseStore): KeptResult | null {
-    if (!this.results.peersOf(epoch).includes(to)) return null;
+    const peers = this.results.peersOf(epoch);
+    if (!peers.includes(to)) return null;
     const kept = this.#cached?.epoch === epoch ? this.#cached.kept : this.results.forPeer(epoch, bases);
     if (kept) this.#cached = { epoch, kept, usedAt: monotonicTime() };
-    return kept;
+    return kept && { ...kept, servers: peers.length };
   }
 }
