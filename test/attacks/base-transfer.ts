@@ -1,8 +1,9 @@
 // Attacks on the time that a transfer of a base takes, and on the allowances of the banks that serve it.
 
 import { Outbox } from '../../src/consortium/machine/effects.js';
-import type { Base } from '../../src/data/base/base.js';
-import { memoryBases } from '../../src/data/base/base-store.js';
+import type { Base, BaseStore } from '../../src/data/base/base.js';
+import { memoryBases, PagedBaseStore } from '../../src/data/base/base-store.js';
+import { MemoryPageStore } from '../../src/data/base/page-store.js';
 import { defineSchema } from '../../src/data/definition/schema-json.js';
 import { Dataset } from '../../src/data/records/dataset.js';
 import { BASE_FETCH_TIMER, BaseFetcher } from '../../src/protocol/bank/sync/base-fetcher.js';
@@ -43,6 +44,23 @@ function tableOf(rows: number, note: string): Base {
 const largeTable = once(() => tableOf(24 * 64 - 1, 'x'.repeat(16_384)));
 const smallTable = once(() => tableOf(400, 'small'));
 
+const DISK_FULL = new Error('the disk is full');
+
+/** Pages that cannot be written while `isFull` says so. It is told how many have been written. */
+class FullPages extends MemoryPageStore {
+  #written = 0;
+
+  constructor(private readonly isFull: (written: number) => boolean) {
+    super();
+  }
+
+  override put(space: number, key: number, bytes: Uint8Array): void {
+    if (this.isFull(this.#written)) throw DISK_FULL;
+    this.#written++;
+    super.put(space, key, bytes);
+  }
+}
+
 /** Returns the context of a bank whose messages are not encoded, but collected in `sent`. */
 function contextOf<Message>(size: number, self: number) {
   const sent: { to: number; message: Message }[] = [];
@@ -50,7 +68,9 @@ function contextOf<Message>(size: number, self: number) {
   const banks = Array.from({ length: size });
   const manifest = { size, banks, faults: Math.floor((size - 1) / 3), parameters: { delta: DELTA } };
   const outbox = new Outbox<Output>();
-  return { sent, outbox, context: { manifest, self, outbox, sender: { send, respond: send } } as never };
+  const isDiskFailure = (error: unknown) => error === DISK_FULL;
+  const context = { manifest, self, outbox, isDiskFailure, sender: { send, respond: send } };
+  return { sent, outbox, context: context as never };
 }
 
 /**
@@ -71,9 +91,10 @@ class Transfer {
   constructor(
     private readonly size: number,
     private readonly peers: Peers,
+    store: BaseStore = memoryBases(format),
   ) {
     this.#bank = contextOf<BaseRequestMessage>(size, 0);
-    this.#fetcher = new BaseFetcher(this.#bank.context, memoryBases(format), () => {});
+    this.#fetcher = new BaseFetcher(this.#bank.context, store, () => {});
   }
 
   /** Tells the bank at this time that these peers have connected. */
@@ -206,6 +227,56 @@ export function transferAttacks(): Attacks {
       });
       const end = transfer.fetch(largeTable());
       return changedAt < end ? delayIf(end - changedAt, 8) : ['the attack has not run'];
+    },
+
+    'the disk fills up at any write of a transfer'() {
+      const table = tableOf(200, 'x'.repeat(16_384));
+      const fetchWithRoomFor = (pages: number) => {
+        let requests = 0;
+        const answer = () => {
+          requests++;
+          return QUICK;
+        };
+        const store = new PagedBaseStore(
+          format,
+          new FullPages((written) => written >= pages && transfer.now < 100),
+        );
+        const transfer: Transfer = new Transfer(4, answer, store);
+        const hasWaited = transfer.fetch(table) > 100;
+        const fetched = store.get(table.summary.root);
+        return { requests, hasWaited, isWhole: fetched && [...table.differencesFrom(fetched)].length === 0 };
+      };
+
+      const usual = fetchWithRoomFor(Infinity).requests;
+      for (let pages = 0; ; pages += 3) {
+        const { requests, hasWaited, isWhole } = fetchWithRoomFor(pages);
+        if (!isWhole) return [`loss: the table is not stored after room for ${pages} pages`];
+        if (requests > usual) return [`waste: the bank sends ${requests} requests, and not ${usual}`];
+        if (!hasWaited) return pages > 0 ? [] : ['the attack has not run'];
+      }
+    },
+
+    'a bank says in every epoch that it lacks the table, and begs'() {
+      const beggar = new Beggar(7);
+      const epochs = 5;
+      let tables = 0;
+      for (let epoch = 1; epoch <= epochs; epoch++) {
+        beggar.server.onEpoch(epoch, false);
+        for (let repeats = 0; repeats < 3; repeats++) {
+          tables += beggar.draw();
+          beggar.server.onAwaited(0, smallTable().summary.root);
+        }
+      }
+      return amplificationIf(tables, 1.5 * (epochs + 1));
+    },
+
+    'a bank has used up its allowance when the next epoch waits for it'() {
+      const beggar = new Beggar(7);
+      const old = tableOf(400, 'old');
+      beggar.draw(old);
+      beggar.server.onAwaited(0, smallTable().summary.root);
+      const forOld = beggar.draw(old);
+      return beggar.draw() < 1 ? ['starvation: the bank gets no table in time'] : amplificationIf(forOld, 0);
     },
 
     'a bank begs in consortia of every size'() {

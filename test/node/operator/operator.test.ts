@@ -206,6 +206,13 @@ describe('a node over HTTP', () => {
     for (const path of ['/ready', '/view']) expect((await bank.ask(path, bearer)).body).toContain(text);
   });
 
+  it('stays ready while earlier results wait, and says so', async () => {
+    const waitingResults = 'This bank is waiting for 3 earlier results.';
+    bank.node.status = { waitingResults };
+    const { status, body } = await bank.ask('/ready');
+    expect([status, JSON.parse(body)]).toEqual([200, { ok: true, waitingResults }]);
+  });
+
   it('counts in base units, and lets no label end its line', async () => {
     bank.monitor.output({ type: 'view', epoch: 0, view: 0 });
     bank.node.now += 1500;

@@ -34,6 +34,14 @@ export class PeerChoice {
     return unasked.filter((peer) => entitled.has(peer));
   }
 
+  /** Returns whether linked peers of an epoch have yet to answer, and all of those have failed. */
+  haveAllFailed(epoch: number, answered: ReadonlySet<number>): boolean {
+    const unanswered = this.own
+      .peersOf(epoch)
+      .filter((peer) => this.#linked.includes(peer) && !answered.has(peer));
+    return unanswered.length > 0 && unanswered.every((peer) => this.#pauseByPeer.has(peer));
+  }
+
   /** Returns whether a peer has left an epoch. Until then, it may yet get the result or a certificate. */
   hasLeft(peer: number, epoch: number): boolean {
     return (this.board.statuses.get(peer)?.epoch ?? 0) > epoch;

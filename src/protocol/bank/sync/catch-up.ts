@@ -13,7 +13,7 @@ import type { BankContext } from '../../steps/shared/context.js';
 import type { EpochMessage, Message } from '../../wire/messages.js';
 import type { RefusalCode } from '../../wire/refusal-code.js';
 import type { ResponseMeter } from '../../wire/response-meter.js';
-import { BASE_FETCH_TIMER, BaseFetcher } from './base-fetcher.js';
+import { BASE_FETCH_TIMER, BaseFetcher, type BaseFetcherContext } from './base-fetcher.js';
 import { BASE_RENEW_TIMER, BASE_SERVE_TIMER, BaseServer } from './base-server.js';
 import { EPOCH_SYNC_TIMERS, EpochSync, type EpochSyncHost } from './epoch-sync.js';
 import { PEER_TIME_TIMER } from './peer-times.js';
@@ -41,6 +41,7 @@ type CatchUpInput = Extract<
       | 'pruned'
       | 'overtaken'
       | 'stalled'
+      | 'awaited'
       | 'peer-linked'
       | 'prune-bases'
       | 'fetch-result'
@@ -53,7 +54,7 @@ type CatchUpInput = Extract<
 type CatchUpMessage = Exclude<Message, EpochMessage | { type: 'evidence' }>;
 
 /** The dependencies of {@link CatchUp}. */
-interface CatchUpContext extends BankContext {
+interface CatchUpContext extends BankContext, BaseFetcherContext {
   readonly bases: BaseStore;
   readonly meter: ResponseMeter;
   /** The nonce of this start of the bank, if the host has given one. */
@@ -102,6 +103,11 @@ export class CatchUp {
     return this.#baseServer.isEpochDue;
   }
 
+  /** The error for which the base of the current epoch waits until the disk has room, or null. */
+  get diskFailure(): unknown {
+    return this.#isFetchingOldBase ? null : this.#baseFetcher.diskFailure;
+  }
+
   get #firstUnsealed(): number {
     return this.host.nextChain().epoch;
   }
@@ -129,6 +135,9 @@ export class CatchUp {
         break;
       case 'stalled':
         if (input.epoch === this.#firstUnsealed) this.#baseServer.onEpoch(input.epoch, true);
+        break;
+      case 'awaited':
+        if (input.epoch === this.#firstUnsealed) this.#onAwaited(input.bank);
         break;
       case 'peer-linked':
         this.#baseFetcher.onPeerLinked(input.peer);
@@ -249,11 +258,20 @@ export class CatchUp {
     }
   }
 
+  /** Helps a bank that the first unsealed epoch waits for to its base, be it a peer or this bank. */
+  #onAwaited(bank: number): void {
+    const { base } = this.host.nextChain();
+    if (bank === this.context.self) this.#baseFetcher.resume();
+    else if (base) this.#baseServer.onAwaited(bank, base.root);
+  }
+
   /** Fetches the base that the current epoch needs or, if it needs none, that of an earlier result. */
   #fetchBases(): void {
     const current = this.host.awaitedBase() ?? this.host.nextChain().base;
     const needed = current && !this.context.bases.get(current.root) ? current : null;
-    this.#resultFetcher.onBase(this.#isFetchingOldBase && this.#baseFetcher.isUnavailable);
+    // An old base does not wait for room, because its transfer keeps the node from pruning, which makes room.
+    const hasFailed = this.#baseFetcher.isUnavailable || this.#baseFetcher.diskFailure !== null;
+    this.#resultFetcher.onBase(this.#isFetchingOldBase && hasFailed);
 
     const old = needed ? null : this.#resultFetcher.awaitedBase;
     // A transfer would otherwise go on to its end, although another kind of base is wanted.

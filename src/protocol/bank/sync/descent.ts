@@ -50,6 +50,8 @@ export class Descent {
   readonly #local: Base;
   readonly #receiver: BaseReceiver;
   readonly #levels: Level[];
+  /** The runs of verified leaves that {@link Descent.store} has yet to pass on. */
+  readonly #unstored: { readonly from: number; readonly leaves: readonly Uint8Array[] }[] = [];
 
   constructor(
     readonly target: BaseSummary,
@@ -82,14 +84,27 @@ export class Descent {
     const level = this.#levels.at(-1)!;
     level.subtrees.splice(0, children.length);
     if (level.subtrees.length === 0) this.#levels.pop();
-    if (height === STEP_HEIGHT) this.#store(subtrees, children);
+    if (height === STEP_HEIGHT) this.#keep(subtrees, children);
     else this.#descend(height - STEP_HEIGHT, subtrees, children);
     return true;
   }
 
   /**
+   * Stores the leaves that have arrived.
+   * @throws the store's errors. After a full disk, the next call goes on where this one has failed.
+   */
+  store(): void {
+    while (this.#unstored.length > 0) {
+      const { from, leaves } = this.#unstored[0]!;
+      this.#receiver.add(from, leaves);
+      this.#unstored.shift();
+    }
+  }
+
+  /**
    * Stores the base, once {@link Descent.next} is null. Returns false if the leaves contradict the counts in
    * its summary, which the root does not bind. Retired keys can have signed such a summary.
+   * @throws as {@link Descent.store} does
    */
   finish(): boolean {
     return this.#receiver.finish() !== null;
@@ -120,12 +135,12 @@ export class Descent {
     if (subtrees.length > 0) this.#levels.push({ height, subtrees });
   }
 
-  /** Stores leaves. Adjacent subtrees are joined, because the receiver rewrites a block for each call. */
-  #store(parents: readonly Subtree[], leaves: BasePartMessage['children']): void {
+  /** Keeps leaves. Adjacent subtrees are joined, because the receiver rewrites a block for each call. */
+  #keep(parents: readonly Subtree[], leaves: BasePartMessage['children']): void {
     let start = 0;
     for (let end = 1; end <= leaves.length; end++) {
       if (end < leaves.length && parents[end]!.index === parents[end - 1]!.index + 1) continue;
-      this.#receiver.add(FAN_OUT * parents[start]!.index, leaves.slice(start, end).flat());
+      this.#unstored.push({ from: FAN_OUT * parents[start]!.index, leaves: leaves.slice(start, end).flat() });
       start = end;
     }
   }
