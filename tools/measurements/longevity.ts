@@ -4,7 +4,7 @@
 //
 //   node tools/run.mjs tools/measurements/longevity.ts [EPOCHS=1000] [KEPT=20]
 import { deepEqual, ok } from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -19,6 +19,7 @@ import { keystores } from '../../src/node/service/keyring.js';
 import { verifyStore } from '../../src/node/storage/verify-store.js';
 import { Bank, type BankCoreOptions } from '../../src/protocol/bank/bank.js';
 import type { Effects, Input } from '../../src/protocol/effects/effects.js';
+import { readJson } from '../../src/system/input.js';
 import { type Facility, findSubstitutesWith } from '../../src/system/platform.js';
 import { createConsortium } from '../../src/virtual/consortium.js';
 import { Random } from '../../src/virtual/random.js';
@@ -59,15 +60,16 @@ class WatchedBank extends Bank {
   }
 }
 
-// A keystore holds only the index of its bank.
-const openKeystore = async (file: string) => new BankSecrets(secrets[Number(readFileSync(file, 'utf8'))]!);
+// A keystore holds only the name of its bank.
+const openKeystore = async (file: string) =>
+  new BankSecrets(secrets[ids.indexOf((readJson(file) as { crypto: string }).crypto)]!);
 const substitutes = new Map<Facility<unknown>, unknown>([
   [keystores, () => openKeystore],
   [coreFactory, (options: BankCoreOptions) => new WatchedBank(options)],
 ]);
 findSubstitutesWith(() => substitutes);
 
-function setUp(bank: string, index: number): void {
+function setUp(bank: string): void {
   const config = {
     bank,
     keys: { keystore: 'keystore.json' },
@@ -77,7 +79,11 @@ function setUp(bank: string, index: number): void {
     keepResults: keepEpochs,
     minRows: 0,
   };
-  const files = { 'manifest.json': manifestDocument(manifest), 'keystore.json': index, 'node.json': config };
+  const files = {
+    'manifest.json': manifestDocument(manifest),
+    'keystore.json': { crypto: bank },
+    'node.json': config,
+  };
   mkdirSync(join(root, bank), { mode: 0o700 });
   for (const [name, content] of Object.entries(files)) {
     writeFileSync(join(root, bank, name), JSON.stringify(content), { mode: 0o600 });

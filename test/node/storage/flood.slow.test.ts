@@ -2,6 +2,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { genesisChain } from '../../../src/consortium/manifest/chain.js';
 import { MAX_QUEUED_BYTES, MESSAGE_COST } from '../../../src/host/inbox.js';
 import { encodeFrame } from '../../../src/host/transport/channels.js';
+import { Node } from '../../../src/node/epochs/node.js';
 import { EpochReporter } from '../../../src/node/reconciliation/epoch-reporter.js';
 import { OWN_LABEL, writeStateLabel } from '../../../src/node/storage/state-version.js';
 import { BankStore } from '../../../src/node/storage/store.js';
@@ -74,12 +75,15 @@ describe('a node that is flooded', () => {
   });
 
   it('stops if its listener throws on the overflow report, and does not throw into the transport', async () => {
+    using open = vi.spyOn(Node, 'open');
     await using cluster = await new WatchedCluster().start([0]);
     using listener = spyOnListener();
     listener.mockImplementation(() => {
       throw new Error('no more');
     });
     expect(() => cluster.deliverFrame(1, 0, zerosOf(MAX_QUEUED_BYTES))).not.toThrow();
+    const node: Node = await open.mock.results[0]!.value;
+    expect(node.failure).toMatchObject({ code: 'NODE_LISTENER_FAILED' });
     await expect(cluster.node(0).handle!.closed).rejects.toMatchObject({ code: 'NODE_LISTENER_FAILED' });
   });
 

@@ -67,6 +67,13 @@ it('pruning leaves the old history or the new one wherever the disk fails, and p
   }
 });
 
+it('a seal that comes again, as after a restart in its epoch, is not stored twice', async () => {
+  const disk = copy();
+  const store = await BankStore.open(on(disk));
+  await store.appendSeal(cluster.outputs(3, 'sealed').at(-1)!);
+  expect(disk.content('/bank/history')).toEqual(stored.content('/bank/history'));
+});
+
 it('pruning refuses a corrupt record instead of giving it a new checksum', async () => {
   const disk = copy();
   const store = await BankStore.open(on(disk));
