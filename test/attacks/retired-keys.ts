@@ -121,7 +121,7 @@ const sendOtherCounts = (): Promise<void> =>
 const addCertificateToSeal = (): Promise<void> =>
   FetchingWorld.run({}, async (world) => {
     failFunctionIn(world, 2);
-    await missChange(world, 'bcd');
+    await missChange(world, 'abcd');
     const thief = new KeyThief(world.cluster, ['a']);
     world.node('a').adversary = thief.strategy((seal) => ({
       ...seal,
@@ -130,6 +130,7 @@ const addCertificateToSeal = (): Promise<void> =>
     world.cut('d', 'ac');
     await world.start('d');
     await world.wait(10);
+    world.cut('d', 'b');
     world.cluster.network.setCut('d', 'a', false);
     await world.until('d writes no folder', () => world.hasFile('d', 2));
 
