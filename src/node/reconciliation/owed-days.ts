@@ -2,9 +2,10 @@ import { runOf } from '../../consortium/signing/run.js';
 import { isSkipped } from '../../protocol/model/seal/reconfiguration-document.js';
 import { wallTime } from '../../system/time.js';
 import { firstDetailsOf } from '../results/epoch-notes.js';
+import { type PendingResult, resultState } from '../results/sealed-result.js';
+import type { NodeConfig } from '../service/config.js';
 import { writeMissedDays } from '../storage/missed-days.js';
 import { Calendar, selectedDays } from './calendar.js';
-import { type PendingResult, type ResultSettings, resultState } from './sealed-result.js';
 
 /**
  * Continues the count of scheduled days from the previous result, and records the days that this seal
@@ -13,11 +14,11 @@ import { type PendingResult, type ResultSettings, resultState } from './sealed-r
  * @throws `OUTPUT_FAILED`
  */
 export function countDays(
-  config: ResultSettings,
+  config: Pick<NodeConfig, 'results' | 'epochs' | 'data'>,
   { manifest, bank, sealed, info, consortium, isFetched }: PendingResult,
 ): string | undefined {
   const { results, epochs, data } = config;
-  if (!epochs?.cron) return undefined;
+  if (!epochs.cron) return undefined;
 
   let last = sealed.epoch - 1;
   while (consortium && isSkipped(consortium, last)) last--;

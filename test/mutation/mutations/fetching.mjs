@@ -116,7 +116,7 @@ export const fetching = [
   {
     name: 'fetched-base-taken-for-ordered',
     fault: 'prunes the bases that were stored before a fetched one',
-    file: 'node/reconciliation/kept-bases.ts',
+    file: 'node/results/kept-bases.ts',
     find: '!store.wasReceived(base.root)',
     replace: 'true',
     campaign: 'fetching',

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
-import { ResultWriter } from '../../../src/node/reconciliation/result-writer.js';
+import { ResultWriter } from '../../../src/node/results/result-writer.js';
 import { ledgerAt } from '../../extensions/ledger/cli/breaks-fixture.js';
 import { expectMode } from '../../platform.js';
 import { bankFiles } from '../../report/files/bank-files.js';

@@ -16,7 +16,7 @@ import { isConcordatError } from '../../../src/errors/error.js';
 import { type BankHandle, openBank } from '../../../src/node/index.js';
 import { openEpoch } from '../../../src/node/jobs/partitioned-result.js';
 import { readNode } from '../../../src/node/jobs/read-node.js';
-import { writeLateResult } from '../../../src/node/reconciliation/fetching/late-result.js';
+import { writeLateResult } from '../../../src/node/results/late-result.js';
 import { withRows } from '../../../src/node/results/stored-result.js';
 import type { ReceiptDocument } from '../../../src/protocol/model/seal/receipts/receipt.js';
 import { Random } from '../../../src/virtual/random.js';

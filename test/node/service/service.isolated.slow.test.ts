@@ -18,7 +18,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { nodeFileSystem } from '../../../src/host/storage/file-system.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { genesisConfiguration } from '../../../src/node/jobs/registry.js';
-import { ResultWriter } from '../../../src/node/reconciliation/result-writer.js';
+import { ResultWriter } from '../../../src/node/results/result-writer.js';
 import { formatProblem, shortId, successorKeystore } from '../../../src/node/service/config.js';
 import type { InspectOptions } from '../../../src/node/service/inspection.js';
 import { NodeLog } from '../../../src/node/service/logger.js';

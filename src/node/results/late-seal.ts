@@ -3,17 +3,17 @@
  * no changes start from it. The rows follow as a late result.
  */
 
-import { runOf } from '../../../consortium/signing/run.js';
-import type { Steps } from '../../../data/steps.js';
-import { notComparedIn } from '../../../protocol/model/outcome/not-compared.js';
-import { sealDocument } from '../../../protocol/model/seal/documents.js';
-import { existsSync } from '../../../system/files.js';
-import { jsonText } from '../../../system/json-file.js';
-import { type FileContent, replaceDirectoryInSteps } from '../../../system/output.js';
-import { runFields } from '../../results/epoch-file.js';
-import { epochFolder, LATE_SEAL_FILE, sealsFolder } from '../../storage/result-folders.js';
-import { aboutEpoch } from '../sealed-result.js';
+import { runOf } from '../../consortium/signing/run.js';
+import type { Steps } from '../../data/steps.js';
+import { notComparedIn } from '../../protocol/model/outcome/not-compared.js';
+import { sealDocument } from '../../protocol/model/seal/documents.js';
+import { existsSync } from '../../system/files.js';
+import { jsonText } from '../../system/json-file.js';
+import { type FileContent, replaceDirectoryInSteps } from '../../system/output.js';
+import { epochFolder, LATE_SEAL_FILE, sealsFolder } from '../storage/result-folders.js';
+import { runFields } from './epoch-file.js';
 import type { LateResult } from './late-result.js';
+import { aboutEpoch } from './sealed-result.js';
 
 /** A verified seal. */
 export type LateSeal = Pick<LateResult, 'manifest' | 'bank' | 'seal'>;

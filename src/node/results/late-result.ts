@@ -4,29 +4,29 @@
  */
 
 import { crc32 } from 'node:zlib';
-import type { Manifest } from '../../../consortium/manifest/manifest.js';
-import { toHex } from '../../../crypto/encoding/bytes.js';
-import { encode } from '../../../crypto/encoding/encoding.js';
-import type { Steps } from '../../../data/steps.js';
-import { notComparedIn } from '../../../protocol/model/outcome/not-compared.js';
-import { type ResultList, resultListCodec } from '../../../protocol/model/outcome/result.js';
-import { sealDocument } from '../../../protocol/model/seal/documents.js';
-import type { Seal } from '../../../protocol/model/seal/seal.js';
-import { asOutput } from '../../../system/errors.js';
-import { existsSync, renameSync, rmSync } from '../../../system/files.js';
-import { pathsIn } from '../../../system/input.js';
-import { jsonText } from '../../../system/json-file.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { encode } from '../../crypto/encoding/encoding.js';
+import type { Steps } from '../../data/steps.js';
+import { notComparedIn } from '../../protocol/model/outcome/not-compared.js';
+import { type ResultList, resultListCodec } from '../../protocol/model/outcome/result.js';
+import { sealDocument } from '../../protocol/model/seal/documents.js';
+import type { Seal } from '../../protocol/model/seal/seal.js';
+import { asOutput } from '../../system/errors.js';
+import { existsSync, renameSync, rmSync } from '../../system/files.js';
+import { pathsIn } from '../../system/input.js';
+import { jsonText } from '../../system/json-file.js';
 import {
   type FileContent,
   type OutputFiles,
   replaceDirectoryInSteps,
   syncDirectory,
   temporaryBeside,
-} from '../../../system/output.js';
-import { LIST_FILE, listJson, type ResultReference, WHOLE_LIST_FILE } from '../../results/list-file.js';
-import type { NodeConfig } from '../../service/config.js';
-import { epochFolder, lateFolder } from '../../storage/result-folders.js';
-import { aboutEpoch } from '../sealed-result.js';
+} from '../../system/output.js';
+import { epochFolder, lateFolder } from '../storage/result-folders.js';
+import { LIST_FILE, listJson, type ResultReference, WHOLE_LIST_FILE } from './list-file.js';
+import type { NodeFolders } from './node-folders.js';
+import { aboutEpoch } from './sealed-result.js';
 
 /** A verified result whose base is in the node's store. */
 export interface LateResult {
@@ -42,10 +42,7 @@ export interface LateResult {
  * Writes the subfolder `late` of an epoch's folder, in place of any earlier one. It appears by one rename.
  * @throws `OUTPUT_FAILED`
  */
-export function* writeLateResult(
-  { results, directory }: Pick<NodeConfig, 'results' | 'directory'>,
-  late: LateResult,
-): Steps {
+export function* writeLateResult({ results, directory }: NodeFolders, late: LateResult): Steps {
   const first = epochFolder(results, late.seal.header.epoch);
   if (!existsSync(first)) return;
   const folder = lateFolder(first);

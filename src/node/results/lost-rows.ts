@@ -1,10 +1,10 @@
 import { unlessRefused } from '../../errors/error.js';
 import type { Configuration } from '../../protocol/model/seal/reconfiguration-document.js';
 import { existsSync } from '../../system/files.js';
-import { latestListFile } from '../results/list-file.js';
-import type { NodeFolders } from '../results/node-folders.js';
 import { basesPath } from '../storage/store.js';
 import { storeFolder, tableEpochOf } from '../storage/store-folder.js';
+import { latestListFile } from './list-file.js';
+import type { NodeFolders } from './node-folders.js';
 
 /**
  * Returns a warning if the rows of the node's results were deleted with the folder of an earlier manifest.

@@ -11,11 +11,6 @@ import { asOutput, throwInputError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
 import { makeDirectory } from '../../system/output.js';
-import type { EpochInfo } from '../results/epoch-file.js';
-import { firstDetailsOf } from '../results/epoch-notes.js';
-import { type NodeProgress, progressCodec, progressIn } from '../results/node-progress.js';
-import { ResultIndex } from '../results/result-index.js';
-import type { ResultHook } from '../service/result-hook.js';
 import {
   epochFolder,
   folderWithSeal,
@@ -23,9 +18,14 @@ import {
   OBSERVATIONS_FILE,
   sealsFolder,
 } from '../storage/result-folders.js';
-import { type LateResult, writeLateResult } from './fetching/late-result.js';
-import { type LateSeal, writeLateSeal } from './fetching/late-seal.js';
-import { FolderWriter } from './folder-writer.js';
+import type { EpochInfo } from './epoch-file.js';
+import { firstDetailsOf } from './epoch-notes.js';
+import type { FolderHook } from './folder-hook.js';
+import { type DayCounter, FolderWriter } from './folder-writer.js';
+import { type LateResult, writeLateResult } from './late-result.js';
+import { type LateSeal, writeLateSeal } from './late-seal.js';
+import { type NodeProgress, progressCodec, progressIn } from './node-progress.js';
+import { ResultIndex } from './result-index.js';
 import { ResultPruner } from './result-pruner.js';
 import {
   type NodeResult,
@@ -54,7 +54,8 @@ export class ResultWriter {
   constructor(
     private readonly config: ResultSettings,
     vrf = ell2,
-    hooks: readonly ResultHook[] = [],
+    hooks: readonly FolderHook[] = [],
+    countDays: DayCounter = () => undefined,
   ) {
     this.index = new ResultIndex(config.results);
     this.state = new StateFile(config.directory);
@@ -66,7 +67,7 @@ export class ResultWriter {
       this.progress,
       () => this.#pending.size + this.#late.size > 0,
     );
-    this.#folders = new FolderWriter(config, this.index, vrf, hooks, () => this.pruner.sweep());
+    this.#folders = new FolderWriter(config, this.index, vrf, hooks, countDays, () => this.pruner.sweep());
   }
 
   /** The epochs that wait to be written, in ascending order. */

@@ -5,11 +5,6 @@ import { asOutput } from '../../system/errors.js';
 import { existsSync, readdirSync, renameSync, rmSync, statSync } from '../../system/files.js';
 import { readInput } from '../../system/input.js';
 import { type FileContent, temporaryBeside } from '../../system/output.js';
-import { type ListFile, readListFile } from '../results/list-file.js';
-import type { NodeProgress } from '../results/node-progress.js';
-import { copySeal } from '../results/observed-epochs.js';
-import { ResultIndex } from '../results/result-index.js';
-import { breaksFolder } from '../results/stored-result.js';
 import { LineHistory } from '../storage/line-history.js';
 import { missedDaysFolder } from '../storage/missed-days.js';
 import {
@@ -22,7 +17,12 @@ import {
 import { basesPath } from '../storage/store.js';
 import { storeFolder } from '../storage/store-folder.js';
 import { KeptBases, type OrderedStore } from './kept-bases.js';
+import { type ListFile, readListFile } from './list-file.js';
+import type { NodeProgress } from './node-progress.js';
+import { copySeal } from './observed-epochs.js';
+import { ResultIndex } from './result-index.js';
 import type { ResultSettings } from './sealed-result.js';
+import { breaksFolder } from './stored-result.js';
 
 /** Deletes the result folders beyond `keepResults`, and then the bases and breaks that only they needed. */
 export class ResultPruner {

@@ -5,11 +5,11 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { FetchedResult, SealedOutput } from '../../protocol/effects/effects.js';
 import { notComparedIn } from '../../protocol/model/outcome/not-compared.js';
 import type { Outcome } from '../../protocol/model/outcome/outcome.js';
+import type { Configuration } from '../../protocol/model/seal/reconfiguration-document.js';
 import { resultRootOf, totalsOf } from '../../protocol/model/seal/seal.js';
 import { wallTime } from '../../system/time.js';
-import type { EpochInfo } from '../results/epoch-file.js';
-import type { NodeConfig } from '../service/config.js';
-import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
+import type { EpochInfo } from './epoch-file.js';
+import type { NodeFolders } from './node-folders.js';
 
 /**
  * Classifies a result: `complete` if the bank has the sealed rows, `seal-only` if it did not compute them,
@@ -46,7 +46,7 @@ export interface NodeResult {
   readonly sealed: SealedOutput;
   readonly tableEpoch: number;
   /** The configuration of the manifest, with those before it. */
-  readonly consortium?: ConsortiumConfiguration | undefined;
+  readonly consortium?: Configuration | undefined;
 }
 
 /** A sealed epoch that waits to be written. */
@@ -66,5 +66,4 @@ export const outcomeOfFetched = ({ seal, base, list }: FetchedResult): Outcome =
 });
 
 /** The settings by which results are written and pruned. */
-export type ResultSettings = Pick<NodeConfig, 'results' | 'directory' | 'keepResults'> &
-  Partial<Pick<NodeConfig, 'epochs' | 'data'>>;
+export type ResultSettings = NodeFolders & { readonly keepResults?: number | undefined };

@@ -1,8 +1,8 @@
 import { fromHex } from '../../crypto/encoding/bytes.js';
 import type { BaseStore } from '../../data/base/base.js';
 import { unlessRefused } from '../../errors/error.js';
-import { readListFile } from '../results/list-file.js';
 import { bestFolder, epochFolder } from '../storage/result-folders.js';
+import { readListFile } from './list-file.js';
 
 /** The part of a store that tells in which order, and how, it got its bases. */
 export type OrderedStore = Pick<BaseStore, 'positionOf' | 'wasReceived'>;

@@ -12,13 +12,11 @@ import { CHANGES_FILE, changesCsv, tableStyleOf } from '../../report/files/table
 import { asOutput } from '../../system/errors.js';
 import { jsonText } from '../../system/json-file.js';
 import { type FileContent, lazily, type OutputFiles, replaceDirectoryInSteps } from '../../system/output.js';
-import { runFields } from '../results/epoch-file.js';
-import { LIST_FILE, type ListFile, latestListFile, listJson, removalDoubtsIn } from '../results/list-file.js';
-import type { ResultIndex } from '../results/result-index.js';
-import { StoredResults } from '../results/stored-result.js';
-import type { ResultHook } from '../service/result-hook.js';
 import { epochFolder } from '../storage/result-folders.js';
-import { countDays } from './owed-days.js';
+import { runFields } from './epoch-file.js';
+import type { FolderHook } from './folder-hook.js';
+import { LIST_FILE, type ListFile, latestListFile, listJson, removalDoubtsIn } from './list-file.js';
+import type { ResultIndex } from './result-index.js';
 import {
   aboutEpoch,
   notComparedOf,
@@ -26,6 +24,10 @@ import {
   type ResultSettings,
   resultState,
 } from './sealed-result.js';
+import { StoredResults } from './stored-result.js';
+
+/** Records the scheduled days that an epoch's seal passes over, and returns the first that is still owed. */
+export type DayCounter = (pending: PendingResult) => string | undefined;
 
 /** Composes and writes the files of a sealed epoch's folder. It must be given the epochs in order. */
 export class FolderWriter {
@@ -37,7 +39,8 @@ export class FolderWriter {
     private readonly config: ResultSettings,
     private readonly index: ResultIndex,
     private readonly vrf: Suite['vrf'],
-    private readonly hooks: readonly ResultHook[],
+    private readonly hooks: readonly FolderHook[],
+    private readonly countDays: DayCounter,
     private readonly sweep: () => void,
   ) {}
 
@@ -58,7 +61,7 @@ export class FolderWriter {
       const about = {
         ...aboutEpoch(manifest, { epoch, bank, state, isFetched, notCompared }),
         ...run,
-        owedDay: countDays(this.config, pending),
+        owedDay: this.countDays(pending),
         ...details,
         ...info,
       };
