@@ -1,6 +1,7 @@
 /** The real links of the banks a and b over a simulated path, on Vitest's fake clock. */
 
 import { onTestFinished, vi } from 'vitest';
+import type { LinkLimits } from '../../../src/host/transport/limits.js';
 import type { LinkEvent, Membership } from '../../../src/host/transport/types.js';
 import { testBanks } from './conformance/test-banks.js';
 import { type LinkLayer, SimulatedNetwork, type SimulatedPath } from './simulated-network.js';
@@ -15,6 +16,7 @@ const DIAL_TURNS = 6;
 /** How one of the two banks differs from the defaults. */
 interface EndOptions extends Pick<Membership, 'maxIdleMs'> {
   readonly layer?: LinkLayer;
+  readonly limits?: Partial<LinkLimits>;
 }
 
 /** Advances the fake clock. Promises settle only between steps, so a dial takes up to one step longer. */
@@ -40,9 +42,9 @@ export async function linkedPair(
   const path = Object.assign(network.pathBetween('a', 'b'), changes);
 
   const start = async (bank: 'a' | 'b') => {
-    const { layer, maxIdleMs } = options[bank] ?? {};
+    const { layer, limits, maxIdleMs } = options[bank] ?? {};
     const events: LinkEvent[] = [];
-    const links = network.transportOf(bank, {}, layer).links({
+    const links = network.transportOf(bank, limits, layer).links({
       manifest: banks.manifest,
       bank,
       identity: banks.secrets(bank),
