@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import type { LinkLayer } from '../host/transport/simulated-network.js';
-import { costOf, HOUR, linkedPair, MINUTE, pass, SECOND } from '../host/transport/simulated-pair.js';
+import { costOf, HOUR, linkedPair, MINUTE, pass, SECOND } from '../host/transport/simulated-pair.isolated.js';
 import { freeAddresses, until } from '../node/service/world.js';
 import { CANDIDATE, usePreviousRelease } from './previous-release.js';
 import {

@@ -10,7 +10,7 @@ import { SessionLinks } from '../../../src/node/service/links.js';
 import { type LogFields, NodeLog } from '../../../src/node/service/logger.js';
 import { type TestBankName, testBanks } from '../../host/transport/conformance/test-banks.js';
 import { SimulatedNetwork } from '../../host/transport/simulated-network.js';
-import { HOUR, idle, MINUTE, pass, SECOND } from '../../host/transport/simulated-pair.js';
+import { HOUR, idle, MINUTE, pass, SECOND } from '../../host/transport/simulated-pair.isolated.js';
 
 const BOTH = ['a', 'b'];
 
