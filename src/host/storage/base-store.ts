@@ -10,7 +10,7 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode, u32 } from '../../crypto/encoding/encoding.js';
 import type { BaseStore } from '../../data/base/base.js';
-import { PagedBaseStore } from '../../data/base/base-store.js';
+import { PagedBaseStore, rootNamed } from '../../data/base/base-store.js';
 import type { PageStore } from '../../data/base/page-store.js';
 import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
 import { isConcordatError } from '../../errors/error.js';
@@ -98,9 +98,6 @@ export function expectBaseStore(path: string, format: WireRecordFormat): void {
     if (!isMarkedDamaged(path)) throw error;
   }
 }
-
-/** Returns the root that a name of a `PagedBaseStore` stands for, or null if it names something else. */
-const rootNamed = (name: Uint8Array): Uint8Array | null => (name[0] === 0 ? name.subarray(1) : null);
 
 /** Returns the roots of the bases in a file, in hex. */
 export function rootsIn(file: SqliteFile): string[] {
