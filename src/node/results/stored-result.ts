@@ -230,6 +230,19 @@ export function withRows<T>(result: CompleteResult, use: (store: StoredResults) 
   }
 }
 
+/** Like {@link withRows}, for a function that pauses. */
+export async function withRowsInTurns<T>(
+  result: CompleteResult,
+  use: (store: StoredResults) => Promise<T>,
+): Promise<T> {
+  const store = openRows(result);
+  try {
+    return await use(store);
+  } finally {
+    store.close();
+  }
+}
+
 /**
  * Checks the rows that a store has given for a result against its seal.
  * @throws `INPUT_UNREADABLE`

@@ -1,0 +1,74 @@
+import { expect, it } from 'vitest';
+import { Ledger } from '../../../src/extensions/ledger/ledger.js';
+import { ledgerOptionsOf } from '../../../src/extensions/ledger/node-options.js';
+import { inspectNode } from '../../../src/node/jobs/inspect.js';
+import { timeSource } from '../../../src/system/time.js';
+import { BANKS, TableCluster } from '../bank/table-cluster.js';
+
+/** More breaks than are handled between two pauses. */
+const ROWS = 600;
+const KEYS = Array.from({ length: ROWS }, (_, k) => k);
+
+it.each(['kill', 'close'] as const)(
+  'a %s in each pause of a result’s writing loses no break',
+  async (end) => {
+    let isWriting = false;
+    const cluster = new TableCluster({
+      delta: 2000,
+      onLog(bank, _, event) {
+        if (bank === 'd' && event === 'epoch sealed') isWriting = true;
+        if (bank === 'd' && event === 'results written') isWriting = false;
+      },
+    });
+    const node = cluster.node('d');
+    /** The number of the pause in which the present process ends. Each gets one further. */
+    let fatalPause = 0;
+    let interruptions = 0;
+    node.onBoot = (process) => {
+      const clocks = process.enter(timeSource);
+      let pauses = 0;
+      isWriting = false;
+      const interrupt = (): void => {
+        interruptions++;
+        if (end === 'kill') cluster.kill('d');
+        else void node.handle!.close({ force: true }).catch(() => {});
+      };
+      process.substitute(timeSource, {
+        ...clocks,
+        defer(callback) {
+          if (isWriting && pauses++ === fatalPause) cluster.scheduler.after(0, interrupt);
+          clocks.defer(callback);
+        },
+      });
+    };
+    for (const bank of BANKS) {
+      const rows = KEYS.map((k) => `${k},${bank === 'd' ? 'wrong' : 'right'}\n`);
+      cluster.node(bank).write('data.csv', `k,v\n${rows.join('')}`);
+    }
+    await cluster.start();
+    for (const bank of BANKS) await cluster.node(bank).handle!.requestEpoch();
+
+    for (;;) {
+      await cluster.until('d', () => cluster.about('d', 0) || interruptions > fatalPause);
+      await cluster.scheduler.advance(1000);
+      if (interruptions > fatalPause) {
+        fatalPause++;
+        await node.start().catch(() => {});
+      } else if (cluster.about('d', 0)) break;
+    }
+
+    expect(interruptions).toBeGreaterThanOrEqual(end === 'kill' ? 5 : 1);
+    const result = await node.handle!.result(0);
+    expect(result).toMatchObject({ state: 'complete', isFetched: false });
+    expect(result.breaks!.map(({ key, dissenters }) => [key, dissenters])).toEqual(
+      KEYS.map((k) => [{ k: BigInt(k) }, ['d']]),
+    );
+    const readLedger = async () => {
+      const { config, consortium, suite } = (await inspectNode(node.path('node.json'), { embedded: true }))
+        .setup!;
+      return (await new Ledger(ledgerOptionsOf(config, consortium, suite)).refresh()).breaks();
+    };
+    const listed = await cluster.scheduler.until(node.computer.process.enter(readLedger));
+    expect(listed.map(({ key, status }) => `${key} ${status}`)).toEqual(KEYS.map((k) => `${k} open`));
+  },
+);
