@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { COSTS_PAGE, headlineOf, passageOf, README, withPassage } from '../../tools/measurements/passages.js';
+import { COSTS_PAGE, HEADLINES, passageOf, README, withPassage } from '../../tools/measurements/passages.js';
 import { SECTIONS } from '../../tools/measurements/sections.js';
 import { textOf } from '../package/documents.js';
 
@@ -17,7 +17,10 @@ describe('the passages that `npm run measure` writes', () => {
     expect(withPassage(renewed, name, passageOf(page, name))).toBe(page);
   });
 
-  it('include the headline of the README, which follows from the table of profiles', () => {
-    expect(passageOf(textOf(README), 'profiles')).toBe(headlineOf(passageOf(page, 'profiles')));
-  });
+  it.each(Object.entries(HEADLINES))(
+    'include a headline of the README, which follows from %s',
+    (name, headlineOf) => {
+      expect(passageOf(textOf(README), name)).toBe(headlineOf(passageOf(page, name)));
+    },
+  );
 });

@@ -1,4 +1,4 @@
-// Renews the measured passages of the page on costs, and the README's headline.
+// Renews the measured passages of the page on costs, and the README's headlines.
 //
 //   npm run measure [-- [--trial] NAME…]
 //
@@ -10,7 +10,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { buildOf } from '../bench/epochs/build.js';
 import { describeHostBriefly } from '../bench/machine.js';
-import { COSTS_PAGE, headlineOf, README, withPassage } from './passages.js';
+import { COSTS_PAGE, HEADLINES, README, withPassage } from './passages.js';
 import { SECTIONS, type Section } from './sections.js';
 
 /** A section that takes longer has hung, and must not keep the others from running. */
@@ -58,7 +58,8 @@ for (const [index, [name, section]] of chosen.entries()) {
   try {
     const passage = measure(name, section);
     write(COSTS_PAGE, name, passage);
-    if (name === 'profiles') write(README, name, headlineOf(passage));
+    const headlineOf = HEADLINES[name];
+    if (headlineOf) write(README, name, headlineOf(passage));
     console.error(`measure: ${name} took ${Math.round((performance.now() - start) / 1000)} s`);
   } catch (error) {
     console.error(`measure: ${name} failed: ${(error as Error).message}`);

@@ -26,7 +26,7 @@ export function withPassage(page: string, name: string, passage: string): string
 }
 
 /** Returns the README's sentence on the cost of an epoch, from the passage of the section `profiles`. */
-export function headlineOf(profiles: string): string {
+function epochHeadlineOf(profiles: string): string {
   const rowOf = (epoch: string) => {
     const match = new RegExp(`^\\| \`guarded\` \\| (\\S+) \\| ${epoch} \\| (.+?) \\|`, 'm').exec(profiles);
     if (!match) throw new Error(`the table of profiles has no ${epoch} epoch under \`guarded\``);
@@ -36,3 +36,17 @@ export function headlineOf(profiles: string): string {
   const [first, later] = [rowOf('first'), rowOf('later')];
   return `With ${first.rows} rows under \`guarded\`, a node needs ${first.time} of processor time for its first epoch, and ${later.time} for a later one in which ${changes} rows change.`;
 }
+
+/** Returns the README's sentence on the bytes of a day, from the passage of the section `whole-day`. */
+function dayHeadlineOf(days: string): string {
+  const row = days.split('\n').find((line) => line.includes('`npm start`'));
+  if (!row) throw new Error('the table of days has no row for `npm start`');
+  const [, , , , secondDay, , compressed, ratio] = row.split('|').map((cell) => cell.trim());
+  return `Over a whole day, with heartbeats and the headers of TLS and TCP/IP, their nodes send ${secondDay}: ${ratio} of that broadcast's ${compressed}.`;
+}
+
+/** The functions that derive a passage of the README from that of a section, by the section's name. */
+export const HEADLINES: Readonly<Record<string, (passage: string) => string>> = {
+  profiles: epochHeadlineOf,
+  'whole-day': dayHeadlineOf,
+};

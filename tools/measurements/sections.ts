@@ -37,6 +37,12 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
     legend:
       'Each row is one epoch of `simulate` under `shared`, with an error at one bank on 1% of the keys, except in the random halves. The bytes count every message, without framing and TLS. "Compressed" is naive broadcast with brotli, and nobody attacks the broadcasts. To find the costliest attacks, *f* of seven banks ran each built-in strategy for two epochs, ranked by what honest banks sent. This is no upper bound: another size, seed or mix of strategies may cost more.',
   },
+  'whole-day': {
+    ...counted('whole-day'),
+    trial: '--trial',
+    legend:
+      'Whole nodes run as services on simulated computers, under `shared`, with default settings and one epoch a day. Their messages are replayed over the real link layer on a fake clock. The bytes are those of all banks, with the headers of TLS, TCP, IPv4 and Ethernet, and without the first handshakes. The generated tables have an error at one bank on 1% of the keys, and no table changes. "Compressed" counts only the messages of one broadcast, with no header or heartbeat. The ratio is that of the second day.',
+  },
   banks: {
     ...counted('simulations'),
     legend: 'Each row is one epoch of `concordat simulate` with these options.',

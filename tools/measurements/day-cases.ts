@@ -1,0 +1,52 @@
+/** The consortia whose days the measurement `whole-day`, its tests and the harness count. */
+
+import { readFileSync } from 'node:fs';
+import { readSnapshots } from '../../examples/bank-branches/snapshots.mjs';
+import { maxFaults } from '../../src/consortium/manifest/quorum.js';
+import { Dataset, parseSchema } from '../../src/index.js';
+import { adversaries } from '../../src/sim/adversaries/adversaries.js';
+import { runCompressedNaive } from '../../src/sim/baseline/naive-compressed.js';
+import { generate } from '../../src/sim/datasets/generate.js';
+import { networkPreset } from '../../src/sim/network/presets.js';
+import { Random } from '../../src/virtual/random.js';
+import { DAY_MS, type DayCase, EPOCH_HOUR, HOUR_MS, traceOf } from './day-trace.js';
+import { wireBytesBy } from './day-wire.js';
+
+/** The time from its start in which the bytes count as those of an epoch. */
+const EPOCH_MS = 60_000;
+
+/** Returns the seven banks of `npm start`, of which the fourth falsifies its records. */
+export function bankBranches(): DayCase {
+  const schema = parseSchema(JSON.parse(readFileSync('examples/bank-branches/schema.json', 'utf8')));
+  const datasets = Object.values(readSnapshots()).map((rows) => Dataset.fromObjects(schema, rows));
+  return { datasets, adversaries: new Map([[3, adversaries.falsify]]) };
+}
+
+/** Returns honest banks with the simulator's table, in which 1% of the keys have an error at one bank. */
+export function generated(banks: number, records: number): DayCase {
+  const honest = Array.from({ length: banks }, (_, bank) => bank);
+  const options = { banks, records, honest, faults: maxFaults(banks), divergence: 0.01 };
+  return { datasets: generate({ ...options, random: new Random(1) }).datasets };
+}
+
+/** Returns the bytes on the wire in the first two days, and those of the second day's epoch. */
+export async function daysOf(consortium: DayCase) {
+  const epochAt = DAY_MS + EPOCH_HOUR * HOUR_MS;
+  const trace = await traceOf(consortium, 2 * DAY_MS);
+  const times = [DAY_MS, epochAt, epochAt + EPOCH_MS, 2 * DAY_MS];
+  const [firstDay = 0, beforeEpoch = 0, afterEpoch = 0, bothDays = 0] = await wireBytesBy(trace, times);
+  return { firstDay, secondDay: bothDays - firstDay, epoch: afterEpoch - beforeEpoch };
+}
+
+/** Returns the bytes on the wire between two times before the first epoch, which no table affects. */
+export async function idleBytes(banks: number, fromMs: number, toMs: number): Promise<number> {
+  const [before = 0, after = 0] = await wireBytesBy(await traceOf(generated(banks, 1), toMs), [fromMs, toMs]);
+  return after - before;
+}
+
+/** Returns the bytes of the messages of one compressed broadcast, without any cost of its links. */
+export function broadcastBytes({ datasets }: DayCase): number {
+  const banks = datasets.length;
+  const network = networkPreset('synchronous', { banks });
+  return runCompressedNaive({ datasets, faults: maxFaults(banks), network, random: new Random(1) })!.bytes;
+}
