@@ -5,10 +5,14 @@
 //
 //   faults     one bank falsifies its records, another is killed, and a third is cut off
 //   soak       200 epochs with kills, full disks and clock jumps, in which memory and storage must stay level
+//   firewall   a firewall drops one bank's established connections, and then another's large packets
+//   idle       compares an idle hour of seven banks on their interfaces with the simulated one
 //   intruders  attacks the nodes' ports during epochs
 //   oprf       kills a bank while it requests OPRF evaluations
 //   replay     repeats a campaign's scenario, though not its exact order of events
 //   wire       compares the nodes' bytes after the start barrier with the simulator's, and prints those that TCP carried
+//
+// `firewall` and `idle` always run in network namespaces, which need root, iproute2 and nftables.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readlinkSync, rmSync } from 'node:fs';
@@ -17,8 +21,10 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { system } from './network.mjs';
 
-const RUNS = ['faults', 'soak', 'wire', 'intruders', 'replay', 'oprf'];
-const NUMBERS = ['seed', 'rows', 'divergence', 'epochs', 'delta', 'patience'];
+/** The runs whose packets the kernel routes, without relays. */
+const DIRECT_RUNS = ['firewall', 'idle'];
+const RUNS = ['faults', 'soak', 'wire', 'intruders', 'replay', 'oprf', ...DIRECT_RUNS];
+const NUMBERS = ['seed', 'rows', 'divergence', 'epochs', 'delta', 'patience', 'minutes'];
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'];
 
 function readOptions() {
@@ -42,11 +48,13 @@ function readOptions() {
     }
     // Computing takes no time in the simulator. On a busy machine, a short Δ would make nodes repeat messages that it does not.
     const delta = run === 'wire' ? 10_000 : 1000;
-    return { run, transport: 'tls', seed: 1, delta, patience: 300, ...values };
+    const network = DIRECT_RUNS.includes(run) && { namespaces: true, isDirect: true };
+    return { run, transport: 'tls', seed: 1, delta, patience: 300, ...values, ...network };
   } catch (error) {
     console.error(`harness: ${error.message}
 usage: node tools/harness/main.mjs ${RUNS.join('|')} [--transport tls] [--namespaces] [--keep]
-       [--seed N] [--scenario JSON] [--rows N] [--divergence SHARE] [--epochs N] [--delta MS] [--patience SECONDS]`);
+       [--seed N] [--scenario JSON] [--rows N] [--divergence SHARE] [--epochs N] [--delta MS] [--patience SECONDS]
+       [--minutes N]`);
     process.exit(2);
   }
 }
@@ -83,7 +91,7 @@ if (options.namespaces) {
 }
 
 const { Testbed } = await import('./testbed.mjs');
-const runs = await import('./runs.mjs');
+const runs = await import(options.isDirect ? './link-runs.mjs' : './runs.mjs');
 const testbed = new Testbed(mkdtempSync(join(tmpdir(), 'concordat-harness-')), options);
 const interrupted = new Promise((_, reject) => {
   for (const event of [...SIGNALS, 'uncaughtException']) process.on(event, reject);

@@ -1,8 +1,10 @@
 // The network between the nodes. Every connection goes through a relay in this process, which delays and
 // counts its bytes. With namespaces, loss and partitions are packets that the kernel drops, so real TCP
-// reacts to them. On loopback the relay imitates both by holding bytes back.
+// reacts to them. On loopback the relay imitates both by holding bytes back. A direct network has no relays:
+// the kernel routes between the namespaces, so each connection has a node at both ends.
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -17,6 +19,10 @@ const RETRANSMIT_MS = 200;
 /** The number of bytes in flight in one direction above which the relay stops reading. */
 const WINDOW = 1 << 22;
 
+/** The ends of each cable. With fixed neighbours and no IPv6 address, the interfaces carry nothing but TCP. */
+const RELAY_MAC = '02:00:00:00:00:01';
+const BANK_MAC = '02:00:00:00:00:02';
+
 export class Network {
   /** The TCP payload so far, summed over all connections and both directions. */
   bytes = 0;
@@ -24,9 +30,11 @@ export class Network {
   #closers = new Set();
   #ports = new Set();
 
-  constructor(banks, namespaces, random) {
+  /** @param kind `namespaces` and `isDirect`, which needs them */
+  constructor(banks, { namespaces, isDirect }, random) {
     this.banks = [...Array(banks).keys()];
     this.namespaces = namespaces;
+    this.isDirect = isDirect;
     this.random = random;
   }
 
@@ -44,9 +52,13 @@ export class Network {
         peers: [],
       });
     }
-    for (const from of this.banks)
-      for (const to of this.banks)
-        if (to !== from) places[from].peers[to] = await this.#relay(from, to, places[to]);
+    if (this.isDirect) writeFileSync('/proc/sys/net/ipv4/ip_forward', '1');
+    for (const from of this.banks) {
+      for (const to of this.banks.filter((bank) => bank !== from)) {
+        const { host, port } = places[to];
+        places[from].peers[to] = this.isDirect ? `${host}:${port}` : await this.#relay(from, to, places[to]);
+      }
+    }
     return places;
   }
 
@@ -65,6 +77,7 @@ export class Network {
     for (const bank of this.namespaces ? this.banks : [])
       if (this.#rules(bank) !== before[bank])
         system(`${this.at(bank).join(' ')} nft -f -`, this.#rules(bank));
+    if (this.isDirect) system('nft -f -', this.#firewall());
   }
 
   /** Cuts one bank off from all others. Null heals the partition. */
@@ -72,6 +85,26 @@ export class Network {
     this.set({
       partitions: bank === null ? [] : [{ groups: [[bank], this.banks.filter((each) => each !== bank)] }],
     });
+  }
+
+  /** Makes the firewall drop the packets of a bank's present connections, and returns their number. */
+  forgetConnections(bank) {
+    const lines = String(system(`${this.at(bank).join(' ')} ss -Htn state established`)).split('\n');
+    const ends = lines.map((line) => line.match(/(?<=10\.77\.\d+\.2:)\d+/g)).filter(Boolean);
+    this.set({ forgotten: { bank, ends } });
+    return ends.length;
+  }
+
+  /** Makes the firewall drop a bank's packets above a size, and tell nobody. Null lifts the limit. */
+  dropLargePackets(bank, bytes) {
+    this.set({ largest: bytes === null ? undefined : { bank, bytes } });
+  }
+
+  /** Returns the bytes that the banks' interfaces have sent, with their Ethernet headers. */
+  interfaceBytes() {
+    const sentBy = (bank) =>
+      JSON.parse(system(`ip -n bank-${bank} -j -s link show eth0`))[0].stats64.tx.bytes;
+    return this.banks.reduce((sum, bank) => sum + sentBy(bank), 0);
   }
 
   close() {
@@ -92,15 +125,19 @@ export class Network {
     system(
       'ip -batch -',
       `netns add ${name}
-      link add name ${name} type veth peer name eth0 netns ${name}
+      link add name ${name} address ${RELAY_MAC} type veth peer name eth0 address ${BANK_MAC} netns ${name}
       address add ${relay}/24 dev ${name}
-      link set ${name} up\n`,
+      link set ${name} addrgenmode none
+      link set ${name} up
+      neighbour add ${this.#address(bank, 2)} lladdr ${BANK_MAC} dev ${name}\n`,
     );
     system(
       `ip -n ${name} -batch -`,
       `link set lo up
       address add ${this.#address(bank, 2)}/24 dev eth0
+      link set eth0 addrgenmode none
       link set eth0 up
+      neighbour add ${relay} lladdr ${RELAY_MAC} dev eth0
       route add default via ${relay}\n`,
     );
   }
@@ -114,13 +151,30 @@ export class Network {
 
   #rules(bank) {
     const cut = this.banks.filter((other) => this.#isCut(bank, other));
-    const drop = (side) => cut.map((other) => `ip ${side} ${this.#address(other, 1)} drop;`).join(' ');
+    const peerHost = this.isDirect ? 2 : 1;
+    const drop = (side) => cut.map((other) => `ip ${side} ${this.#address(other, peerHost)} drop;`).join(' ');
     const loss = Math.round(1000 * (this.#conditions.loss ?? 0));
     return `flush ruleset
       table ip conditions {
         chain arriving { type filter hook input priority 0; ${drop('saddr')} iifname eth0 numgen random mod 1000 < ${loss} drop; }
         chain leaving { type filter hook output priority 0; ${drop('daddr')} }
       }\n`;
+  }
+
+  /** Returns the rules of the firewall between the banks. Unlike a local rule, it gives a sender no error. */
+  #firewall() {
+    const { forgotten, largest } = this.#conditions;
+    const rules = [];
+    for (const [own, far] of forgotten?.ends ?? []) {
+      const host = this.#address(forgotten.bank, 2);
+      rules.push(`ip saddr ${host} tcp sport ${own} tcp dport ${far} drop;`);
+      rules.push(`ip daddr ${host} tcp dport ${own} tcp sport ${far} drop;`);
+    }
+    for (const side of largest ? ['saddr', 'daddr'] : []) {
+      rules.push(`ip ${side} ${this.#address(largest.bank, 2)} meta length > ${largest.bytes} drop;`);
+    }
+    return `flush ruleset
+      table ip firewall { chain passing { type filter hook forward priority 0; ${rules.join(' ')} }; }\n`;
   }
 
   /** Finds a free port below the ephemeral range, so that it is still free when a node restarts. */

@@ -13,26 +13,12 @@ import { drawKeys } from '../../dist/virtual/consortium.js';
 import { Random } from '../../dist/virtual/random.js';
 import { trafficBetween } from '../../dist/virtual/traffic.js';
 import { importTestModule } from '../import-test-module.mjs';
+import { calm, WAIT_FOR_ALL } from './scenarios.mjs';
 
 const { drawScenario, networkOf } = await importTestModule('campaign/epochs/draw-scenario.ts');
 const { datasetsOf } = await importTestModule('campaign/epochs/inputs.ts');
 
-/** Returns a scenario of four honest banks, with `records` rows unless `--rows` is given. */
-const calm = ({ seed, rows, divergence = 0.01 }, records) => ({
-  seed,
-  banks: 4,
-  faults: 1,
-  records: rows ?? records,
-  divergence,
-  disputed: 0,
-  noise: 0,
-  rateLimit: null,
-  statistics: 'on',
-  byzantine: [],
-});
 const mean = (numbers) => numbers.reduce((a, b) => a + b, 0) / numbers.length;
-/** A wait so long that an epoch starts only when every running bank is ready. */
-const WAIT_FOR_ALL = { gatherMs: 60_000 };
 
 /**
  * One bank falsifies its records throughout, and one is killed in epoch 0. A third is cut off for the next
