@@ -2,8 +2,9 @@
 
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { type Statement, statementDigest } from '../../../src/consortium/signing/statement.js';
-import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
+import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { epochFolder } from '../../../src/node/storage/result-folders.js';
 import { resultRoot } from '../../../src/protocol/model/outcome/result-tree.js';
 import {
   type ResolutionCertificate,
@@ -23,7 +24,7 @@ import {
   defineAdversary,
 } from '../../../src/sim/adversaries/adversary.js';
 import { count, rewriteMessages, toOthers } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
-import type { Cluster, Generation } from '../../../src/testing/cluster.js';
+import type { Cluster, Generation, SimulatedNode } from '../../../src/testing/cluster.js';
 import { forgedList, keptIn, withList } from './result-attacks.js';
 
 /** The number of earlier epochs for which the thief announces a certificate. */
@@ -37,14 +38,29 @@ export const withOtherCounts = (seal: Seal): Seal => ({
 
 /** Signs for earlier manifests, wherever its keys are a quorum. */
 export class KeyThief {
-  /** The number of seals and certificates that it has signed. */
-  forgeries = 0;
+  /** Its signatures on seals and certificates, in hexadecimal. */
+  readonly #signatures = new Set<string>();
 
   /** @param banks the banks whose keys it may use although they are in force, beginning with its own */
   constructor(
     private readonly cluster: Cluster,
     private readonly banks: readonly string[],
   ) {}
+
+  /** The number of different seals and certificates that it has signed. */
+  get forgeries(): number {
+    return this.#signatures.size;
+  }
+
+  /** Returns a file of a node that has one of its signatures, among the seals of these epochs. */
+  findForgeryAt(node: SimulatedNode, epochs: Iterable<number>): string | undefined {
+    const folders = [...epochs].flatMap((epoch) => {
+      const folder = epochFolder('results', epoch);
+      return [folder, `${folder}/late`, epochFolder('results/seals', epoch)];
+    });
+    const isForged = (text: string): boolean => [...this.#signatures].some((each) => text.includes(each));
+    return folders.map((folder) => `${folder}/seal.json`).find((file) => isForged(node.read(file) ?? ''));
+  }
 
   /** Returns the seal with a new signature on its result, or null if the thief lacks a quorum. */
   resign(seal: Seal, inForce = this.cluster.generations.at(-1)!.manifest): Seal | null {
@@ -123,8 +139,9 @@ export class KeyThief {
     const { bls } = this.cluster.options.suite;
     const digest = statementDigest(consortiumId, statement);
     const keys = signers.map((index) => this.cluster.keysOf(keyNames.get(manifest.banks[index]!.id)!));
-    this.forgeries++;
-    return { signers, signature: bls.aggregate(keys.map(({ secrets }) => bls.sign(secrets.bls, digest))) };
+    const signature = bls.aggregate(keys.map(({ secrets }) => bls.sign(secrets.bls, digest)));
+    this.#signatures.add(toHex(signature));
+    return { signers, signature };
   }
 }
 
