@@ -1,5 +1,6 @@
 // The simulated banks and the assertions of the attacks on a recovery.
 
+import { epochFolder } from '../../src/node/results/folders.js';
 import { writeRetirement } from '../../src/node/service/reconfiguration.js';
 import {
   prepareRecovery,
@@ -8,7 +9,6 @@ import {
   startingPosition,
 } from '../../src/node/setup/recovery.js';
 import { asOption } from '../../src/node/setup/wording.js';
-import { epochFolder } from '../../src/node/storage/result-folders.js';
 import { makeDirectory } from '../../src/system/output.js';
 import { Cluster, type SimulatedNode } from '../../src/testing/cluster.js';
 import { Random } from '../../src/virtual/random.js';

@@ -4,8 +4,8 @@
 import { doubtsAboutSeal } from '../../src/cli/verify-confirmation.js';
 import { unlessRefused } from '../../src/errors/error.js';
 import { genesisConfiguration } from '../../src/node/jobs/registry.js';
+import { epochFolder } from '../../src/node/results/folders.js';
 import { latestConfiguration } from '../../src/node/service/reconfiguration.js';
-import { epochFolder } from '../../src/node/storage/result-folders.js';
 import { readSeal, sealDocument } from '../../src/protocol/model/seal/documents.js';
 import type { Seal } from '../../src/protocol/model/seal/seal.js';
 import { defineAdversary } from '../../src/sim/adversaries/adversary.js';

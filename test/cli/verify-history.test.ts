@@ -10,8 +10,8 @@ import { checkpointDigest } from '../../src/extensions/replication/core/linear/c
 import { votersOf } from '../../src/extensions/replication/core/linear/context.js';
 import { headerRoot } from '../../src/extensions/replication/core/state/layout.js';
 import { logReconfiguration } from '../../src/extensions/replication/node/rules.js';
+import { epochFolder } from '../../src/node/results/folders.js';
 import { writeReconfiguration } from '../../src/node/service/reconfiguration.js';
-import { epochFolder } from '../../src/node/storage/result-folders.js';
 import { manifestDocument, sealDocument } from '../../src/protocol/index.js';
 import { reconfigurationDocument } from '../../src/protocol/model/seal/reconfiguration-document.js';
 import type { Consortium } from '../../src/virtual/consortium.js';

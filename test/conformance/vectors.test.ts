@@ -2,7 +2,7 @@ import { createPublicKey, verify } from 'node:crypto';
 import { mkdirSync, readFileSync } from 'node:fs';
 import sodium from 'libsodium-wrappers-sumo';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { epochFolder } from '../../src/node/storage/result-folders.js';
+import { epochFolder } from '../../src/node/results/folders.js';
 import type { ManifestDocument } from '../../src/protocol/index.js';
 import { claimedEpoch } from '../../src/protocol/model/seal/reconfiguration-document.js';
 import { isConcordatError } from '../../src/verify.js';

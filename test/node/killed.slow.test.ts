@@ -8,7 +8,7 @@ import { decode } from '../../src/crypto/encoding/encoding.js';
 import { decodeFrame } from '../../src/host/transport/channels.js';
 import { tlsTransport } from '../../src/host/transport/tls.js';
 import type { TransportFactory } from '../../src/host/transport/types.js';
-import { epochFolder } from '../../src/node/storage/result-folders.js';
+import { epochFolder } from '../../src/node/results/folders.js';
 import { statementDetector } from '../../src/protocol/model/evidence/evidence.js';
 import { messageCodec } from '../../src/protocol/wire/message-codec.js';
 import type { Message } from '../../src/protocol/wire/messages.js';

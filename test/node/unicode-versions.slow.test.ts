@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { epochFolder } from '../../src/node/storage/result-folders.js';
+import { epochFolder } from '../../src/node/results/folders.js';
 import { addFingerprints } from '../cli/fingerprints.js';
 import { Folder } from '../cli/folder.js';
 import { BUNDLED_CLI } from '../runner/bundled-cli.js';

@@ -9,7 +9,7 @@ import { existsSync, mkdirSync, renameSync, utimesSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
-import { epochFolder } from '../../src/node/storage/result-folders.js';
+import { epochFolder } from '../../src/node/results/folders.js';
 import type { SealDocument } from '../../src/protocol/model/seal/documents.js';
 import { Folder } from '../cli/folder.js';
 import { PASSWORD, until } from '../node/service/world.js';

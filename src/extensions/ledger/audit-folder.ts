@@ -7,10 +7,15 @@
  */
 
 import { basename, dirname, join } from 'node:path';
-import { copySeal, observedFolderOf } from '../../node/results/observed-epochs.js';
+import { sealedEpochs } from '../../node/results/kept-seals.js';
+import { readMissedDays, writeMissedDays } from '../../node/results/missed-days.js';
+import {
+  copySeal,
+  OBSERVATIONS_FILE,
+  observationsFolder,
+  observedFolderOf,
+} from '../../node/results/observed-epochs.js';
 import { LineHistory } from '../../node/storage/line-history.js';
-import { readMissedDays, writeMissedDays } from '../../node/storage/missed-days.js';
-import { OBSERVATIONS_FILE, observationsFolder, sealedEpochs } from '../../node/storage/result-folders.js';
 import { asOutput } from '../../system/errors.js';
 import { renameSync } from '../../system/files.js';
 import { pathsIn, readInput } from '../../system/input.js';

@@ -12,7 +12,7 @@ import {
 } from '../../system/files.js';
 import { pathsIn, reading } from '../../system/input.js';
 import { followLinks } from '../../system/output.js';
-import { epochFolders } from '../storage/result-folders.js';
+import { epochFolders } from '../results/folders.js';
 import type { ArchiveEntry } from './archive.js';
 
 const CHUNK_BYTES = 1 << 20;

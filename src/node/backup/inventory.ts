@@ -6,7 +6,7 @@ import { crc32 } from 'node:zlib';
 import * as v from 'valibot';
 import { withChecksum } from '../../system/json-file.js';
 import { LIST_FILE, listShape } from '../results/list-file.js';
-import { OBSERVATIONS_FILE } from '../storage/result-folders.js';
+import { OBSERVATIONS_FILE } from '../results/observed-epochs.js';
 import { type BackupSummary, readArchive } from './archive.js';
 
 /** What a file of an epoch refers to in the node's SQLite files. */

@@ -2,9 +2,9 @@
 
 import { sep } from 'node:path';
 import { StateFile } from '../../host/storage/state-file.js';
+import { observationsFolder } from '../results/observed-epochs.js';
 import { breaksFolder } from '../results/stored-result.js';
 import type { NodeConfig } from '../service/config.js';
-import { observationsFolder } from '../storage/result-folders.js';
 import { basesPath } from '../storage/store.js';
 import { storeFolder } from '../storage/store-folder.js';
 

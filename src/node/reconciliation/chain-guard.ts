@@ -25,11 +25,10 @@ import { baseAfter } from '../../protocol/model/seal/sealed-epoch.js';
 import { vouchedPartOf } from '../../protocol/model/seal/vouched-seal.js';
 import { throwInputError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
-import { sealFileOf } from '../results/kept-seals.js';
+import { sealedEpochs, sealFileOf } from '../results/kept-seals.js';
 import type { ResultWriter } from '../results/result-writer.js';
 import type { NodeConfig } from '../service/config.js';
 import { type ConsortiumConfiguration, reconfigurationFile } from '../service/reconfiguration.js';
-import { sealedEpochs } from '../storage/result-folders.js';
 import { ownSealAt } from './fetching/own-seals.js';
 
 /** The codes with which a bank refuses a seal or a draft that does not fit its chain. */

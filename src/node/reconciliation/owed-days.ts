@@ -2,9 +2,9 @@ import { runOf } from '../../consortium/signing/run.js';
 import { isSkipped } from '../../protocol/model/seal/reconfiguration-document.js';
 import { wallTime } from '../../system/time.js';
 import { firstDetailsOf } from '../results/epoch-notes.js';
+import { writeMissedDays } from '../results/missed-days.js';
 import { type PendingResult, resultState } from '../results/sealed-result.js';
 import type { NodeConfig } from '../service/config.js';
-import { writeMissedDays } from '../storage/missed-days.js';
 import { Calendar, selectedDays } from './calendar.js';
 
 /**

@@ -13,9 +13,9 @@ import { type Notice, noticeText, topicOf, withoutCell } from '../../sources/not
 import { facility } from '../../system/platform.js';
 import { wallTime } from '../../system/time.js';
 import { firstDetailsOf } from '../results/epoch-notes.js';
+import { epochsIn } from '../results/result-index.js';
 import { bankError } from '../service/bank-error.js';
 import { errorFields, type NodeLog } from '../service/logger.js';
-import { epochsIn } from '../storage/result-folders.js';
 
 /**
  * The notices that only repeat what the operator has configured. One that quotes a day is new in every epoch.

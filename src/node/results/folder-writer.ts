@@ -12,9 +12,9 @@ import { CHANGES_FILE, changesCsv, tableStyleOf } from '../../report/files/table
 import { asOutput } from '../../system/errors.js';
 import { jsonText } from '../../system/json-file.js';
 import { type FileContent, lazily, type OutputFiles, replaceDirectoryInSteps } from '../../system/output.js';
-import { epochFolder } from '../storage/result-folders.js';
 import { runFields } from './epoch-file.js';
 import type { FolderHook } from './folder-hook.js';
+import { epochFolder } from './folders.js';
 import { LIST_FILE, type ListFile, latestListFile, listJson, removalDoubtsIn } from './list-file.js';
 import type { ResultIndex } from './result-index.js';
 import {

@@ -1,7 +1,7 @@
 import { fromHex } from '../../crypto/encoding/bytes.js';
 import type { BaseStore } from '../../data/base/base.js';
 import { unlessRefused } from '../../errors/error.js';
-import { bestFolder, epochFolder } from '../storage/result-folders.js';
+import { bestFolder, epochFolder } from './folders.js';
 import { readListFile } from './list-file.js';
 
 /** The part of a store that tells in which order, and how, it got its bases. */

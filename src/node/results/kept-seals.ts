@@ -7,17 +7,11 @@ import type { Seal } from '../../protocol/model/seal/seal.js';
 import { asInput } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
-import {
-  bestSealFile,
-  epochFolder,
-  folderWithSeal,
-  SEAL_FILE,
-  sealedEpochs,
-  sealsFolder,
-} from '../storage/result-folders.js';
 import { throwOtherEpoch } from './epoch-file.js';
+import { bestSealFile, epochFolder, folderWithSeal, SEAL_FILE, sealsFolder } from './folders.js';
 import type { NodeFolders } from './node-folders.js';
 import { readProgress } from './node-progress.js';
+import { epochsIn } from './result-index.js';
 
 /** Runs a check of a seal's file, and rethrows its failure with the code that the caller's users expect. */
 export type SealRefusal = <T>(file: string, check: () => T) => T;
@@ -25,6 +19,11 @@ export type SealRefusal = <T>(file: string, check: () => T) => T;
 /** Returns whether an epoch has a folder, or had one that was pruned. */
 export const hasSeal = (results: string, epoch: number): boolean =>
   existsSync(folderWithSeal(results, epoch));
+
+/** Returns the epochs that have a folder, pruned or not, in ascending order. */
+export function sealedEpochs(results: string): number[] {
+  return [...new Set([sealsFolder(results), results].flatMap(epochsIn))].sort((a, b) => a - b);
+}
 
 /**
  * Returns the newest epoch of which a node has stored a seal, even if its folder has been lost since.

@@ -23,7 +23,7 @@ import {
   syncDirectory,
   temporaryBeside,
 } from '../../system/output.js';
-import { epochFolder, lateFolder } from '../storage/result-folders.js';
+import { epochFolder, lateFolder } from './folders.js';
 import { LIST_FILE, listJson, type ResultReference, WHOLE_LIST_FILE } from './list-file.js';
 import type { NodeFolders } from './node-folders.js';
 import { aboutEpoch } from './sealed-result.js';

@@ -10,8 +10,8 @@ import { sealDocument } from '../../protocol/model/seal/documents.js';
 import { existsSync } from '../../system/files.js';
 import { jsonText } from '../../system/json-file.js';
 import { type FileContent, replaceDirectoryInSteps } from '../../system/output.js';
-import { epochFolder, LATE_SEAL_FILE, sealsFolder } from '../storage/result-folders.js';
 import { runFields } from './epoch-file.js';
+import { epochFolder, LATE_SEAL_FILE, sealsFolder } from './folders.js';
 import type { LateResult } from './late-result.js';
 import { aboutEpoch } from './sealed-result.js';
 

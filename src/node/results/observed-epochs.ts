@@ -10,9 +10,14 @@ import {
   folderWithSeal,
   hasLateSeal,
   LATE_SEAL_FILE,
-  OBSERVATIONS_FILE,
   SEAL_FILE,
-} from '../storage/result-folders.js';
+} from './folders.js';
+
+/** The file with the ledger's observations of an epoch. Its name is part of the on-disk format. */
+export const OBSERVATIONS_FILE = 'observations.json';
+
+/** Returns the folder of the `LineHistory` in which a node keeps the ledger's observations. */
+export const observationsFolder = (results: string): string => join(results, 'observations');
 
 /** Returns the folder that has an epoch's {@link OBSERVATIONS_FILE} now, or null if the bank has observed nothing. */
 export function observedFolderOf(results: string, epoch: number): string | null {

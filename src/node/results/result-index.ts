@@ -1,5 +1,8 @@
 import { existsSync } from '../../system/files.js';
-import { epochFolder, listResults } from '../storage/result-folders.js';
+import { epochFolder, listResults } from './folders.js';
+
+/** Returns the epochs that have a folder, in ascending order. */
+export const epochsIn = (results: string): number[] => listResults(results).epochs;
 
 /**
  * The epochs that have a folder in a node's results, in memory. A node keeps its results without limit, so it

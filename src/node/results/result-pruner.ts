@@ -6,20 +6,14 @@ import { existsSync, readdirSync, renameSync, rmSync, statSync } from '../../sys
 import { readInput } from '../../system/input.js';
 import { type FileContent, temporaryBeside } from '../../system/output.js';
 import { LineHistory } from '../storage/line-history.js';
-import { missedDaysFolder } from '../storage/missed-days.js';
-import {
-  bestSealFile,
-  epochFolder,
-  OBSERVATIONS_FILE,
-  observationsFolder,
-  sealsFolder,
-} from '../storage/result-folders.js';
 import { basesPath } from '../storage/store.js';
 import { storeFolder } from '../storage/store-folder.js';
+import { bestSealFile, epochFolder, sealsFolder } from './folders.js';
 import { KeptBases, type OrderedStore } from './kept-bases.js';
 import { type ListFile, readListFile } from './list-file.js';
+import { missedDaysFolder } from './missed-days.js';
 import type { NodeProgress } from './node-progress.js';
-import { copySeal } from './observed-epochs.js';
+import { copySeal, OBSERVATIONS_FILE, observationsFolder } from './observed-epochs.js';
 import { ResultIndex } from './result-index.js';
 import type { ResultSettings } from './sealed-result.js';
 import { breaksFolder } from './stored-result.js';

@@ -11,20 +11,15 @@ import { asOutput, throwInputError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
 import { makeDirectory } from '../../system/output.js';
-import {
-  epochFolder,
-  folderWithSeal,
-  hasLateSeal,
-  OBSERVATIONS_FILE,
-  sealsFolder,
-} from '../storage/result-folders.js';
 import type { EpochInfo } from './epoch-file.js';
 import { firstDetailsOf } from './epoch-notes.js';
 import type { FolderHook } from './folder-hook.js';
 import { type DayCounter, FolderWriter } from './folder-writer.js';
+import { epochFolder, folderWithSeal, hasLateSeal, sealsFolder } from './folders.js';
 import { type LateResult, writeLateResult } from './late-result.js';
 import { type LateSeal, writeLateSeal } from './late-seal.js';
 import { type NodeProgress, progressCodec, progressIn } from './node-progress.js';
+import { OBSERVATIONS_FILE } from './observed-epochs.js';
 import { ResultIndex } from './result-index.js';
 import { ResultPruner } from './result-pruner.js';
 import {

@@ -2,7 +2,7 @@
 import { loadSqlite } from '../../../src/host/storage/sqlite.js';
 import { defineSchema } from '../../../src/index.js';
 import { type BankStatus, type LedgerBreak, openLedger } from '../../../src/node/index.js';
-import { epochFolder } from '../../../src/node/storage/result-folders.js';
+import { epochFolder } from '../../../src/node/results/folders.js';
 import { Cluster, type SimulatedNode } from '../../../src/testing/cluster.js';
 import { Random } from '../../../src/virtual/random.js';
 import { type Campaign, type Verdict, violationOf } from '../campaign.js';

@@ -1,7 +1,8 @@
 /** Judges whether banks hold the same table for every epoch, by the answers of their handles. */
 
 import type { EpochResult } from '../../../src/node/bank/types.js';
-import { epochsIn, sealedEpochs } from '../../../src/node/storage/result-folders.js';
+import { sealedEpochs } from '../../../src/node/results/kept-seals.js';
+import { epochsIn } from '../../../src/node/results/result-index.js';
 import type { Cluster, SimulatedNode } from '../../../src/testing/cluster.js';
 
 /** Returns a result's whole and partial rows as text, with the root and the counts of its seal. */

@@ -4,7 +4,7 @@ import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { type Statement, statementDigest } from '../../../src/consortium/signing/statement.js';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import { epochFolder } from '../../../src/node/storage/result-folders.js';
+import { epochFolder } from '../../../src/node/results/folders.js';
 import { resultRoot } from '../../../src/protocol/model/outcome/result-tree.js';
 import {
   type ResolutionCertificate,

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { defineSchema } from '../../../src/index.js';
-import { epochFolder } from '../../../src/node/storage/result-folders.js';
+import { epochFolder } from '../../../src/node/results/folders.js';
 import { TableCluster } from './table-cluster.js';
 
 /**

@@ -3,8 +3,8 @@
 import { onTestFinished } from 'vitest';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { BankConfig } from '../../../src/node/bank/bank-config.js';
+import { epochFolder } from '../../../src/node/results/folders.js';
 import { successorDialect } from '../../../src/node/service/node-dialect.js';
-import { epochFolder } from '../../../src/node/storage/result-folders.js';
 import { Cluster, type ClusterOptions, type SimulatedNode } from '../../../src/testing/cluster.js';
 import { findEntry } from '../../../src/testing/disk.js';
 import { Random } from '../../../src/virtual/random.js';

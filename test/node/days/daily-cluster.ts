@@ -6,7 +6,7 @@ import type { LedgerBreak } from '../../../src/extensions/ledger/contract.js';
 import { openLedger } from '../../../src/extensions/ledger/open-ledger.js';
 import type { BankConfig } from '../../../src/node/bank/bank-config.js';
 import { RunningBank } from '../../../src/node/bank/running-bank.js';
-import { epochFolder } from '../../../src/node/storage/result-folders.js';
+import { epochFolder } from '../../../src/node/results/folders.js';
 import { TableCluster } from '../bank/table-cluster.js';
 
 export const HOUR_MS = 3_600_000;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { nodeFileSystem } from '../../../src/host/storage/file-system.js';
 import { LogFile } from '../../../src/host/storage/log-file.js';
-import { epochFolder } from '../../../src/node/storage/result-folders.js';
+import { epochFolder } from '../../../src/node/results/folders.js';
 import { BudgetCounts } from '../../../src/protocol/bank/oprf/budget-counts.js';
 import type { SimulatedNode } from '../../../src/testing/cluster.js';
 import { BANKS, TableCluster } from '../bank/table-cluster.js';

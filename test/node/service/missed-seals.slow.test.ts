@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { sealedEpochs } from '../../../src/node/storage/result-folders.js';
+import { sealedEpochs } from '../../../src/node/results/kept-seals.js';
 import { rmSync } from '../../../src/system/files.js';
 import { TableCluster } from '../bank/table-cluster.js';
 

@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { epochFolder } from '../../../src/node/results/folders.js';
 import { ResultIndex } from '../../../src/node/results/result-index.js';
-import { epochFolder } from '../../../src/node/storage/result-folders.js';
 import { Folder } from '../../cli/folder.js';
 
 let folder: Folder;

@@ -4,9 +4,9 @@
  */
 
 import { exportPath, isExportNewer, LATER_CUT_STEPS } from '../../../node/records/data-source.js';
+import { sealedEpochs } from '../../../node/results/kept-seals.js';
 import type { NodeConfig } from '../../../node/service/config.js';
 import { reconfigurationEpochs } from '../../../node/service/reconfiguration.js';
-import { sealedEpochs } from '../../../node/storage/result-folders.js';
 import { existsSync } from '../../../system/files.js';
 
 /** The most earlier epochs whose exports are checked, because `--epoch` may be any number. */

@@ -4,9 +4,9 @@ import {
   describeEarlierEpoch,
   exportWarnings,
 } from '../../../../src/extensions/temporal/cli/partition-exports.js';
+import { epochFolder } from '../../../../src/node/results/folders.js';
 import type { NodeConfig } from '../../../../src/node/service/config.js';
 import { reconfigurationFile } from '../../../../src/node/service/reconfiguration.js';
-import { epochFolder } from '../../../../src/node/storage/result-folders.js';
 import { Folder } from '../../../cli/folder.js';
 
 const AFTER_ALL_FILES = new Date('2200-01-01T00:00Z');

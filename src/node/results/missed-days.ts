@@ -9,7 +9,7 @@ import { asOutput } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { jsonText, readChecksummed, withChecksum } from '../../system/json-file.js';
 import { makeDirectory, replaceFile } from '../../system/output.js';
-import { epochFolder } from './result-folders.js';
+import { epochName } from './epoch-names.js';
 
 const dayShape = v.pipe(v.string(), v.isoDate());
 const rangeShape = v.object({ first: dayShape, last: dayShape });
@@ -30,7 +30,7 @@ export type MissedDays = Omit<v.InferOutput<typeof fileShape>, 'version'>;
 export const missedDaysFolder = (results: string): string => join(results, 'missed-days');
 
 const fileOf = (results: string, epoch: number): string =>
-  `${epochFolder(missedDaysFolder(results), epoch)}.json`;
+  join(missedDaysFolder(results), `${epochName(epoch)}.json`);
 
 /**
  * Writes an epoch's file. Call it before the epoch's folder appears, because the ledger reads each epoch

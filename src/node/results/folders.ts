@@ -1,4 +1,16 @@
-// Names and lists the folders in which a node keeps the results of its epochs.
+/**
+ * The paths within a node's results. Only this folder and backups may import them, as the check of layers
+ * enforces, because whoever composes such a path also decides what it means.
+ *
+ * A result that comes after its epoch's folder goes into the subfolder `late`. Whether that counts depends on
+ * what is asked:
+ *
+ * - **The table** is that of {@link bestFolder}, for the library, `export`, `receipt`, the page and peers. A
+ *   damaged late result is refused, because the first one may lack the reconcile function's output.
+ * - **A seal that is kept or passed on** is that of {@link bestSealFile}, which never loses a certificate.
+ * - **The bank's own history** is that of the first folder, because programs may have acted on it. That covers
+ *   the changes, `results()`, the verdict on a night, the ledger's entries and the missed days.
+ */
 
 import { join } from 'node:path';
 import * as v from 'valibot';
@@ -6,16 +18,10 @@ import { unlessRefused } from '../../errors/error.js';
 import { systemReason, throwInputError } from '../../system/errors.js';
 import { existsSync, readdirSync } from '../../system/files.js';
 import { pathsIn, readJson } from '../../system/input.js';
+import { epochName, epochOfName } from './epoch-names.js';
 
 /** The name of the file with an epoch's seal. */
 export const SEAL_FILE = 'seal.json';
-
-/** Returns an epoch's number as the names of files and folders have it. */
-export const epochName = (epoch: number): string => String(epoch).padStart(6, '0');
-
-/** Returns the epoch after which a folder is named, or null if it has another name. */
-export const epochOfName = (name: string): number | null =>
-  /^(\d{6}|[1-9]\d{6,14})$/.test(name) ? Number(name) : null;
 
 /** Returns the folder for an epoch's results. */
 export const epochFolder = (results: string, epoch: number): string => join(results, epochName(epoch));
@@ -55,12 +61,6 @@ export const LATE_SEAL_FILE = 'late-seal';
 /** Returns whether a folder's seal came so late that the ledger may have listed its epoch as missing. */
 export const hasLateSeal = (folder: string): boolean => existsSync(join(folder, LATE_SEAL_FILE));
 
-/** The file with the ledger's observations of an epoch. Its name is part of the on-disk format. */
-export const OBSERVATIONS_FILE = 'observations.json';
-
-/** Returns the folder of the `LineHistory` in which a node keeps the ledger's observations. */
-export const observationsFolder = (results: string): string => join(results, 'observations');
-
 /** Returns the folder that keeps the seals of pruned epochs, and what the ledger needs of them. */
 export const sealsFolder = (results: string): string => join(results, 'seals');
 
@@ -91,12 +91,4 @@ export function listResults(results: string): { epochs: number[]; otherNames: st
     throwInputError(results, systemReason(cause));
   }
   return { epochs: epochs.sort((a, b) => a - b), otherNames };
-}
-
-/** Returns the epochs that have a folder, in ascending order. */
-export const epochsIn = (results: string): number[] => listResults(results).epochs;
-
-/** Returns the epochs that have a folder, pruned or not, in ascending order. */
-export function sealedEpochs(results: string): number[] {
-  return [...new Set([sealsFolder(results), results].flatMap(epochsIn))].sort((a, b) => a - b);
 }
