@@ -38,12 +38,12 @@ export async function firewall(testbed, options) {
     network.forgetConnections(forgotten.index) === 3,
     `${forgotten.id} had no three connections`,
   );
-  const linksBefore = forgotten.logged('link up').length;
+  const restoredPeers = () => new Set(forgotten.logged('link restored').map(({ peer }) => peer));
   let requestedAt;
   const epoch = testbed.runEpoch([], () => {
     requestedAt = performance.now();
   });
-  await testbed.until('three new links', () => forgotten.logged('link up').length >= linksBefore + 3);
+  await testbed.until('three new links', () => restoredPeers().size === 3);
   const replacedMs = Math.round(performance.now() - requestedAt);
   testbed.log(`the connections of ${forgotten.id} were replaced after ${replacedMs} ms`);
   testbed.expect(replacedMs <= REPLACEMENT_MS, `that took longer than ${REPLACEMENT_MS} ms`);
