@@ -1,4 +1,4 @@
-import type { Dialect } from './dialect.js';
+import { type Dialect, decimalOf } from './dialect.js';
 
 /** The kinds of space that are accepted if the thousands separator is a space. */
 const SPACES = /[\u0020\u00a0\u2009\u202f]/gu;
@@ -16,9 +16,6 @@ const CERTAIN_SIGNS: Dialect['negative'] = ['parentheses', 'trailing'];
 const NO_CENTS = /(?<=\d[.,])(?:--?|[–—])$/;
 
 const DIRECTION_SUFFIX = /(?<![a-z])(CR|DR)\.?$/i;
-
-/** Returns the decimal separator of a dialect, which is the point unless it declares another. */
-export const decimalOf = ({ decimal }: Pick<Dialect, 'decimal'>): string => decimal ?? '.';
 
 /** Returns the `CR` or `DR` that follows an amount, in any case and perhaps with a point, or null. */
 export function directionSuffix(text: string): 'CR' | 'DR' | null {
