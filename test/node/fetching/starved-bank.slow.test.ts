@@ -1,7 +1,8 @@
 // Whole nodes, of which bank d lacks the sealed table because its disk is full or its peers serve no more.
 
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { LogFields } from '../../../src/node/service/logger.js';
+import { BaseFetcher } from '../../../src/protocol/bank/sync/base-fetcher.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { FetchingWorld } from './world.js';
 
@@ -100,6 +101,21 @@ describe('a bank whose disk has no room for the table', () => {
       await world.ensureEveryTable('abcd');
     }));
 });
+
+it('a node that lacks the table tells its fetcher of each peer that connects', () =>
+  FetchingWorld.run({ profile: 'shared' }, async (world) => {
+    await missEpochs(world, 2);
+    world.crash('bc');
+    await loseParts(world, async () => {
+      await world.start('d');
+      await world.wait(10);
+      const onPeerLinked = vi.spyOn(BaseFetcher.prototype, 'onPeerLinked');
+      onTestFinished(() => onPeerLinked.mockRestore());
+      await world.start('bc');
+      await world.wait(4);
+      expect(onPeerLinked.mock.calls.flat()).toEqual(expect.arrayContaining([1, 2]));
+    });
+  }));
 
 describe('a bank that has used up what its peers serve', () => {
   it.each([
