@@ -9,9 +9,9 @@ import type { Accept, SecureStream } from '../../../src/host/transport/connectio
 import { type LinkLimits, linkLimits } from '../../../src/host/transport/limits.js';
 import { LinkTransport } from '../../../src/host/transport/link-transport.js';
 import { SharedPort } from '../../../src/host/transport/port.js';
+import { TLS_RECORD_BYTES } from '../../../src/host/transport/tls-endpoint.js';
 import { OWN_TRANSPORT, type TransportFactory } from '../../../src/host/transport/types.js';
 
-const TLS_RECORD_BYTES = 16_384;
 /** The header, content type and authentication tag of a TLS record. */
 const TLS_OVERHEAD_BYTES = 22;
 /** The payload of a full TCP segment with timestamps. */
@@ -43,6 +43,8 @@ interface Connection {
 export class SimulatedPath {
   latencyMs = 20;
   bytesPerSecond = Number.POSITIVE_INFINITY;
+  /** The most bytes that arrive at once. A broker's messages may be larger than a TLS record. */
+  chunkBytes = TLS_RECORD_BYTES;
   /** The silence after which a connection is forgotten, and whether its ends are then told. */
   idle = { ms: Number.POSITIVE_INFINITY, closes: false };
   /** The size above which a write vanishes, so that nothing more arrives in its direction. */
@@ -99,9 +101,9 @@ export class SimulatedPath {
           isStalled ||= bytes.length > this.maxBytes;
           clearTimeout(idleTimer);
           if (Number.isFinite(this.idle.ms)) idleTimer = setTimeout(expire, this.idle.ms);
-          for (let at = 0; at < bytes.length; at += TLS_RECORD_BYTES) {
-            const record = bytes.subarray(at, at + TLS_RECORD_BYTES);
-            carry(record.length, (events) => events.data(record));
+          for (let at = 0; at < bytes.length; at += this.chunkBytes) {
+            const chunk = bytes.subarray(at, at + this.chunkBytes);
+            carry(chunk.length, (events) => events.data(chunk));
           }
           return true;
         },
