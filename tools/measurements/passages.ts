@@ -42,7 +42,7 @@ function dayHeadlineOf(days: string): string {
   const row = days.split('\n').find((line) => line.includes('`npm start`'));
   if (!row) throw new Error('the table of days has no row for `npm start`');
   const [, , , , secondDay, , compressed, ratio] = row.split('|').map((cell) => cell.trim());
-  return `Over a whole day, with heartbeats and the headers of TLS and TCP/IP, their nodes send ${secondDay}: ${ratio} of that broadcast's ${compressed}.`;
+  return `Their whole second day, simulated with heartbeats and the headers of TLS and TCP/IP, takes ${secondDay}: ${ratio} of that broadcast's ${compressed}.`;
 }
 
 /** The functions that derive a passage of the README from that of a section, by the section's name. */
