@@ -12,7 +12,7 @@ const NEVER_EMPTY = {
   results:
     /^((seals\/)?\d{6,}|missed-days|evidence|observations)\/(late\/)?([\w-]+\.json|changes\.csv|list\.bin|node\.sqlite)$/,
   ledger: /^(secret|journal\/\d+)\.json$/,
-  directory: /^(breaks\/node\.sqlite|from-\d+\/(bases|history)|disclosures\/[^/]+)$/,
+  directory: /^(breaks\/node\.sqlite|from-\d+\/bases|disclosures\/[^/]+)$/,
 };
 /** The most names that such a path has. */
 const MAX_DEPTH = 3;
@@ -30,6 +30,13 @@ export const emptiedFiles = (setting: StoredFolder, folder: string): string[] =>
   [...emptyFilesBelow(folder, [])]
     .filter((names) => NEVER_EMPTY[setting].test(names.join('/')))
     .map((names) => join(folder, ...names));
+
+/**
+ * Returns the paths of the write-ahead log and the history in a store's folder, if they were emptied.
+ * @throws `INPUT_UNREADABLE`
+ */
+export const emptiedLogFiles = (store: string): string[] =>
+  pathsIn(store, /^(log|history)$/).filter((path) => statSync(path, { throwIfNoEntry: false })?.size === 0);
 
 function* emptyFilesBelow(folder: string, above: readonly string[]): Generator<string[]> {
   for (const path of pathsIn(folder, OWN_NAME)) {

@@ -275,10 +275,23 @@ it.skipIf(LACKS_MODES)(
   },
 );
 
-it('node check names each file that was emptied', async () => {
-  const check = () => concordat(folder.at('a'), 'node', 'check', '--json');
+function check(...flags: string[]) {
   folder.alter('a/node.json', { keys: { keystore: 'a.keystore.json', passwordFile: '../password' } });
   fs.chmodSync(folder.at('password'), 0o600);
+  return concordat(folder.at('a'), 'node', 'check', '--json', ...flags);
+}
+
+it('node check advises against putting back an emptied log or history', async () => {
+  for (const name of ['state/from-0/log', HISTORY]) empty(name);
+  const { code, stderr } = await check();
+  expect(code).toBe(2);
+  expect(stderr).toMatch(/log is empty. Never put back an older copy, but start once with --log lost/);
+  expect(stderr).toMatch(/history is empty. Never put back/);
+  expect(stderr).not.toContain('from a backup');
+  expect(await check('--log', 'lost')).toMatchObject({ code: 0 });
+});
+
+it('node check names each file that was emptied', async () => {
   put('results/000000/late-seal', '');
   expect(await check()).toMatchObject({ code: 0 });
 
