@@ -4,7 +4,7 @@
  */
 
 import { basename, join, posix } from 'node:path';
-import { existsSync } from '../../system/files.js';
+import { existsSync, statSync } from '../../system/files.js';
 import { pathsIn } from '../../system/input.js';
 import { storeFolderNames } from '../storage/state-version.js';
 
@@ -32,5 +32,6 @@ export function disclosureFiles(directory: string): { path: string; name: string
       if (existsSync(path)) files.push({ path, name: nameOf(`${prefix}${++number}`) });
     }
   }
-  return files;
+  // An empty one has no records, and would be restored as a file that `node check` takes for a loss.
+  return files.filter(({ path }) => statSync(path, { throwIfNoEntry: false })?.size);
 }

@@ -258,6 +258,16 @@ it('the records of disclosures outlast a restore, beside those of the next log',
   expect(`${files.get('state/disclosures/from-0.history-2')}`).toBe('next');
 });
 
+it('an emptied history is reported as lost, and is not archived', async () => {
+  empty(HISTORY);
+  expect((await backUp()).lost).toHaveLength(1);
+  fs.renameSync(own(HISTORY), own(`${HISTORY}.lost-1`));
+  put(HISTORY, 'next');
+  expect((await backUp()).lost).toEqual([]);
+  const names = [...(await filesIn('a.tar.gz')).keys()];
+  expect(names.filter((name) => name.includes('history'))).toEqual(['state/disclosures/from-0.history-2']);
+});
+
 it.skipIf(LACKS_MODES)(
   'a restore lets the group read the results and the ledger, and nothing else',
   async () => {
