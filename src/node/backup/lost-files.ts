@@ -37,6 +37,8 @@ export interface Present {
   readonly sources: ReadonlyMap<string, string>;
   /** Whether each node prunes its history, because `keepEpochs` is set. */
   readonly prunesHistory: readonly boolean[];
+  /** Whether each node prunes its results, because `keepResults` is set. */
+  readonly prunesResults: readonly boolean[];
   /** The names of the files that the configuration needs, and that must therefore stay. */
   readonly needed: ReadonlySet<string>;
   /** Returns whether a name below the results of the node with this index is a valid seal of its epoch. */
@@ -128,7 +130,10 @@ function expectationOfResult(
   });
 
   const [epoch, part] = rest.split('/') as [string, string];
-  const isPruned = !folders.has(inResults(epoch)) && files.has(inResults(`${SEALS}/${epoch}/seal.json`));
+  const isPruned =
+    present.prunesResults[node] &&
+    !folders.has(inResults(epoch)) &&
+    files.has(inResults(`${SEALS}/${epoch}/seal.json`));
   if (isPruned && part === 'seal.json') return expect(`${SEALS}/${rest}`, 'stays-valid');
   if (isPruned) return expect(`${SEALS}/${rest}`, part === OBSERVATIONS_FILE ? rule : 'may-go');
   if (part !== 'late' || rule === 'stays-valid') return expect(rest, rule);
