@@ -37,8 +37,8 @@ export interface Present {
   readonly sources: ReadonlyMap<string, string>;
   /** Whether each node prunes its history, because `keepEpochs` is set. */
   readonly prunesHistory: readonly boolean[];
-  /** Whether each node prunes its results, because `keepResults` is set. */
-  readonly prunesResults: readonly boolean[];
+  /** For each node, the epoch before which `keepResults` prunes the results, or 0 if it prunes none. */
+  readonly prunedBefore: readonly number[];
   /** The names of the files that the configuration needs, and that must therefore stay. */
   readonly needed: ReadonlySet<string>;
   /** Returns whether a name below the results of the node with this index is a valid seal of its epoch. */
@@ -131,7 +131,7 @@ function expectationOfResult(
 
   const [epoch, part] = rest.split('/') as [string, string];
   const isPruned =
-    present.prunesResults[node] &&
+    Number(epoch) < (present.prunedBefore[node] ?? 0) &&
     !folders.has(inResults(epoch)) &&
     files.has(inResults(`${SEALS}/${epoch}/seal.json`));
   if (isPruned && part === 'seal.json') return expect(`${SEALS}/${rest}`, 'stays-valid');

@@ -129,13 +129,17 @@ describe('a backup keeps the last archive', () => {
     expect((await backUp()).lost).toEqual([`${DISCLOSURES} has changed`]);
   });
 
-  it('if only the seal of a lost folder was copied, at a node that prunes nothing', async () => {
-    remove('results/000000/observations.json');
-    await backUp();
-    fs.cpSync(own('results/000000/seal.json'), own('results/seals/000000/seal.json'));
-    remove('results/000000');
-    expect((await backUp()).lost).toEqual(['results/000000 is missing']);
-  });
+  it.each([undefined, 100])(
+    'if only the seal of a lost folder was copied, with keepResults %s',
+    async (keepResults) => {
+      folder.alter('a/node.json', { keepResults });
+      remove('results/000000/observations.json');
+      await backUp();
+      fs.cpSync(own('results/000000/seal.json'), own('results/seals/000000/seal.json'));
+      remove('results/000000');
+      expect((await backUp()).lost).toEqual(['results/000000 is missing']);
+    },
+  );
 
   it('if a pruned epoch has lost its seal', async () => {
     folder.alter('a/node.json', { keepResults: 3 });
