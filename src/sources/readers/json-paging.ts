@@ -18,18 +18,25 @@ const PAGE_NUMBER = /(^|\.)(current|last)?page(s|no|num|number|index)?$/;
 /** Matches the number of rows before the page, or a token in its place. */
 const OFFSET = /(^|\.)(offset|startat)$/;
 
+const plainName = (path: string): string => path.toLowerCase().replace(/[-_ ]/g, '');
+
 /**
  * Returns whether a member beside the array of records suggests that the table has other pages.
  * @param path the member's dotted name
  * @param value its value, or the text of a number
+ * @param array the dotted name of the array
  * @param rows the number of records in the array
  */
-export function suggestsOtherPages(path: string, value: unknown, rows: number): boolean {
-  const name = path.toLowerCase().replace(/[-_ ]/g, '');
-  const whole = typeof value === 'string' && /^-?\d+$/.test(value) ? Number(value) : null;
+export function suggestsOtherPages(path: string, value: unknown, array: string, rows: number): boolean {
+  const name = plainName(path);
+  // Some programs write every number as a float.
+  const digits = CERTAIN_COUNT.test(name) ? /^-?\d+(\.0+)?$/ : /^-?\d+$/;
+  const whole = typeof value === 'string' && digits.test(value) ? Number(value) : null;
   if (whole !== null && PAGE_NUMBER.test(name)) return whole > 1;
   if (whole !== null && COUNT.test(name)) {
-    const isMoney = MONEY.test(name) && !CERTAIN_COUNT.test(name);
+    // The words that name the table say nothing of its total, as in `balances.total` or `total_fees`.
+    const ownWords = array.split('.').reduce((rest, part) => rest.replace(plainName(part), ''), name);
+    const isMoney = MONEY.test(ownWords) && !CERTAIN_COUNT.test(name);
     const countsPages = /pages|pagecount/.test(name);
     return !isMoney && whole > (countsPages ? 1 : rows);
   }

@@ -47,7 +47,7 @@ export function expectWholeTable(
     refuseJson(file, 1, `${names} may each hold the records: name their "array" in a dialect`);
   }
   for (const [name, value] of values) {
-    if (!suggestsOtherPages(name, value, rows)) continue;
+    if (!suggestsOtherPages(name, value, array, rows)) continue;
     const remedy = `export all its rows or, if this is all, declare "array": "${array}" in a dialect`;
     refuseJson(file, 1, `"${name}" suggests that the file has only a part of the table: ${remedy}`);
   }

@@ -158,6 +158,8 @@ it.each([
   [{ data: [{ id: 'x'.repeat(600_000) }, { id: 'y'.repeat(600_000) }], late: items }, '"data" and "late"'],
   [{ data: items, has_more: true }, '"has_more" suggests'],
   [{ links: { next: '/2' }, data: items }, '"links.next" suggests'],
+  [{ balances: { items, total: 2 } }, '"balances.total" suggests'],
+  [{ charges: items, total_charges: 2 }, '"total_charges" suggests'],
   [{ data: items, total: 2 }, 'declare "array": "data"'],
   [{ data: [...items, ...items], total_pages: 2 }, '"total_pages" suggests'],
 ])('a wrapper with a second table or further pages is refused (%#)', async (json, reason) => {
@@ -180,6 +182,7 @@ it.each([
   '"numFound": 2',
   '"__count": "2"',
   '"total_payments": 2',
+  '"count": 2.0',
   '"credits": { "total_count": 2 }',
 ])('a page with %s is refused', async (member) => {
   const text = `{ "data": ${JSON.stringify(items)}, ${member} }`;
