@@ -1,10 +1,12 @@
 // Nodes see only their own statements, so the ready schemas must carry what a dry run finds by comparing files.
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
+import { openSource, readSource } from '../../../src/sources/index.js';
 import {
   bankStatementSchema,
   newerSchemaNotice,
 } from '../../../src/sources/readers/bank-statements/schemas.js';
+import { Folder } from '../../cli/folder.js';
 import { TableCluster } from '../bank/table-cluster.js';
 
 const BUSY =
@@ -50,6 +52,28 @@ it('nodes compare the balance of an account without entries, on which a ledger a
       isClean,
       notCompared: [],
     });
+  }
+});
+
+it('programs that offer the datasets of a day without entries compare its balances', async () => {
+  const schema = parseSchema(bankStatementSchema('statement'));
+  const folder = new Folder();
+  onTestFinished(() => folder.remove());
+  const datasetOf = async (balance: number) =>
+    (await readSource(schema, await openSource(folder.write('a.sta', quiet(balance))))).dataset;
+  const [usual, other] = [await datasetOf(5000), await datasetOf(9)];
+  const cluster = new TableCluster({
+    banks: 'ab',
+    schema,
+    records: (bank, { epoch }) => (bank === 'b' && epoch === 1 ? other : usual),
+  });
+  await cluster.start('ab');
+
+  for (const [epoch, isClean] of [true, false].entries()) {
+    await cluster.until('ab', (bank) => cluster.node(bank).handle!.status().epoch === epoch);
+    for (const bank of 'ab') await cluster.node(bank).handle!.requestEpoch();
+    await cluster.until('ab', (bank) => cluster.about(bank, epoch));
+    expect(await cluster.node('a').handle!.result(epoch)).toMatchObject({ isClean });
   }
 });
 
