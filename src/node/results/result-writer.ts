@@ -12,7 +12,7 @@ import { existsSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
 import { makeDirectory } from '../../system/output.js';
 import type { EpochInfo } from './epoch-file.js';
-import { firstDetailsOf } from './epoch-notes.js';
+import { sealTimeOf } from './epoch-notes.js';
 import type { FolderHook } from './folder-hook.js';
 import { type DayCounter, FolderWriter } from './folder-writer.js';
 import { epochFolder, folderWithSeal, hasLateSeal, sealsFolder } from './folders.js';
@@ -77,12 +77,7 @@ export class ResultWriter {
 
   /** Returns the time of the newest result in Unix milliseconds, or 0 if none can be read. */
   lastSealTime(): number {
-    const epoch = unlessRefused(() => this.index.last()) ?? null;
-    const details = epoch === null ? null : firstDetailsOf(this.config.results, epoch);
-    if (!details) return 0;
-    const { state, isFetched, run = 0, written = '' } = details;
-    // A bank that missed the epoch wrote its seal later, perhaps after the next export.
-    return state === 'seal-only' || isFetched ? run : Date.parse(written) || 0;
+    return sealTimeOf(this.config.results, unlessRefused(() => this.index.last()) ?? null);
   }
 
   add(result: NodeResult, info: EpochInfo | null): void {

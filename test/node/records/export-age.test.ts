@@ -1,6 +1,7 @@
 import { utimesSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
+import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { locateExport } from '../../../src/node/records/data-source.js';
 import { describeReadFailure } from '../../../src/node/records/read-failure.js';
 import { Folder } from '../../cli/folder.js';
@@ -66,6 +67,20 @@ it.each([
 it('a file that is kept for a run expires twelve hours after the seal that followed it', () => {
   const { expiresAt, modifiedAt } = locateAged(5, {}, 4);
   expect((expiresAt! - modifiedAt!) / HOUR_MS).toBeCloseTo(13);
+});
+
+it('a check refuses the export that the node would refuse as older than its last seal', async () => {
+  const cluster = new TableCluster({ banks: 'ab' });
+  const node = cluster.node('a');
+  await cluster.start('ab');
+  await cluster.seal(0, 'ab');
+  const problemsAfter = async (hours: number) => {
+    node.computer.clockOffset += hours * HOUR_MS;
+    const check = () => inspectNode(node.path('node.json'), { embedded: true, thorough: true });
+    return JSON.stringify((await cluster.scheduler.until(node.computer.process.enter(check))).problems);
+  };
+  expect(await problemsAfter(11)).not.toContain('before the last seal');
+  expect(await problemsAfter(2)).toContain('before the last seal');
 });
 
 it('a database has no file that expires, also behind a description file that is old', () => {
