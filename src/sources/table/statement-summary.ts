@@ -53,8 +53,11 @@ export class StatementSummary {
     else this.#undated.push(this.#textOf(this.#keyFields, row));
   }
 
-  /** Returns the value of each summary field by its name. It is null if this source abstains. */
-  end(): Map<string, string | null> {
+  /**
+   * Returns the value of each summary field by its name. It is null if this source abstains.
+   * @param listsUndatedCamt whether to fill {@link UNDATED_CAMT_ENTRIES}
+   */
+  end(listsUndatedCamt: boolean): Map<string, string | null> {
     const { format } = this.info.statements!;
     const readsDates = this.header.columnOf.includes(this.#valueDateColumn);
     const comparesDates = readsDates && !ignoresDetail(this.dialect, 'value_date');
@@ -63,7 +66,7 @@ export class StatementSummary {
       [QUIET_BALANCES, this.#quietBalances()],
       // BAI2 states a value date only where it differs from the day.
       [UNDATED_ENTRIES, this.#hasDates && format !== 'bai2' ? undated : null],
-      [UNDATED_CAMT_ENTRIES, format === 'camt053' ? undated : null],
+      [UNDATED_CAMT_ENTRIES, listsUndatedCamt && format === 'camt053' ? undated : null],
     ]);
     const names = this.header.summaries.map((field) => this.schema.fields[field]!.name);
     // Under `abstain`, banks may hold different accounts, and entries.

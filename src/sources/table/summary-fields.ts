@@ -14,8 +14,16 @@ import type { Value } from '../../data/schema/value.js';
 export const QUIET_BALANCES = 'quiet_balances';
 /** The entries without a value date, in a camt or MT940 file that has some value dates. */
 export const UNDATED_ENTRIES = 'undated_entries';
-/** The same in any camt file, so that a loss of all value dates shows between two of them. */
+/**
+ * The same in any camt file, so that a loss of all value dates shows between two nodes. A dry run finds that
+ * loss by comparing the files, and leaves the field empty.
+ */
 export const UNDATED_CAMT_ENTRIES = 'undated_camt_entries';
+/**
+ * The most banks whose nodes fill that field. Among more, a value that only one bank has or lacks is a break,
+ * so equal statements in different formats would never be clean.
+ */
+export const MAX_BANKS_FOR_UNDATED_CAMT = 3;
 
 const NAMES = [QUIET_BALANCES, UNDATED_ENTRIES, UNDATED_CAMT_ENTRIES];
 

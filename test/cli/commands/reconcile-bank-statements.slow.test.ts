@@ -55,7 +55,7 @@ describe('account statements', () => {
       '--json',
       ...FILES,
     );
-    // Only the first record has the summaries, in the last three columns, on which some formats abstain.
+    // Only the first record has the summaries, in the last three columns, on which the table abstains.
     expect(JSON.parse(run.stdout)).toMatchObject({ isClean: true, keys: { total: 5, unanimous: 4 } });
     expect(folder.text('out/reconciled.csv').replace(/(,\w*){3}$/gm, '')).toBe(TABLE);
     const cut = folder.write('cut.sta', MT.replace('D0,25', 'D0,26'));
@@ -65,10 +65,7 @@ describe('account statements', () => {
   });
 
   it('fit each ready schema', async () => {
-    // The last field is only for camt.
-    const common = async (text: string) =>
-      (await records('statement-by-amount', text)).map((each) => each.slice(0, -1));
-    expect(await common(MT)).toEqual(await common(NEW));
+    expect(await records('statement-by-amount', MT)).toEqual(await records('statement-by-amount', NEW));
     expect(await records('statement-by-amount', MT)).toHaveLength(5);
     expect(await records('camt053', OLD)).toEqual(await records('camt053', NEW));
     expect((await read(NEW)).rows[0]).toMatchObject({

@@ -40,7 +40,12 @@ function bankWith(kind: string, minRows?: number, sealsFirstRead = !kind.include
   const start = () => {
     const config = { bank: 'a', directory: folder.path, epochs: {}, data: { source: folder.at('a.csv') } };
     const records = kind.includes('program') && { read: () => keys.map((k) => ({ k, v: 'x' })) };
-    const manifest = { schema, profile: 'shared', parameters: { delta: 60_000 } } as Manifest;
+    const manifest = {
+      schema,
+      banks: [{ id: 'a' }],
+      profile: 'shared',
+      parameters: { delta: 60_000 },
+    } as unknown as Manifest;
     const started = new RecordReader(
       manifest,
       { config, log, records, results: { lastSealTime: () => 0 } } as never,

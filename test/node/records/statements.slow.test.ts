@@ -55,6 +55,40 @@ it('nodes compare the balance of an account without entries, on which a ledger a
   }
 });
 
+const VALUE_DATE = '<ValDt><Dt>2030-03-04</Dt></ValDt>';
+const money = (amount: number, side = 'CRDT') =>
+  `<Amt Ccy="EUR">${amount}</Amt><CdtDbtInd>${side}</CdtDbtInd>`;
+const balanceOf = (code: string, amount: number) =>
+  `<Bal><Tp><CdOrPrtry><Cd>${code}</Cd></CdOrPrtry></Tp>${money(amount)}</Bal>`;
+const CAMT = [
+  '<Document xmlns="urn:iso:std:iso:20022:tech:xsd:camt.053.001.02"><BkToCstmrStmt><Stmt>',
+  `<Acct><Id><IBAN>111</IBAN></Id></Acct>${balanceOf('OPBD', 100)}${balanceOf('CLBD', 40)}`,
+  `<Ntry>${money(60, 'DBIT')}<Sts>BOOK</Sts><BookgDt><Dt>2030-03-04</Dt></BookgDt>${VALUE_DATE}`,
+  '<AcctSvcrRef>B1</AcctSvcrRef></Ntry></Stmt></BkToCstmrStmt></Document>',
+].join('');
+const UNDATED = CAMT.replace(VALUE_DATE, '');
+
+it.each([
+  ['one camt file and two of MT940', [CAMT, BUSY, BUSY], true],
+  ['two camt files and one of MT940', [CAMT, CAMT, BUSY], true],
+  ['one camt file and three of MT940', [CAMT, BUSY, BUSY, BUSY], true],
+  ['three camt files and one of MT940', [CAMT, CAMT, CAMT, BUSY], true],
+  ['two camt files, of which one has lost its value dates', [CAMT, UNDATED], false],
+  ['four camt files, of which one has lost its value dates', [CAMT, CAMT, CAMT, UNDATED], false],
+])('nodes judge %s', async (_, texts, isClean) => {
+  const banks = 'abcd'.slice(0, texts.length);
+  const cluster = new TableCluster({ banks, schema: parseSchema(bankStatementSchema('statement')) });
+  for (const [i, text] of texts.entries()) {
+    const [bank, source] = [banks[i]!, text === BUSY ? 'data.sta' : 'data.xml'];
+    cluster.node(bank).write('node.json', { ...cluster.json(bank, 'node.json'), data: { source } });
+    cluster.node(bank).write(source, text);
+  }
+  await cluster.start(banks);
+  for (const bank of banks) await cluster.node(bank).handle!.requestEpoch();
+  await cluster.until(banks, (bank) => cluster.about(bank, 0));
+  expect(await cluster.node('a').handle!.result(0)).toMatchObject({ isClean });
+});
+
 it('programs that offer the datasets of a day without entries compare its balances', async () => {
   const schema = parseSchema(bankStatementSchema('statement'));
   const folder = new Folder();
