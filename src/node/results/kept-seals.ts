@@ -3,14 +3,19 @@
 import { join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { readSeal } from '../../protocol/model/seal/documents.js';
+import {
+  type Configuration,
+  configurationsUpTo,
+} from '../../protocol/model/seal/reconfiguration-document.js';
 import type { Seal } from '../../protocol/model/seal/seal.js';
 import { asInput } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
+import { lastEpochInHistory } from '../storage/store.js';
+import { storeFolder } from '../storage/store-folder.js';
 import { throwOtherEpoch } from './epoch-file.js';
 import { bestSealFile, epochFolder, folderWithSeal, SEAL_FILE, sealsFolder } from './folders.js';
 import type { NodeFolders } from './node-folders.js';
-import { readProgress } from './node-progress.js';
 import { epochsIn } from './result-index.js';
 
 /** Runs a check of a seal's file, and rethrows its failure with the code that the caller's users expect. */
@@ -26,12 +31,20 @@ export function sealedEpochs(results: string): number[] {
 }
 
 /**
- * Returns the newest epoch of which a node has stored a seal, even if its folder has been lost since.
+ * Returns the newest epoch of which a node has stored a seal. That epoch may have no folder: the folder may be
+ * lost, may wait for rows that are being fetched, or may not have been written before a crash.
  * @throws `INPUT_UNREADABLE`
  */
-export function newestSealedEpoch({ results, directory }: NodeFolders): number | undefined {
-  const newest = Math.max(readProgress(directory).published - 1, sealedEpochs(results).at(-1) ?? -1);
-  return newest < 0 ? undefined : newest;
+export async function newestSealedEpoch(
+  { results, directory, bank }: NodeFolders & { readonly bank: string },
+  consortium: Configuration,
+): Promise<number | undefined> {
+  const withFolder = sealedEpochs(results).at(-1);
+  for (const { manifest, chain } of configurationsUpTo(consortium).reverse()) {
+    const last = await lastEpochInHistory({ directory: storeFolder(directory, chain.epoch), manifest, bank });
+    if (last !== null) return Math.max(last, withFolder ?? last);
+  }
+  return withFolder;
 }
 
 /** Returns the file with an epoch's seal, which may lack a certificate that came late. */

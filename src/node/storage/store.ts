@@ -8,6 +8,7 @@ import { type ChainState, genesisChain } from '../../consortium/manifest/chain.j
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { type Codec, type Decoded, decode, encode } from '../../crypto/encoding/encoding.js';
 import { memoryBases } from '../../data/base/base-store.js';
+import { isConcordatError } from '../../errors/error.js';
 import { openBaseStore, type StoredBases } from '../../host/storage/base-store.js';
 import { type FileSystem, nodeFileSystem } from '../../host/storage/file-system.js';
 import { FileLock } from '../../host/storage/lock.js';
@@ -383,5 +384,23 @@ async function openWholeHistory(
 /** Reads the history of a store whose log is at `chain`. Takes no lock. */
 export const openHistory = (fs: FileSystem, options: StoreOptions, chain: ChainState): Promise<HistoryFile> =>
   HistoryFile.open(fs, join(options.directory, 'history'), identityOf(options, 'history'), chain.epoch);
+
+/**
+ * Returns the epoch of the last seal in a store's history, or null if it has none. It takes no lock and changes
+ * nothing, so the node may run. Of a damaged file, only the records before the damage count.
+ */
+export async function lastEpochInHistory(options: StoreOptions): Promise<number | null> {
+  const { directory, fileSystem: fs = nodeFileSystem } = options;
+  let last: number | null = null;
+  try {
+    await LogFile.scan(fs, join(directory, 'history'), identityOf(options, 'history'), (bytes) => {
+      const record = decode(historyRecordCodec, bytes);
+      if (record.type === 'sealed') last = record.epoch;
+    });
+  } catch (error) {
+    if (!isConcordatError(error)) throw error;
+  }
+  return last;
+}
 
 type LogRecord = Decoded<typeof logRecordCodec>;

@@ -265,4 +265,28 @@ describe('export without --epoch', () => {
     await failsWith('it has no epoch 4');
     expect(await world.command(`${line} --epoch 3`)).toContain('of epoch 3');
   });
+
+  it('fails while the newest seal has no folder yet, and needs no state file', async () => {
+    const world = await OperatedWorld.create('a');
+    const records = () => [{ id: 1, balance: '10.00', fee: '0.00' }];
+    const config = world.at('a/node.json');
+    const handle = await openBank({ config, password: PASSWORD, records, onError() {} });
+    onTestFinished(() => handle.close({ force: true }));
+    await runEpoch([handle], 0);
+
+    // A file in the place of the observations keeps the node from writing the next folder.
+    const observations = world.at('a/results/observations');
+    rmSync(observations, { recursive: true });
+    writeFileSync(observations, '');
+    await handle.requestEpoch();
+    await expect.poll(() => handle.status().epoch, { timeout: 30_000 }).toBe(2);
+
+    const line = 'export --config ./a/node.json --out ./out';
+    expect(await world.command(line, 2)).toContain('it has no epoch 1');
+    rmSync(observations);
+    await handle.result(1);
+    await handle.close();
+    writeFileSync(world.at('a/state/node.sqlite'), 'damaged');
+    expect(await world.command(line)).toContain('of epoch 1');
+  });
 });
