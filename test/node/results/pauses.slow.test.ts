@@ -72,3 +72,45 @@ it.each(['kill', 'close'] as const)(
     expect(listed.map(({ key, status }) => `${key} ${status}`)).toEqual(KEYS.map((k) => `${k} open`));
   },
 );
+
+it('a nightly job that is killed in a pause fetches that table, and takes part in the next night', async () => {
+  let isWriting = false;
+  const cluster = new TableCluster({
+    delta: 2000,
+    config: { epochs: {} },
+    onLog(bank, _, event) {
+      if (bank === 'd' && event === 'epoch sealed') isWriting = true;
+    },
+  });
+  const node = cluster.node('d');
+  let isKilled = false;
+  node.onBoot = (process) => {
+    const clocks = process.enter(timeSource);
+    const kill = (): void => {
+      isKilled = true;
+      cluster.kill('d');
+    };
+    process.substitute(timeSource, {
+      ...clocks,
+      defer: (callback) =>
+        isWriting && !isKilled ? void cluster.scheduler.after(0, kill) : clocks.defer(callback),
+    });
+  };
+  const runNight = async () => {
+    for (const bank of BANKS) {
+      const rows = KEYS.map((k) => `${k},${bank === 'd' ? 'wrong' : 'right'}\n`);
+      cluster.node(bank).write('data.csv', `k,v\n${rows.join('')}`);
+      await cluster.node(bank).start({ once: true });
+    }
+    await cluster.scheduler.advance(600_000);
+  };
+
+  await runNight();
+  expect([...BANKS].map((bank) => cluster.about(bank, 0) !== null)).toEqual([true, true, true, false]);
+  await runNight();
+
+  expect(await node.outcome).toBe(true);
+  // The peers have exited with what the breaks were computed from, so only the rows come back.
+  expect(await node.handle!.result(0)).toMatchObject({ state: 'complete', isFetched: true, isClean: false });
+  expect((await node.handle!.result(1)).breaks).toHaveLength(ROWS);
+});
