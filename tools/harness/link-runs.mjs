@@ -12,8 +12,10 @@ const REPLACEMENT_MS = 15_000;
 const SETTLED_MS = 11_000;
 /** The largest packet that passes the second firewall. A handshake fits, and an epoch's sketches do not. */
 const LARGEST_PACKET = 1300;
-/** The share by which the simulated bytes of idle links may differ from the real ones. */
+/** The share by which the simulated payload of idle links may differ from the real one. */
 const TOLERANCE = 0.1;
+/** The Ethernet, IPv4 and TCP headers of a packet, with timestamps. */
+const HEADER_BYTES = 66;
 
 const inputsOf = (member, epoch) => member.logged('epoch sealed').find((line) => line.epoch === epoch).inputs;
 
@@ -72,23 +74,29 @@ export async function firewall(testbed, options) {
   await testbed.stopAndVerify();
 }
 
-/** Counts the bytes of seven idle banks from their second minute on, and compares them with the simulation. */
+/**
+ * Counts the traffic of seven idle banks from their second minute on, and compares it with the simulation.
+ * That gives each acknowledgement of TCP a packet, whereas Linux may let it travel with the answer to a
+ * heartbeat. The payloads must therefore agree, and the simulation may only overstate the whole.
+ */
 export async function idle(testbed, options) {
   const { minutes = 60 } = options;
   const banks = 7;
   const cron = `0 ${(new Date().getUTCHours() + 12) % 24} * * *`;
   await testbed.open({ ...calm(options, 10), banks, faults: 2 }, { cron });
   await sleep(MINUTE_MS);
-  const before = testbed.network.interfaceBytes();
+  const before = testbed.network.interfaceTraffic();
   await sleep((minutes - 1) * MINUTE_MS);
-  const real = testbed.network.interfaceBytes() - before;
+  const after = testbed.network.interfaceTraffic();
+  const real = { bytes: after.bytes - before.bytes, packets: after.packets - before.packets };
+  testbed.log(`in ${minutes - 1} minutes, the interfaces sent ${JSON.stringify(real)}`);
 
   const program = ['../run.mjs', '../measurements/idle-bytes.ts'].map((path) =>
     resolve(import.meta.dirname, path),
   );
-  const simulated = Number(execFileSync(process.execPath, [...program, banks, minutes]));
-  testbed.log(
-    `in ${minutes - 1} minutes, the interfaces sent ${real} bytes, and the simulation ${simulated}`,
-  );
-  testbed.expect(Math.abs(simulated / real - 1) <= TOLERANCE, 'the simulation differs from the interfaces');
+  const simulated = JSON.parse(execFileSync(process.execPath, [...program, banks, minutes]));
+  testbed.log(`the simulation sent ${JSON.stringify(simulated)}`);
+  const payloadOf = ({ bytes, packets }) => bytes - HEADER_BYTES * packets;
+  testbed.expect(Math.abs(payloadOf(simulated) / payloadOf(real) - 1) <= TOLERANCE, 'the payloads differ');
+  testbed.expect(real.bytes <= simulated.bytes, 'the simulation understates the bytes');
 }

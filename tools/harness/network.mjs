@@ -100,11 +100,15 @@ export class Network {
     this.set({ largest: bytes === null ? undefined : { bank, bytes } });
   }
 
-  /** Returns the bytes that the banks' interfaces have sent, with their Ethernet headers. */
-  interfaceBytes() {
-    const sentBy = (bank) =>
-      JSON.parse(system(`ip -n bank-${bank} -j -s link show eth0`))[0].stats64.tx.bytes;
-    return this.banks.reduce((sum, bank) => sum + sentBy(bank), 0);
+  /** Returns the packets that the banks' interfaces have sent, and their bytes with all headers. */
+  interfaceTraffic() {
+    const total = { bytes: 0, packets: 0 };
+    for (const bank of this.banks) {
+      const [{ stats64 }] = JSON.parse(system(`ip -n bank-${bank} -j -s link show eth0`));
+      total.bytes += stats64.tx.bytes;
+      total.packets += stats64.tx.packets;
+    }
+    return total;
   }
 
   close() {

@@ -9,8 +9,9 @@ import { runCompressedNaive } from '../../src/sim/baseline/naive-compressed.js';
 import { generate } from '../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../src/sim/network/presets.js';
 import { Random } from '../../src/virtual/random.js';
+import type { WireTraffic } from '../../test/host/transport/simulated-network.js';
 import { DAY_MS, type DayCase, EPOCH_HOUR, HOUR_MS, traceOf } from './day-trace.js';
-import { wireBytesBy } from './day-wire.js';
+import { wireTrafficBy } from './day-wire.js';
 
 /** The time from its start in which the bytes count as those of an epoch. */
 const EPOCH_MS = 60_000;
@@ -34,14 +35,16 @@ export async function daysOf(consortium: DayCase) {
   const epochAt = DAY_MS + EPOCH_HOUR * HOUR_MS;
   const trace = await traceOf(consortium, 2 * DAY_MS);
   const times = [DAY_MS, epochAt, epochAt + EPOCH_MS, 2 * DAY_MS];
-  const [firstDay = 0, beforeEpoch = 0, afterEpoch = 0, bothDays = 0] = await wireBytesBy(trace, times);
+  const [firstDay = 0, beforeEpoch = 0, afterEpoch = 0, bothDays = 0] = (
+    await wireTrafficBy(trace, times)
+  ).map(({ bytes }) => bytes);
   return { firstDay, secondDay: bothDays - firstDay, epoch: afterEpoch - beforeEpoch };
 }
 
-/** Returns the bytes on the wire between two times before the first epoch, which no table affects. */
-export async function idleBytes(banks: number, fromMs: number, toMs: number): Promise<number> {
-  const [before = 0, after = 0] = await wireBytesBy(await traceOf(generated(banks, 1), toMs), [fromMs, toMs]);
-  return after - before;
+/** Returns the traffic on the wire between two times before the first epoch, which no table affects. */
+export async function idleTraffic(banks: number, fromMs: number, toMs: number): Promise<WireTraffic> {
+  const [before, after] = await wireTrafficBy(await traceOf(generated(banks, 1), toMs), [fromMs, toMs]);
+  return { bytes: after!.bytes - before!.bytes, packets: after!.packets - before!.packets };
 }
 
 /** Returns the bytes of the messages of one compressed broadcast, without any cost of its links. */

@@ -3,7 +3,7 @@
 import { promisify } from 'node:util';
 import { install } from '@sinonjs/fake-timers';
 import type { PeerTransport } from '../../src/host/transport/types.js';
-import { SimulatedNetwork } from '../../test/host/transport/simulated-network.js';
+import { SimulatedNetwork, type WireTraffic } from '../../test/host/transport/simulated-network.js';
 import type { Trace } from './day-trace.js';
 
 /** Resolves in a later turn of the real event loop, once all promises have settled. */
@@ -26,16 +26,21 @@ const FAKED = [
 ] as const;
 
 /**
- * Returns the bytes that all banks have put on the wire by each of these ascending times. They include the
+ * Returns what all banks have put on the wire by each of these ascending times. The bytes include the
  * headers of TLS, TCP, IPv4 and Ethernet, and TCP's acknowledgements, but no handshake of TCP or TLS.
  * @throws if a link is ever replaced, because that would take such handshakes
  */
-export async function wireBytesBy({ manifest, secrets, calls }: Trace, times: number[]): Promise<number[]> {
+export async function wireTrafficBy(
+  { manifest, secrets, calls }: Trace,
+  times: number[],
+): Promise<WireTraffic[]> {
   const banks = manifest.banks.map(({ id }) => id);
   const network = new SimulatedNetwork(banks);
   const sum = (counts: number[]): number => counts.reduce((a, b) => a + b, 0);
-  const bytesSoFar = (): number =>
-    sum(network.paths.flatMap((path) => path.banks.map((bank) => path.trafficFrom(bank).bytes)));
+  const trafficSoFar = (): WireTraffic => {
+    const all = network.paths.flatMap((path) => path.banks.map((bank) => path.trafficFrom(bank)));
+    return { bytes: sum(all.map(({ bytes }) => bytes)), packets: sum(all.map(({ packets }) => packets)) };
+  };
   const connectionsSoFar = (): number => sum(network.paths.map(({ opened }) => opened.length));
 
   const clock = install({ toFake: [...FAKED] });
@@ -58,7 +63,7 @@ export async function wireBytesBy({ manifest, secrets, calls }: Trace, times: nu
         else links[call.from]!.send(call.to, new Uint8Array(call.length));
       }
       advanceTo(time);
-      return bytesSoFar();
+      return trafficSoFar();
     });
 
     await nextTurn();
