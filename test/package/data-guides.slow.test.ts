@@ -34,9 +34,10 @@ describe('the commands of the guide', () => {
     expect(JSON.parse(folder.text('schema.json')).questions).not.toEqual([]);
   });
 
-  it("to bank statements find five identical entries, and then exactly the ledger's breaks in its table", async () => {
+  it("to bank statements find five agreed entries, and then exactly the ledger's breaks in its table", async () => {
     const { folder, stdout } = await follow('docs/guides/data-sources.md#reconcile-bank-statements');
-    expect(stdout).toMatch(/5 identical.*3 identical/s);
+    // In the record with the lowest key, the auditor's CSV file abstains on the fields about whole statements.
+    expect(stdout).toMatch(/5 agreed\s+Breaks +none.*4 identical, 1 with a clear majority.*3 identical/s);
     const breaks = folder.text('out/breaks.csv').trimEnd().split('\n').slice(1);
     const rows = breaks.map((line) => {
       const reference = /EUR \/ ([\w-]+),\w*,unresolved,/.exec(line)?.[1];
