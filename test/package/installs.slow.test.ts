@@ -9,6 +9,7 @@ import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 import { ROOT } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
+import { npmEnvironment } from '../runner/npm-environment.js';
 import { ENTRY_POINTS } from './consumer.js';
 import { packedArchive } from './installed.js';
 
@@ -28,7 +29,7 @@ async function expectStrictProgramCompiles(source: string): Promise<void> {
   try {
     project.write('package.json', { private: true, type: 'module' });
     const flags = ['--prefer-offline', '--no-audit', '--no-fund'];
-    await run('npm', ['install', ...flags, source], { cwd: project.path });
+    await run('npm', ['install', ...flags, source], { cwd: project.path, env: npmEnvironment() });
 
     const typeRoots = [join(ROOT, 'node_modules/@types')];
     const compilerOptions = { strict: true, noEmit: true, module: 'nodenext', types: ['node'], typeRoots };

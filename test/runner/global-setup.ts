@@ -14,7 +14,9 @@ export default function setup(project: TestProject): () => void {
   const remove = (): void => rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
   process.env.CONCORDAT_TEST_RUN = folder;
   process.env.CONCORDAT_TEST_MODE = project.vite.config.mode;
-  // Tests connect only to loopback, and every process that they start would parse these certificates.
+  // Every process that a test starts would parse these certificates, which only npm needs.
+  const certificates = process.env.NODE_EXTRA_CA_CERTS;
+  if (certificates) process.env.CONCORDAT_TEST_CA_CERTS = certificates;
   delete process.env.NODE_EXTRA_CA_CERTS;
   project.onTestsRerun(() => {
     remove();
