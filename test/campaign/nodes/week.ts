@@ -425,7 +425,8 @@ class WeekSimulation {
   }
 
   /** Checks that a bank that is on time is an input by its second night, and that a restored one keeps up until then. */
-  #judgeReturn(bank: string, { results }: Report, { type }: Incident): void {
+  #judgeReturn(bank: string, report: Report, { type }: Incident): void {
+    const { results } = report;
     const isInput = this.#hasTonight(results);
     const { victim } = this.week;
     const { size, quorum } = this.cluster.generations[0]!.manifest;
@@ -434,12 +435,24 @@ class WeekSimulation {
     const isVictimAway = ['missed', 'late', 'crash', 'failed-read', 'full-disk'].includes(type);
     const isExcused = type === 'blackout' || (isVictimAway && (bank === victim || size === quorum));
     const abstains = bank === victim && this.#night < this.#restoredAt + ABSTENTIONS;
-    if (abstains && !results.some(({ epoch }) => epoch > this.#sealedBeforeTonight)) {
+    if (abstains && !this.#hasKeptUp(bank, report)) {
       this.#violate('termination', bank, 'does not keep up while it abstains');
     }
     if (isInput || isExcused || abstains) this.#leftOut.delete(bank);
     else if (this.#leftOut.has(bank)) this.#violate('termination', bank, 'is on time and left out again');
     else this.#leftOut.add(bank);
+  }
+
+  /**
+   * Returns whether a bank has got an epoch that was sealed tonight. A program that is no input of an epoch with
+   * yesterday's run cannot tell it from yesterday's epoch, so it stays for the next. If that halts because the
+   * jobs have left, the program is told so, and must have stored tonight's result all the same.
+   */
+  #hasKeptUp(bank: string, { results, error }: Report): boolean {
+    const stored = isConcordatError(error, 'EPOCH_HALTED') ? this.#epochsOf(this.#node(bank)) : [];
+    return [...results.map(({ epoch }) => epoch), ...stored].some(
+      (epoch) => epoch > this.#sealedBeforeTonight,
+    );
   }
 
   /** Notes for the coverage after which incidents the victim has become an input again. */
