@@ -9,7 +9,7 @@ import { LIST_FILE, listShape } from '../results/list-file.js';
 import { OBSERVATIONS_FILE } from '../results/observed-epochs.js';
 import { type BackupSummary, readArchive } from './archive.js';
 
-/** What a file of an epoch refers to in the node's SQLite files. */
+/** The references of an epoch's file into the node's SQLite files. */
 export type References =
   /** A late result has no version of the breaks, because it carries its own list. */
   | {

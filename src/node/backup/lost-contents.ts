@@ -20,7 +20,7 @@ export interface ArchivedStores {
 
 /** A store that has lost a part of some epochs. */
 export interface LostContents {
-  /** Its name in the earlier archive. */
+  /** The name in the earlier archive. */
   readonly name: string;
   readonly holds: Store['holds'];
   /** The epochs, in ascending order. */

@@ -8,7 +8,7 @@ import { OBSERVATIONS_FILE } from '../results/observed-epochs.js';
 import { DISCLOSURES_FOLDER } from './disclosures.js';
 import { type ArchivedFile, COMBINED_SEAL, checksumOf, type Inventory, nameBelow } from './inventory.js';
 
-/** What may happen to a file without a loss. None may become empty or damaged. */
+/** The changes of a file that are no loss. No file may become empty or damaged. */
 type Rule = 'stays-equal' | 'stays-valid' | 'grows' | 'may-change' | 'may-go';
 
 /** The rules for the names below each folder of a node. The first match counts, and others may go. */
@@ -30,7 +30,7 @@ const SEALS = sealsFolder('.');
 /** The number of files that are compared between two pauses. A bank may run in this process. */
 const FILES_PER_TURN = 10_000;
 
-/** What the comparison must know about the node and its new backup. */
+/** The facts that the comparison needs about the node and its new backup. */
 export interface Present {
   readonly inventory: Inventory;
   /** The path of each archived file that is not part of an epoch, by its name. */
@@ -47,7 +47,7 @@ export interface Present {
 
 /** A file or folder that the earlier archive has in a better state. */
 export interface LostFile {
-  /** Its name in the earlier archive. */
+  /** The name in the earlier archive. */
   readonly name: string;
   readonly problem: 'is missing' | 'is empty' | 'is damaged' | 'has changed';
 }

@@ -29,7 +29,7 @@ export type BackupError =
     readonly lost: readonly string[];
   };
 
-/** What became of an earlier archive. */
+/** The fate of an earlier archive. */
 export interface Replacement {
   /** The path under which it is kept, because it has what is lost or cannot be read. Otherwise null. */
   readonly kept: string | null;

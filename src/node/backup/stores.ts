@@ -14,7 +14,7 @@ export type Folders = Pick<NodeConfig, 'results' | 'directory'>;
 /** One of those files. */
 export interface Store {
   readonly kind: 'bases' | 'history';
-  /** What it holds, in the words of a message. */
+  /** The store's contents, in the words of a message. */
   readonly holds: 'rows' | 'breaks' | 'observations';
   pathIn(folders: Folders): string;
 }

@@ -24,7 +24,7 @@ export const resultState = ({ outcome, seal }: SealedOutput) =>
 export const notComparedOf = (manifest: Manifest, sealed: SealedOutput) =>
   notComparedIn(manifest, sealed.seal, resultState(sealed) === 'complete' ? sealed.outcome : null);
 
-/** What every `epoch.json` says of its result. */
+/** The facts that every `epoch.json` gives about its result. */
 interface EpochFacts {
   readonly epoch: number;
   readonly bank: string;

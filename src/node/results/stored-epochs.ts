@@ -53,7 +53,7 @@ export interface CompleteResult extends SealedFolder {
 /** An epoch that has a folder. */
 export type FolderResult = RowlessResult | CompleteResult;
 
-/** What a node has of an epoch. Of a pruned epoch it has kept only the seal, and of a missing one nothing. */
+/** An epoch as a node has stored it. A pruned one has only its seal, and a missing one nothing. */
 export type StoredEpoch = FolderResult | { readonly state: 'missing' } | { readonly state: 'pruned' };
 
 /** Returns whether an epoch has a folder. */
