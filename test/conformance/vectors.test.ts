@@ -77,8 +77,8 @@ describe('concordat verify --history', () => {
     }
     const line = 'verify results --history --manifest manifest.json --successors links --json';
     const { code, stdout, stderr } = await concordat(folder.path, ...line.split(' '));
-    // A missing seal makes the folder an incomplete input, and another version cannot be checked.
-    const refusal = /it lacks the seal|it has \S+ version/.test(stderr) ? 2 : 1;
+    // Another version cannot be checked.
+    const refusal = /it has \S+ version/.test(stderr) ? 2 : 1;
     expect(code, stderr).toBe(valid ? 0 : refusal);
     if (valid) expect({ recoveries: [], skippedEpochs: [], ...JSON.parse(stdout) }).toMatchObject(facts!);
   });
