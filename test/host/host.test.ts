@@ -60,6 +60,27 @@ function writing() {
 }
 
 describe('a host', () => {
+  it.each([false, true])('finishes a paused batch before the next, unless it stops: %s', async (stops) => {
+    const events: string[] = [];
+    const { host, environment, reported } = hosted({
+      *step(inputs) {
+        events.push(`begin ${inputs[0]!.id}`);
+        if (events.length === 1) environment.defer(() => (stops ? host.stop() : host.add({ id: 'second' })));
+        yield;
+        events.push(`end ${inputs[0]!.id}`);
+        return inputs.map(({ id }) => ({ id, ...NOTHING }));
+      },
+      write: () => void events.push('write'),
+    });
+    host.add({ id: 'first' });
+    environment.run();
+    await host.settled();
+
+    const whole = ['first', 'second'].flatMap((id) => [`begin ${id}`, `end ${id}`, 'write']);
+    expect(events).toEqual(stops ? ['begin first'] : whole);
+    expect(reported).toEqual(stops ? [] : ['first', 'second']);
+  });
+
   it('keeps inputs waiting while work holds the machine, and then handles them with its result', async () => {
     const { host, environment, receive, batches } = hosted();
     const work = pending<Input>();

@@ -2,6 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import type { QuorumCertificate } from '../../../../src/consortium/consensus/certificate.js';
 import { Outbox } from '../../../../src/consortium/machine/effects.js';
 import { genesisChain } from '../../../../src/consortium/manifest/chain.js';
+import { finish } from '../../../../src/data/steps.js';
 import type { Output } from '../../../../src/protocol/effects/effects.js';
 import { WriteAheadLog } from '../../../../src/protocol/effects/write-ahead-log.js';
 import { OwnData } from '../../../../src/protocol/model/commitment/own-data.js';
@@ -58,6 +59,7 @@ function subject(held: Uint8Array[] = []) {
     outbox,
     wal: new WriteAheadLog({ banks: 4, consortiumId: manifest.consortiumId, secrets: secret, suite, outbox }),
     rateLimiter: new ResponseRateLimiter(outbox, manifest.parameters.delta),
+    runNext: (_, work) => void finish(work),
     holdsBase: () => true,
     bufferSpaceFor: () => MAX_EARLY_BYTES,
     observe: () => {},
