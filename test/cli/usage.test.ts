@@ -20,7 +20,7 @@ describe('an option that is given twice', () => {
       '--result <reconciled.csv>',
     ],
     ['simulate -n4 --banks=4', '-n, --banks <n>'],
-    ['reconcile --quota 1 --disclosure-rate-limit 2', '--quota, --disclosure-rate-limit <n>'],
+    ['reconcile --disclosure-rate-limit 1 --disclosure-rate-limit=2', '--disclosure-rate-limit <n>'],
     ['node --config a.json --config b.json', '--config <file>'],
     ['log verify --bank a . --bank b', '--bank <name>'],
   ])('is bad usage in %s', async (line, flags) => {

@@ -31,7 +31,7 @@ const keygen = (...args: string[]) =>
 
 describe('the built `concordat keygen`', () => {
   it('writes a keystore for its owner alone, and a public-key file beside it', () => {
-    const ran = spawned(folder.path, 'keygen', '--id', 'bank-a', '--words', '24');
+    const ran = spawned(folder.path, 'keygen', '--id', 'bank-a');
     expect(ran).toMatchObject({ code: 0, stderr: expect.stringContaining('no terminal') });
     expect(readdirSync(folder.path).sort()).toEqual(['bank-a.keystore.json', 'bank-a.pub.json', 'shares']);
     expectMode(folder.at('bank-a.keystore.json'), 0o600);
@@ -132,7 +132,6 @@ describe('keygen', () => {
   });
 
   it.each<[string, () => string[], RegExp]>([
-    ['12 words', () => ['--words', '12'], /--words.*one of 24/],
     ['a short password', () => ['--password-file', folder.write('p', 'short')], /shorter than 8/],
     [
       'a password that is short without its controls',

@@ -170,7 +170,7 @@ describe('reconcile', () => {
     expect((await run()).code).toBe(0);
     expect(read('out/reconciled.csv')).toContain('\n3,Owner 3,3.10\n');
     expect(read('out/breaks.csv')).not.toContain('unresolved');
-    expect((await run('--quota', '0')).code).toBe(0);
+    expect((await run('--disclosure-rate-limit', '0')).code).toBe(0);
     expect(read('out/breaks.csv')).toContain('its holders reached the disclosure rate limit');
   });
 

@@ -130,7 +130,7 @@ describe('simulate', () => {
       '0.2',
       '--noise',
       '0.1',
-      '--quota',
+      '--disclosure-rate-limit',
       '100',
     ).finally(() => {
       process.stderr.isTTY = isTTY;
@@ -147,7 +147,7 @@ describe('simulate', () => {
       '0',
       '--disputed',
       '0.2',
-      '--quota',
+      '--disclosure-rate-limit',
       '2',
       '--json',
     );
@@ -190,8 +190,8 @@ describe('simulate', () => {
     [['--disputed', '1'], /^--disputed and the divergence add up to more than 1$/],
     [['--disputed', '0.1', '--banks', '1'], /^--disputed needs two banks/],
     [['--noise', '-1'], /--noise.*from 0 to 1/],
-    [['--quota', '-1'], /--quota.*from 0 to 4294967295/],
-    [['--quota', '1.5'], /--quota/],
+    [['--disclosure-rate-limit', '-1'], /--disclosure-rate-limit.*from 0 to 4294967295/],
+    [['--disclosure-rate-limit', '1.5'], /--disclosure-rate-limit/],
     [['--banks', '257'], /--banks.*from 1 to 256/],
     [['--statistics', 'all'], /--statistics.*one of none, on/],
   ])('refuses %j with one line', async (options, reason) => {
