@@ -141,6 +141,13 @@ describe('a node whose export has cents', () => {
       expect(await run(command, 2)).toContain('it differs from the dialect in node.json');
   });
 
+  it('names the step for a stored dialect that ignores all details', async () => {
+    await run(`${INIT} --data day-{epoch}.csv --dialect cents.json`);
+    const source = folder.at('day-{epoch}.csv');
+    folder.alter('a/node.json', { data: { source, dialect: { ...CENTS, ignoreDetails: ['*'] } } });
+    expect(await run(CHECK, 2)).toMatch(/data\.dialect.*ignoreDetails.*Remove "\*"/);
+  });
+
   it('uses a dialect file without the setting, misses it in a later epoch, and backs it up', async () => {
     await run(`${INIT} --data day-{epoch}.csv`);
     folder.alter('a/node.json', { data: { source: folder.at('day-{epoch}.csv') } });
