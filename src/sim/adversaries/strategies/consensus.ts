@@ -164,6 +164,7 @@ export const slowLeader = defineAdversary({
       (hasProposed || input.from === victim);
     return {
       step: (input) => {
+        if (!leads) return stretched(bank.step(input));
         if (input.type === 'message' && REPLY_TYPES.has(messageTypeOf(input.bytes))) {
           kept.push(input);
           return NO_CORE_EFFECTS;
