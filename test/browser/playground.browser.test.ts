@@ -136,6 +136,55 @@ describe('the playground, in one visit by keyboard', () => {
     await shows('#summary .sound', '✔');
   });
 
+  it('takes back what a strategy needed when another is chosen, also after a run', async () => {
+    await page.selectOption('[name=strategy]', 'equivocate');
+    expect(await page.inputValue('[name=disputes]')).toBe('0');
+  });
+
+  it('leaves no settings behind on the way through all strategies, and keeps the reader’s own', async () => {
+    const settings = () => page.evaluate(`Object.fromEntries(new FormData(document.querySelector('form')))`);
+    const names = await page.locator('[name=strategy] optgroup option').count();
+    await page.fill('[name=records]', '30');
+    await page.press('[name=strategy]', 'Home');
+    const before = await settings();
+    const notes = new Set<string | null>();
+    for (let i = 1; i < names; i++) {
+      await page.keyboard.press('ArrowDown');
+      notes.add(await page.textContent('#adjusted'));
+    }
+    await page.keyboard.press('Home');
+    expect([...notes].join()).toContain('Banks: 7');
+    expect(await settings()).toEqual(before);
+    expect(before).toMatchObject({ banks: '4', records: '30' });
+
+    await page.selectOption('[name=strategy]', 'grind-schedule');
+    await page.fill('[name=banks]', '10');
+    await page.selectOption('[name=strategy]', 'silent');
+    expect(await settings()).toMatchObject({ banks: '10', byzantine: '1' });
+  });
+
+  it('lists the strategies by their target, and sorted', async () => {
+    const group = page.locator('[name=strategy] optgroup[label="Against availability"] option');
+    const names = await group.allTextContents();
+    expect(names).toContain('silent');
+    expect(names).toEqual(names.toSorted());
+    expect(await page.locator('[name=strategy] > option').count()).toBe(0);
+  });
+
+  it('names as a liar only the one of two Byzantine banks that attacked', async () => {
+    await page.evaluate(`location.hash = 'banks=7&byzantine=2&strategy=wrong-rank'`);
+    await shows('#who', 'wrong-rank');
+    const [leader] = /Bank \d(?= is drawn to lead)/.exec((await page.textContent('#story'))!)!;
+    expect(await page.textContent('#who')).toMatch(new RegExp(`^${leader}, with`));
+    await shows('#what', new RegExp(`(?!${leader})Bank \\d sent exactly what an honest bank would have`));
+  });
+
+  it('says that nobody lied if a slow leader never leads', async () => {
+    await page.evaluate(`location.hash = 'banks=4&byzantine=1&strategy=slow-leader&lead=last&records=10'`);
+    await shows('#summary', 'never happened');
+    expect(await page.textContent('#who')).toBe('Nobody.');
+  });
+
   it('has fetched nothing, and nothing has failed', () => expect(troubles).toEqual([]));
 });
 

@@ -16,3 +16,13 @@ it.each(OFFERED.strategy.map(([name]) => name))(
     expect(trace!.grade).toBe(NEEDS_LATER_EPOCH.has(strategy) ? 'untested' : 'sound');
   },
 );
+
+/** The strategies whose description promises an attack as leader, and nothing else. */
+const ONLY_AS_LEADER = OFFERED.strategy.filter(([, , hint = '']) => /^as leader[^;]*$/.test(hint));
+
+it.each(ONLY_AS_LEADER.map(([name]) => name))('%s does not count for a bank that never leads', (strategy) => {
+  const chosen = { ...DEFAULT_SCENARIO, strategy, records: 50 };
+  const [trace] = play({ ...chosen, ...unmetNeeds(chosen), lead: 'last', network: 'synchronous' }, bls);
+  expect(trace!.story.filter(({ leader }) => trace!.byzantine.includes(leader!))).toEqual([]);
+  expect(trace).toMatchObject({ grade: 'untested', attacks: [{ departures: [] }] });
+});

@@ -107,7 +107,7 @@ describe('whether an attack happened', () => {
 
   it('is denied for a strategy that finds nothing to attack, until it has what it needs', () => {
     const scenario = read('byzantine=1&strategy=false-sum&records=10');
-    expect(runOf(scenario)).toMatchObject({ grade: 'untested', attacks: [{ departure: null }] });
+    expect(runOf(scenario)).toMatchObject({ grade: 'untested', attacks: [{ departures: [] }] });
     const trace = runOf(withNeeds(scenario));
     expect(trace.grade).toBe('sound');
     expect(storyOf(trace)).toMatch(/altered “draft”.*thrown out/);
@@ -119,13 +119,28 @@ describe('whether an attack happened', () => {
     ['beggar', /extra “want”/],
   ])('is told by the first message that differs: %s', (strategy, text) => {
     const { attacks } = runOf(read(`byzantine=1&strategy=${strategy}&records=10`));
-    expect(attacks![0]!.departure!.text).toMatch(text);
+    expect(attacks![0]!.departures[0]!.text).toMatch(text);
   });
 
   it('is judged for each strategy, so that one attacker’s effects do not count for another', () => {
     const trace = runOf(read('banks=7&byzantine=2&strategy=lying-leader&second=dead-row&records=50'));
-    expect(trace.attacks!.map(({ departure }) => departure !== null)).toEqual([true, false]);
+    expect(trace.attacks!.map(({ departures }) => departures.length > 0)).toEqual([true, false]);
     expect(trace.grade).toBe('untested');
+  });
+
+  it('is judged for each bank, so that a leader’s attack does not count for its accomplice', () => {
+    const trace = runOf(read('banks=7&byzantine=2&strategy=wrong-rank&records=50'));
+    const leaders = trace.story.flatMap(({ leader }) => leader ?? []);
+    const active = trace.attacks![0]!.departures.map(({ bank }) => bank);
+    expect(active).toEqual(trace.byzantine.filter((bank) => leaders.includes(bank)));
+    expect(active).toHaveLength(1);
+  });
+
+  it.each(['silent', 'collude', 'slow-leader'])('is found for every bank that attacks: %s', (strategy) => {
+    const trace = runOf(read(`banks=7&byzantine=2&strategy=${strategy}&records=10`));
+    const { departures } = trace.attacks![0]!;
+    expect(new Set(departures.map(({ bank }) => bank))).toEqual(new Set(trace.byzantine));
+    for (const { bank, text } of departures) expect(text).toMatch(new RegExp(`^Bank ${bank + 1} `));
   });
 
   it('has needs only for strategies on offer', () => {
@@ -133,6 +148,15 @@ describe('whether an attack happened', () => {
       expect.arrayContaining([...NEEDS.keys(), ...NEEDS_LATER_EPOCH]),
     );
   });
+});
+
+it('lists each group of strategies in one piece, and sorted', () => {
+  const groups = OFFERED.strategy.map(([, , , group]) => group);
+  const sorted = [...new Set(groups)].flatMap((group) =>
+    OFFERED.strategy.filter((option) => option[3] === group).sort(([a], [b]) => (a < b ? -1 : 1)),
+  );
+  expect(groups).not.toContain(undefined);
+  expect(OFFERED.strategy).toEqual(sorted);
 });
 
 it('the server gives one page and nothing else, on loopback', async () => {

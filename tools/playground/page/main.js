@@ -17,6 +17,8 @@ const cards = [...document.querySelectorAll('.gallery a')];
 const compressed = Uint8Array.from(atob($('#simulator').textContent), (byte) => byte.charCodeAt(0));
 const source = URL.createObjectURL(new Blob([gunzipSync(compressed)], { type: 'text/javascript' }));
 const traces = new Map();
+/** The reader's own value of each field that was set for a strategy, by the field's name. */
+const ownValues = new Map();
 let worker = null;
 let isBusy = false;
 /** The scenario of the run on the screen, which the form may no longer show. Null if the link was refused. */
@@ -65,11 +67,15 @@ function explainForm() {
     `${banks} banks tolerate ${counted(maxFaults(banks), 'Byzantine bank')}. With more, nothing is promised: try it.`;
 }
 
-/** Sets what the chosen strategies need, and says what was changed. */
+/** Takes back what earlier strategies needed, sets what the chosen ones need, and says what was changed. */
 function meetNeeds() {
+  for (const [name, value] of ownValues) fields[name].value = value;
+  ownValues.clear();
+
   const changes = [];
   for (const [name, value] of Object.entries(unmetNeeds(chosen()))) {
     const field = fields[name];
+    ownValues.set(name, field.value);
     field.value = value;
     changes.push(`${field.labels[0].firstChild.textContent}: ${field.selectedOptions?.[0].text ?? value}.`);
   }
@@ -83,6 +89,8 @@ function showResults() {
 }
 
 function fillForm(scenario) {
+  // The settings of a link become the reader's own, unless the form has just made that link.
+  if (fragmentOf(scenario) !== fragmentOf(chosen())) ownValues.clear();
   for (const [name, value] of Object.entries(scenario)) fields[name].value = value;
   explainForm();
   $('#fault').textContent = hintOf(fields.fault);
@@ -139,9 +147,12 @@ function runInView() {
   $('#theatre').scrollIntoView();
 }
 
-form.oninput = explainForm;
+form.oninput = ({ target }) => {
+  ownValues.delete(target.name);
+  explainForm();
+};
 fields.strategy.onchange = meetNeeds;
-fields.second.onchange = () => fields.second.value !== 'same' && meetNeeds();
+fields.second.onchange = meetNeeds;
 form.onsubmit = (event) => {
   event.preventDefault();
   const hash = `#${fragmentOf(chosen())}`;

@@ -1,26 +1,28 @@
+import { groupBy } from '../../../src/data/maps.js';
 import { FAULTS } from '../../../src/extensions/replication/sim/comparison/faults.js';
 import { type Html, html } from '../../../src/report/html/html.js';
-import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
+import { STRATEGY_TARGETS } from '../../../src/sim/adversaries/targets.js';
 import { GALLERY } from '../play/gallery.js';
 import { NEEDS_LATER_EPOCH } from '../play/needs.js';
 import { BOUNDS, type Choice, DEFAULT_SCENARIO, fragmentOf } from '../play/scenario.js';
 
-type Option = readonly [value: string, label: string, hint?: string];
+type Option = readonly [value: string, label: string, hint?: string, group?: string];
 
-const STRATEGIES = Object.values(adversaries)
-  .filter(
-    ({ description = '' }) => !/^(with proofs|with a reconcile function|private profile)/.test(description),
-  )
-  .map(
-    ({ name, description = '' }): Option =>
-      NEEDS_LATER_EPOCH.has(name)
-        ? [
-            name,
-            `${name} (idle here)`,
-            `${description}. It needs a later day, and this page runs only the first.`,
-          ]
-        : [name, name, description],
-  );
+const RUNNABLE = STRATEGY_TARGETS.filter(
+  ({ description }) => !/^(with proofs|with a reconcile function|private profile)/.test(description),
+);
+
+function strategyOption({ name, description, target }: (typeof RUNNABLE)[number]): Option {
+  const group = `Against ${target}`;
+  if (!NEEDS_LATER_EPOCH.has(name)) return [name, name, description, group];
+  const hint = `${description}. It needs a later day, and this page runs only the first.`;
+  return [name, `${name} (idle here)`, hint, group];
+}
+
+/** The strategies, grouped by their targets, and sorted by name within each group. */
+const STRATEGIES = [...groupBy(RUNNABLE, ({ target }) => target).values()].flatMap((group) =>
+  group.toSorted((a, b) => (a.name < b.name ? -1 : 1)).map(strategyOption),
+);
 
 /** The allowed values of each choice, in the form and in a link. */
 export const OFFERED: Readonly<Record<Choice, readonly Option[]>> = {
@@ -54,10 +56,16 @@ export const OFFERED: Readonly<Record<Choice, readonly Option[]>> = {
 const number = (name: keyof typeof BOUNDS, label: string): Html =>
   html`<label>${label}<input type="number" name="${name}" required min="${BOUNDS[name][0]}" max="${BOUNDS[name][1]}" value="${DEFAULT_SCENARIO[name]}"></label>`;
 
+const option = ([value, text, hint = '']: Option): Html =>
+  html`<option value="${value}" data-hint="${hint}">${text}</option>`;
+
+const groupedOptions = (options: readonly Option[]): Html[] =>
+  [...groupBy(options, ([, , , group]) => group)].map(([group, members]) =>
+    group ? html`<optgroup label="${group}">${members.map(option)}</optgroup>` : html`${members.map(option)}`,
+  );
+
 const choice = (name: Choice, label: string): Html =>
-  html`<label>${label}<select name="${name}" aria-describedby="hint-${name}">${OFFERED[name].map(
-    ([value, text, hint = '']) => html`<option value="${value}" data-hint="${hint}">${text}</option>`,
-  )}</select></label><p class="hint" id="hint-${name}"></p>`;
+  html`<label>${label}<select name="${name}" aria-describedby="hint-${name}">${groupedOptions(OFFERED[name])}</select></label><p class="hint" id="hint-${name}"></p>`;
 
 const PROTOCOLS = [
   ['concordat', 'Concordat', 'Finds where the datasets differ, agrees on that, and seals one result.'],
@@ -156,6 +164,6 @@ transfers as a dataset has payments, among as many banks, on links of 50 ms of t
 <li><strong>Real:</strong> the code of a bank, every byte of every message, and all signatures. Nothing stands in for the cryptography; it runs in plain JavaScript, so 31 banks can take minutes.</li>
 <li><strong>Remembered:</strong> when several banks check or add up the very same signatures or commitments, that is computed once. Keys come from a public seed, are kept between runs, and their proofs of possession are not checked.</li>
 <li><strong>Simulated:</strong> payments, network and clock; computing takes no simulated time. A run is computed first and then played back slowly, long waits shortened. A lost or held message is drawn on its last way only, and of more than 2,000 at once a sample.</li>
-<li><strong>Left out:</strong> later days, restarts and zero-knowledge proofs, so strategies aimed at those find nothing to attack. To see whether an attack happened, the run is repeated with honest banks in the attackers’ places, and their messages are compared. One run shows what can happen, not that nothing else can. Nothing leaves your browser.</li>
+<li><strong>Left out:</strong> later days, restarts and zero-knowledge proofs, so strategies aimed at those find nothing to attack. To see which banks attacked, the run is repeated with honest banks in the attackers’ places, and their messages are compared. One run shows what can happen, not that nothing else can. Nothing leaves your browser.</li>
 </ul></section>
 </main>`;

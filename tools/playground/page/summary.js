@@ -6,22 +6,30 @@ import { fragmentOf } from '../play/scenario.js';
 import { $, element } from './dom.js';
 import { verdictOf } from './panels.js';
 
+const activeBanks = ({ departures }) => departures.map(({ bank }) => bank);
+
 function whoLied({ attacks, changes }) {
-  const active = attacks.filter(({ departure }) => departure);
+  const active = attacks.filter(({ departures }) => departures.length > 0);
   if (active.length === 0) return 'Nobody.';
-  const names = active.map(({ banks, strategy }) => `${bankNames(banks)}, with “${strategy}”.`);
+  const names = active.map((attack) => `${bankNames(activeBanks(attack))}, with “${attack.strategy}”.`);
   const proven = changes.filter((change) => change.proven).map(({ bank }) => bank);
   const proof = `The others hold ${proven.length > 0 ? `signed proof against ${bankNames(proven)}` : 'no proof'}.`;
   return [...names, proof].join(' ');
 }
 
 /** @param scene the gallery's words for the attack, which replace the strategy's own description */
-function whatItDid({ strategy, description, banks, departure }, scene) {
-  if (departure) {
+function whatItDid(attack, scene) {
+  const { strategy, description, banks, departures } = attack;
+  const idle = banks.filter((bank) => !activeBanks(attack).includes(bank));
+  const ofIdle = `${bankNames(idle)} sent exactly what an honest bank would have.`;
+  const [first] = departures;
+  if (first) {
     const plan = scene ?? `“${strategy}”: ${description}.`;
-    return `${plan} It begins at ${duration(departure.at)}: ${departure.text}`;
+    const deed = `${plan} It begins at ${duration(first.at)}: ${first.text}`;
+    return idle.length > 0 ? `${deed} ${ofIdle}` : deed;
   }
-  const fact = `“${strategy}” did nothing: ${bankNames(banks)} sent exactly the same as in an honest run.`;
+
+  const fact = `“${strategy}” did nothing: ${ofIdle}`;
   return NEEDS_LATER_EPOCH.has(strategy)
     ? `${fact} It needs a later day, and this page runs only the first.`
     : fact;
@@ -30,7 +38,9 @@ function whatItDid({ strategy, description, banks, departure }, scene) {
 /** Returns a link to the scenario with the settings that an idle strategy lacks, if there are any. */
 function remedy({ attacks }, scenario) {
   const unmet = unmetNeeds(scenario);
-  const isIdle = attacks.some(({ strategy, departure }) => !departure && !NEEDS_LATER_EPOCH.has(strategy));
+  const isIdle = attacks.some(
+    ({ strategy, departures }) => departures.length === 0 && !NEEDS_LATER_EPOCH.has(strategy),
+  );
   if (!isIdle || Object.keys(unmet).length === 0) return '';
   return element(
     'a',

@@ -1,4 +1,4 @@
-// Finds out whether an attack happened. The epoch is run again with the attackers disarmed, and what they
+// Finds out which banks really attacked. The epoch is run again with the attackers disarmed, and what they
 // send there is compared with what they really sent. Runs are deterministic, so the two are identical up to
 // the attack's first effect. Later differences may be mere consequences, and are not reported.
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
@@ -7,7 +7,7 @@ import { duration } from '../../../src/report/text/numbers.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import type { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { type PreparedScenario, simulationOf } from './prepare.js';
-import { type Attack, bankName, bankNames } from './recorded-trace.js';
+import { bankName, bankNames, type Departure } from './recorded-trace.js';
 
 /** A message as it leaves its sender. */
 export interface Send {
@@ -32,39 +32,82 @@ const isSameMessage = (a: Send, b: Send): boolean =>
   a.from === b.from && a.to === b.to && equalBytes(a.bytes, b.bytes);
 
 /**
- * Returns the first departure of some Byzantine banks from the protocol, or null if they sent the same bytes
- * at the same times as honest banks in their place. Other Byzantine banks attack in both runs.
+ * Returns the first departure of each Byzantine bank from the protocol, in the order of their times. A bank
+ * has none if it sent the same bytes at the same times as an honest bank in its place.
  * @param sends the messages that Byzantine banks really sent, in order
  */
-export function firstDeparture(
-  prepared: PreparedScenario,
-  banks: readonly number[],
-  sends: readonly Send[],
-): Attack['departure'] {
-  const real = sends.filter(({ from }) => banks.includes(from));
-  const honest: Send[] = [];
-  let at = Infinity;
+export function firstDepartures(prepared: PreparedScenario, sends: readonly Send[]): Departure[] {
+  const departures: Departure[] = [];
+  let suspects = [...prepared.adversaries.keys()];
+  // The banks that have departed attack in the next run, which is therefore identical to the real one for longer.
+  while (suspects.length > 0) {
+    const earliest = earliestDepartures(prepared, suspects, sends);
+    if (earliest.length === 0) break;
+    departures.push(...earliest);
+    suspects = suspects.filter((suspect) => !earliest.some(({ bank }) => bank === suspect));
+  }
+  return departures;
+}
 
+/**
+ * Runs the epoch with the suspects disarmed, and returns the departures at the first moment at which any of
+ * them differs. Those cannot have caused each other, because every message takes time.
+ */
+function earliestDepartures(
+  prepared: PreparedScenario,
+  suspects: readonly number[],
+  sends: readonly Send[],
+): Departure[] {
+  const comparisons = new Map(suspects.map((bank) => [bank, new SendComparison(bank, sends)]));
   const adversaries = new Map(prepared.adversaries);
-  for (const bank of banks) adversaries.set(bank, disarmed(adversaries.get(bank)!));
+  for (const bank of suspects) adversaries.set(bank, disarmed(adversaries.get(bank)!));
+
+  let knownAt = Infinity;
   const simulation: SimulatedConsortium = simulationOf(
     { ...prepared, adversaries },
     {
       onSend: (from, to, bytes) => {
-        if (!banks.includes(from)) return;
-        const send = { at: simulation.now, from, to, bytes };
-        const other = real[honest.length];
-        honest.push(send);
-        if (other?.at !== send.at || !isSameMessage(other, send)) at = Math.min(at, send.at, other?.at ?? at);
+        const comparison = comparisons.get(from);
+        if (comparison?.add({ at: simulation.now, from, to, bytes }) === false) {
+          knownAt = Math.min(knownAt, comparison.differsAt);
+        }
       },
     },
   );
   // The honest run is given up after the first difference, because a large one takes minutes.
-  const finish = simulation.startEpoch(undefined, () => simulation.now > at);
-  if (at === Infinity) finish();
+  const finish = simulation.startEpoch(undefined, () => simulation.now > knownAt);
+  if (knownAt === Infinity) finish();
 
-  at = Math.min(at, real[honest.length]?.at ?? at);
-  return at === Infinity ? null : { at, text: describeDeparture(at, real, honest) };
+  const at = Math.min(...[...comparisons.values()].map(({ differsAt }) => differsAt));
+  if (at === Infinity) return [];
+  return [...comparisons]
+    .filter(([, { differsAt }]) => differsAt === at)
+    .map(([bank, { real, honest }]) => ({ bank, at, text: describeDeparture(at, real, honest) }));
+}
+
+/** Compares the messages that a bank really sent with those that it sends in the honest run. */
+class SendComparison {
+  readonly real: readonly Send[];
+  readonly honest: Send[] = [];
+  #mismatchAt = Infinity;
+
+  constructor(bank: number, sends: readonly Send[]) {
+    this.real = sends.filter(({ from }) => from === bank);
+  }
+
+  /** Adds the next message of the honest run, and returns whether the real run had it in that place. */
+  add(send: Send): boolean {
+    const other = this.real[this.honest.length];
+    this.honest.push(send);
+    if (other?.at === send.at && isSameMessage(other, send)) return true;
+    this.#mismatchAt = Math.min(this.#mismatchAt, send.at, other?.at ?? Infinity);
+    return false;
+  }
+
+  /** The time of the first difference if the honest run ends now, or infinity if there is none. */
+  get differsAt(): number {
+    return Math.min(this.#mismatchAt, this.real[this.honest.length]?.at ?? Infinity);
+  }
 }
 
 /** Returns the messages of `sends` that `others` lacks. A message that is repeated counts each time. */

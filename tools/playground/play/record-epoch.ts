@@ -13,7 +13,7 @@ import { type EpochRecord, wasSilent } from '../../../src/virtual/epoch-record.j
 import { propagationBoundMs } from '../../../src/virtual/network.js';
 import { Random } from '../../../src/virtual/random.js';
 import type { Traffic } from '../../../src/virtual/traffic.js';
-import { firstDeparture, type Send } from './departure.js';
+import { firstDepartures, type Send } from './departure.js';
 import { type PreparedScenario, simulationOf } from './prepare.js';
 import {
   type Attack,
@@ -97,11 +97,12 @@ const bytesSentBy = (banks: Iterable<number>, { sent }: Traffic): number =>
 function attacksOf(prepared: PreparedScenario, sends: readonly Send[]): Attack[] {
   const { adversaries } = prepared;
   const banksByAdversary = groupBy([...adversaries.keys()], (bank) => adversaries.get(bank)!);
+  const departures = firstDepartures(prepared, sends);
   return [...banksByAdversary].map(([{ name, description = '' }, banks]) => ({
     strategy: name,
     description,
     banks,
-    departure: firstDeparture(prepared, banks, sends),
+    departures: departures.filter(({ bank }) => banks.includes(bank)),
   }));
 }
 
@@ -117,7 +118,7 @@ function judgeEpoch(run: {
     return failed(isBeyond ? 'Too many Byzantine banks: the guarantees fail' : 'A guarantee is broken');
   }
   if (isBeyond) return TOO_MANY_FAULTS;
-  const idle = attacks.filter(({ departure }) => !departure);
+  const idle = attacks.filter(({ departures }) => departures.length === 0);
   if (idle.length === 0) return { grade: 'sound', verdict: 'All honest banks agree' };
   return untested(`Agreement, but ${idle.length < attacks.length ? 'one' : 'the'} attack never happened`);
 }
@@ -164,7 +165,7 @@ export function recordEpoch(
 
   onProgress('the same run without the attack');
   const attacks = attacksOf(prepared, sends);
-  for (const { departure } of attacks) if (departure) recorder.narrate(departure.at, departure.text);
+  for (const { at, text } of attacks.flatMap(({ departures }) => departures)) recorder.narrate(at, text);
 
   const { valuesIn, ...sample } = sampleOf(data.truth, record.datasets);
   for (const { at, bank, output } of outputs) {

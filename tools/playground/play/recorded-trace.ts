@@ -15,13 +15,20 @@ export interface BankDisplay {
   readonly proven: boolean;
 }
 
+/** The first moment at which a Byzantine bank sent something other than an honest bank would have. */
+export interface Departure {
+  readonly bank: number;
+  readonly at: number;
+  readonly text: string;
+}
+
 /** The Byzantine banks that follow one strategy, and what they did. */
 export interface Attack {
   readonly strategy: string;
   readonly description: string;
   readonly banks: readonly number[];
-  /** Their first departure from the protocol, or null if they sent just what honest banks would have. */
-  readonly departure: { readonly at: number; readonly text: string } | null;
+  /** The first departure of each of those banks that has one, in the order of their times. */
+  readonly departures: readonly Departure[];
 }
 
 /** The outcome of a run. */
