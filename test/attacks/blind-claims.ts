@@ -105,8 +105,8 @@ const blindCore = coreWith(OwnData.prototype, 'tag', function (this: OwnData, sk
 const bypassingCore = coreWith(
   DraftBuilder.prototype,
   'draft',
-  function (this: DraftBuilder, ...args) {
-    const built = buildDraft.apply(this, args);
+  function* (this: DraftBuilder, ...args) {
+    const built = yield* buildDraft.apply(this, args);
     return { ...built, table: { ...built.table, tags: [] } };
   },
   blindCore,

@@ -51,8 +51,8 @@ it('a node lets other work run while it builds, checks and opens a draft', async
   const counts = [...BANKS].map((bank) => pauses.filter((each) => each === bank).length);
   // Three pauses divide the handling of a draft, and one follows each other dealer's payload.
   expect(Math.min(...counts)).toBeGreaterThanOrEqual(6);
-  // The leader also pauses before and after it builds the draft.
-  expect(Math.max(...counts)).toBe(Math.min(...counts) + 2);
+  // The leader also pauses before, while and after it builds the draft.
+  expect(Math.max(...counts)).toBe(Math.min(...counts) + 3);
 });
 
 it.each(['kill', 'close'].flatMap((end) => [0, 1, 2, 3, 4, 5].map((pause) => ({ end, pause }))))(
