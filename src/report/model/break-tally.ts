@@ -1,5 +1,6 @@
 import { firstBreaks } from './break-order.js';
 import type { NamedBreak } from './outcome-details.js';
+import type { ShownBreak } from './shown-break.js';
 
 /** The number of breaks that a summary shows with their values. */
 const MAX_SHOWN = 5;
@@ -37,7 +38,7 @@ export const isLoneKey = ({ state, holders }: NamedBreak): boolean =>
   state === 'unvouched' && holders.length < 2;
 
 /** Returns the column of a break, or what is wrong with its whole row. */
-function subjectOf({ field, about, isRepeat, state, dissenters }: NamedBreak): string {
+export function subjectOf({ field, about, isRepeat, state, dissenters }: NamedBreak | ShownBreak): string {
   if (isRepeat) return 'repeated row';
   if (!field && state === 'divergent' && dissenters.length === 0) return 'hidden row that may be right';
   return field ?? (about === 'existence' ? 'missing row' : 'whole row');

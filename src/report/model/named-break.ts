@@ -148,6 +148,11 @@ function differenceOf(
     const value = holds === 'hidden' ? null : entry?.values[fieldIndex];
     return typeof value === 'bigint' ? [value] : [];
   });
+  return spreadOf(field, known, agreed);
+}
+
+/** Returns {@link NamedBreak.difference} for the known numbers of a field, and its agreed value if any. */
+export function spreadOf(field: Field, known: readonly bigint[], agreed: Break['agreed']): Distance | null {
   const isAgreed = typeof agreed === 'bigint';
   if (known.length === 0 || (agreed !== undefined && !isAgreed)) return null;
   const low = known.reduce(smaller);

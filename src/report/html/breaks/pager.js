@@ -52,6 +52,28 @@ export function pageBreaks(table) {
     next.setAttribute('aria-disabled', page === pages);
   }
 
+  /**
+   * Keeps the filter in the fragment of the address. That survives a reload, also where a node serves the
+   * report without storage, and it is sent to no server.
+   */
+  function saveFilter() {
+    const conditions = [...new FormData(form)].filter(([, value]) => value !== '');
+    if (conditions.length === 0 && !location.hash.includes('=')) return;
+    history.replaceState(null, '', `#${new URLSearchParams(conditions)}`);
+  }
+
+  /** Takes the filter from the address, unless that only leads to a section. */
+  function followAddress() {
+    if (!location.hash.includes('=')) return saveFilter();
+    const saved = new URLSearchParams(location.hash.slice(1));
+    for (const control of form.elements) {
+      control.value = saved.get(control.name) ?? '';
+      // The address may come from another report, with other banks or states.
+      if (control.selectedIndex === -1) control.value = '';
+    }
+    applyFilter();
+  }
+
   function applyFilter() {
     const { words, key, bank, state } = Object.fromEntries(new FormData(form));
     const filter = { words, key, state, bank: layout.banks[bank] ?? '' };
@@ -67,7 +89,11 @@ export function pageBreaks(table) {
     order = sortedBy(urgentFirst, (index) => sortValue(breakAt(index)), sign);
     applyFilter();
   });
-  form.addEventListener('input', applyFilter);
+  form.addEventListener('input', () => {
+    applyFilter();
+    saveFilter();
+  });
+  addEventListener('hashchange', followAddress);
   form.addEventListener('submit', (event) => event.preventDefault());
   for (const button of [previous, next]) {
     button.addEventListener('click', () => showPage(page + Number(button.value)));
@@ -85,4 +111,5 @@ export function pageBreaks(table) {
 
   form.hidden = false;
   showPage(1);
+  followAddress();
 }

@@ -1,54 +1,68 @@
-/** Finds breaks in a report's data, without unpacking them. The report's script runs this module. */
+/**
+ * Finds breaks by the words that Concordat shows for them, without unpacking them. The report's script and
+ * the ledger's page both run this module.
+ */
 
 import { countOccurrences } from '../../../data/maps.js';
+import { subjectOf } from '../../model/break-tally.js';
+import { wholeOf } from '../../model/differences.js';
 import { concerns, type ShownBreak } from '../../model/shown-break.js';
 import { visibleText } from '../../text/excerpts.js';
-import { countsByState } from '../../text/findings.js';
-import { counted, grouped } from '../../text/numbers.js';
+import { COUNT_WORDS, countsByState } from '../../text/findings.js';
+import { counted, distance, grouped } from '../../text/numbers.js';
 import type { PackedBreak, PackedBreaks } from './packed.js';
-import { STATE_NAMES } from './table.js';
+import { STATE_NAMES, sideWords } from './table.js';
 
 /** The number of breaks on one page of the table. */
 export const PAGE_SIZE = 100;
 
+/** Matches a word of a search. “No record” counts as one, because “another record” has both of its parts. */
+const WORD = /no record|[^\s␣“”"]+/g;
+
 /** The conditions that a break must meet. An empty text sets none. */
 export interface BreakFilter {
-  /** Words that must all occur in the break, in any case. */
+  /** Words that must all occur in the break, in any case. A number may have thousands separators. */
   readonly words: string;
-  /** The whole key, as it is or as the table shows it, or its id. */
+  /** The whole key, as it is or as the table shows it, or its id. Its spaces may be left out. */
   readonly key: string;
   /** A bank that the break {@link concerns}. */
   readonly bank: string;
   readonly state: ShownBreak['state'] | '';
 }
 
-/** Filters the breaks of one report. */
+/** Filters the breaks of one report or ledger. */
 export class BreakSearch {
   /** The key and values of each row in lower case. They are prepared for the first search by words. */
   #textByRow: readonly string[] | undefined;
 
-  constructor(private readonly packed: PackedBreaks) {}
+  /** @param furtherTextOf returns what else a page shows for the row with an index, such as its owner */
+  constructor(
+    private readonly packed: PackedBreaks,
+    private readonly furtherTextOf: (index: number) => string = () => '',
+  ) {}
 
   /** Returns the indexes of the rows that match, in the given order. */
   find(order: readonly number[], filter: BreakFilter): number[] {
     const { templates, rows } = this.packed;
     const { bank, state } = filter;
-    const words = filter.words.toLowerCase().match(/[^\s␣“”]+/g) ?? [];
+    const words = (filter.words.toLowerCase().match(WORD) ?? []).map(testForWord);
     // For each template, these are the words that its rows must supply. Null excludes the template.
     const wantedWords = templates.map((template) => {
       if ((state && template.state !== state) || (bank && !concerns(template, bank))) return null;
       const text = words.length > 0 ? templateText(template) : '';
-      return words.filter((word) => !text.includes(word));
+      return words.filter((isIn) => !isIn(text));
     });
     const hasKey = keyTest(rows, filter.key);
     return order.filter((i) => {
       const row = rows[i]!;
-      return hasKey(row) && wantedWords[row[0]]?.every((word) => this.#textOf(i).includes(word));
+      return hasKey(row) && wantedWords[row[0]]?.every((isIn) => isIn(this.#textOf(i)));
     });
   }
 
   #textOf(index: number): string {
-    this.#textByRow ??= this.packed.rows.map((row) => row.slice(1).join('\n').toLowerCase());
+    this.#textByRow ??= this.packed.rows.map((row, i) =>
+      `${rowText(row)}\n${this.furtherTextOf(i)}`.toLowerCase(),
+    );
     return this.#textByRow[index]!;
   }
 
@@ -63,24 +77,60 @@ export class BreakSearch {
   }
 }
 
-/** Returns the words that all breaks of a template have. A bank counts only if it differs. */
-function templateText({ field, state, reason, dissenters, agreedRecord, sides }: ShownBreak): string {
+/** Returns the test whether a text has a word. Values are stored without thousands separators. */
+function testForWord(word: string): (text: string) => boolean {
+  const plain = /^-?\d{1,3}(,\d{3})*(,\d{0,2}|\.\d*)?$/.test(word) ? word.replaceAll(',', '') : word;
+  return (text) => text.includes(word) || (plain !== word && text.includes(plain));
+}
+
+const withoutSpaces = (text: string): string => text.replace(/\s+/g, '');
+
+/** Returns the key, the id and the values of a row, both as they are and as the table shows them. */
+function rowText([, key, id, ...values]: PackedBreak): string {
+  const texts = [key ?? '', withoutSpaces(key ?? ''), id ?? '', ...values];
+  if (values.includes('')) texts.push('empty');
+  // Only a difference in seconds can be shown in another unit.
+  for (const value of values) if (value.endsWith(' s')) texts.push(distance(value));
+  const all = texts.join(' ');
+  return /[^ -~]/.test(all) ? `${all} ${visibleText(all)}` : all;
+}
+
+/**
+ * Returns the words that all breaks of a template have in the table, in the totals and in the terminal's
+ * summary. A bank counts only if it differs.
+ */
+function templateText(template: ShownBreak): string {
+  const { field, state, reason, dissenters, agreedRecord, sides } = template;
   const records = [agreedRecord, ...sides.map(({ record }) => record)];
   const fields = records.flatMap((record) => record?.map(([name]) => name) ?? []);
   const banks = state === 'divergent' ? dissenters : sides.flatMap((side) => side.banks);
-  return [field ?? 'whole record', state, STATE_NAMES[state], reason, ...banks, ...fields]
-    .join('\n')
-    .toLowerCase();
+  const holders = sides.flatMap((side) => (side.hasRecord ? side.banks : []));
+  const texts = [
+    field ?? 'whole record',
+    subjectOf(template),
+    ...(field === null ? dissenters.map((bank) => wholeOf({ ...template, holders }, bank)) : []),
+    state,
+    STATE_NAMES[state],
+    COUNT_WORDS[state],
+    ...sides.map((side) => sideWords(side, template)),
+    reason,
+    ...banks,
+    ...fields,
+  ];
+  return texts.join('\n').toLowerCase();
 }
 
-/** Returns the test for an exact key. Spaces around the typed text count only if some key has them. */
+/** Returns the test for an exact key. Spaces count only if some key has them as they were typed. */
 function keyTest(rows: readonly PackedBreak[], typed: string): (row: PackedBreak) => boolean {
   if (typed === '') return () => true;
   if (rows.some((row) => row[1] === typed)) return (row) => row[1] === typed;
   const wanted = typed.trim();
   const isSpelt = /[␣<]/.test(wanted);
-  return ([, key, id]) =>
+  const isExact = ([, key, id]: PackedBreak): boolean =>
     key === wanted || id === wanted || (isSpelt && key !== null && visibleText(key) === wanted);
+  if (rows.some(isExact)) return isExact;
+  const compact = withoutSpaces(wanted);
+  return ([, key]) => key !== null && withoutSpaces(key) === compact;
 }
 
 /** Describes a filter for paper, which has no form. Returns an empty text if it sets no condition. */

@@ -74,13 +74,22 @@ function bankColumnsFit(
   return width >= MIN_BANK_WIDTH && banks.every((bank) => fits(bank)) && breaks.every(fitsRow);
 }
 
+/** Renders the link that follows the key of a break, or nothing. */
+export type BreakLink = (shown: ShownBreak) => Html | '';
+
+interface BreakTableOptions extends BreakReaders {
+  readonly caption?: string;
+  readonly id?: string;
+  readonly linkOf?: BreakLink | undefined;
+}
+
 /** Renders breaks in the given order, with every side. The table needs no script. */
 export function breakTable(
   breaks: readonly ShownBreak[],
-  { caption, id, ...readers }: BreakReaders & { readonly caption?: string; readonly id?: string },
+  { caption, id, linkOf, ...readers }: BreakTableOptions,
 ): Html {
   const layout = layoutOf(breaks, readers);
-  return tableOfRows([...breakRows(breaks, layout)], layout, { id: id ?? '' }, caption);
+  return tableOfRows([...breakRows(breaks, layout, linkOf)], layout, { id: id ?? '' }, caption);
 }
 
 /** Renders the table around some {@link breakRows}. */
@@ -98,17 +107,36 @@ export function tableOfRows(
 }
 
 /** Renders a row for each break. */
-export function* breakRows(breaks: Iterable<ShownBreak>, layout: BreakLayout): Generator<Html> {
+export function* breakRows(
+  breaks: Iterable<ShownBreak>,
+  layout: BreakLayout,
+  linkOf?: BreakLink,
+): Generator<Html> {
   const columns = breakColumns(layout);
   for (const shown of breaks) {
     const texts = textsOf(shown);
     const cells = columns.map(({ title, kind, render }) => {
       const content = render(shown, texts);
-      const block = content === '' ? '' : html`<div>${content}</div>`;
+      const link = (kind === 'key' && linkOf?.(shown)) || '';
+      const block = content === '' ? '' : html`<div>${content}${link}</div>`;
       return html`<td class="${kind}" data-title="${title}">${block}</td>`;
     });
     yield html`<tr data-state="${shown.state}">${cells}</tr>`;
   }
+}
+
+/**
+ * Renders the facts of one break in the words of the table, for a page that arranges them in another way.
+ */
+export function breakFacts(shown: ShownBreak, readers: BreakReaders) {
+  const texts = textsOf(shown);
+  return {
+    field: FIELD.render(shown, texts),
+    state: STATE.render(shown, texts),
+    agreed: AGREED.render(shown, texts),
+    difference: DIFFERENCE.render(shown, texts),
+    sides: html`<ul class="sides">${sideItems(shown, texts, readers)}</ul>`,
+  };
 }
 
 /** A column of the table of breaks. */
@@ -226,10 +254,21 @@ function agreedOf(
 }
 
 /** Describes what the banks on one side of a break hold, without the fields of a whole record. */
-function holdingOf(side: NamedSide, { sides, agreedRecord }: ShownBreak, texts: BreakTexts): Html | string {
+function holdingOf(side: NamedSide, shown: ShownBreak, texts: BreakTexts): Html | string {
+  return side.value && side.holds !== 'empty' ? texts.get(side.value)! : holdingInWords(side, shown);
+}
+
+/** Returns the words that the table has for a side, besides its banks and values. */
+export function sideWords(side: NamedSide, shown: ShownBreak): string {
+  const showsValue = side.value !== null && side.holds !== 'empty';
+  return `${showsValue ? '' : holdingInWords(side, shown)}${toleranceNote(side)}`;
+}
+
+/** Describes what a side holds, if it has no value to quote. */
+function holdingInWords(side: NamedSide, { sides, agreedRecord }: ShownBreak): string {
   const { holds, value, record } = side;
   if (holds === 'empty') return 'empty, which is no claim';
-  if (value !== null) return value === '' ? 'empty' : texts.get(value)!;
+  if (value === '') return 'empty';
   if (!side.hasRecord) return holds === 'agreed' ? 'no record, as agreed' : 'no record';
   if (holds === 'agreed') return 'the agreed record';
   if (record) return agreedRecord ? 'another record' : 'a record';
@@ -278,13 +317,10 @@ function recordLines({ agreedRecord, sides }: ShownBreak, texts: BreakTexts): Ht
   ];
 }
 
-/**
- * Lists the sides of a break, and the agreed value unless a side shows it. Many agreeing banks are only
- * counted.
- */
-function sidesList(shown: ShownBreak, texts: BreakTexts, { banks: all, reportOf }: BreakReaders): Html {
-  const { state, sides, agreedRecord } = shown;
-  const items = sides.map((side) => {
+/** Renders a list item for each side of a break. Many agreeing banks are only counted. */
+function sideItems(shown: ShownBreak, texts: BreakTexts, { banks: all, reportOf }: BreakReaders): Html[] {
+  const { sides } = shown;
+  return sides.map((side) => {
     const { banks, holds, value, record } = side;
     const others = sides.flatMap((other) => (other === side ? [] : other.banks));
     const names =
@@ -297,6 +333,12 @@ function sidesList(shown: ShownBreak, texts: BreakTexts, { banks: all, reportOf 
     const mine = side === ownSide(shown, reportOf) ? html` <b>(mine)</b>` : [];
     return html`<li>${held}${mine}: <span class="soft">${names}</span></li>`;
   });
+}
+
+/** Lists the sides of a break, and the agreed value unless a side shows it. */
+function sidesList(shown: ShownBreak, texts: BreakTexts, readers: BreakReaders): Html {
+  const { state, sides, agreedRecord } = shown;
+  const items = sideItems(shown, texts, readers);
   if (state === 'divergent' && (agreedRecord || sides.every(({ holds }) => holds !== 'agreed'))) {
     items.push(html`<li><span class="soft">agreed:</span> ${agreedOf(shown, texts)}</li>`);
   }
