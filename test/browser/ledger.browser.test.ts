@@ -4,6 +4,7 @@ import axe from 'axe-core';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { ledgerPanel } from '../../src/extensions/ledger/node/panel.js';
+import { loadPersonKey } from '../../src/extensions/ledger/person-keys.js';
 import { Monitor } from '../../src/node/operator/monitor.js';
 import { serveOperator } from '../../src/node/operator/server.js';
 import { epochsPanel } from '../../src/node/reconciliation/epochs-panel.js';
@@ -88,7 +89,14 @@ async function openPage(browser: Browser) {
       const { by, type } = JSON.parse(JSON.parse(readFileSync(file, 'utf8')).text);
       return `${by} ${type}`;
     });
-  return { page, posted, look, chooseKey, says, sign, signed };
+  /** Signs a comment on a break as a colleague would at another desk. */
+  const commentElsewhere = async (who: string, key: string, comment: string) => {
+    const other = await ledgerAt(at('node.json'));
+    const { by, sign } = loadPersonKey(other, at(`${who}.pem`));
+    const { id } = other.breaks().find((each) => each.key === key)!;
+    other.act({ type: 'comment', by, break: id, comment }, sign);
+  };
+  return { commentElsewhere, page, posted, look, chooseKey, says, sign, signed };
 }
 
 describe.each(BROWSERS)('the ledger’s dialog in $name', ({ name, launch }) => {
@@ -135,6 +143,53 @@ describe.each(BROWSERS)('the ledger’s dialog in $name', ({ name, launch }) => 
       await sign('nora', 'comment', 'did not answer');
       await sign('nora', 'comment', 'Signed by nora');
       expect(signed()).toEqual(['nora comment']);
+    });
+
+    it('signs a comment on Enter, and never lets an unsigned one pass for signed', async () => {
+      const { page, sign, says, signed } = await openPage(browser);
+      await page.click('#ledger button:text("P-130")');
+      await page.fill('#work-comment', 'First');
+      await sign('nora', 'comment', 'Signed by nora');
+      await page.fill('#work-comment', 'Second');
+      await says('not signed');
+      expect(await page.textContent('#work-signed')).toBe('');
+      await page.press('#work-comment', 'Enter');
+      await page.locator('#working li', { hasText: 'Second' }).waitFor();
+
+      // With a reason chosen, the comment may be meant for a proposal.
+      await page.selectOption('#work-reason', { index: 1 });
+      await page.fill('#work-comment', 'Third');
+      await page.press('#work-comment', 'Enter');
+      await says('Nothing is signed yet');
+      await page.keyboard.press('Escape');
+      await page.locator('#alarm', { hasText: 'P-130 is not signed' }).waitFor();
+      expect(signed()).toEqual(['nora comment', 'nora comment']);
+
+      // Another break gets the key, but not the comment.
+      await page.locator('#ledger tbody button', { hasNotText: 'P-130' }).first().click();
+      expect(await page.inputValue('#work-comment')).toBe('');
+      expect(await page.inputValue('#work-key')).toMatch(/nora\.pem$/);
+      await page.click('#done');
+      await page.click('#ledger button:text("P-130")');
+      expect(await page.inputValue('#work-comment')).toBe('Third');
+      await page.click('#working [value=comment]');
+      await says('Signed by nora');
+      expect(signed()).toHaveLength(3);
+    });
+
+    it('keeps the comment and the choice when a colleague was faster, and shows what that one did', async () => {
+      const { page, sign, signed, commentElsewhere, look } = await openPage(browser);
+      await page.click('#ledger button:text("P-130")');
+      await page.fill('#work-comment', 'Mine');
+      await page.selectOption('#work-owner', 'nora');
+      await commentElsewhere('nils', 'P-130', 'Theirs');
+      await sign('nora', 'assign', 'nils has worked on this break');
+      expect(await page.innerText('#work-body')).toContain('Theirs');
+      await look('#working', 'conflict');
+
+      await sign('nora', 'assign', 'Signed by nora');
+      expect(await page.innerText('#work-body')).toContain('Mine');
+      expect(signed()).toEqual(['nils comment', 'nora assign']);
     });
   }
 

@@ -1,8 +1,7 @@
-import { join } from 'node:path';
-import type { Page } from 'playwright-core';
 import { expect, it, onTestFinished } from 'vitest';
 import { ServedCluster } from '../node/bank/served-cluster.js';
 import { BROWSERS } from './browsers.js';
+import { screenshots } from './node-page.js';
 
 const LONG = 'x'.repeat(300);
 const HOSTILE = '<img src=x onerror=alert(1)>';
@@ -19,19 +18,6 @@ function exportWith(values: Record<number, string>): string {
 }
 
 const SIXTY_WRONG = Object.fromEntries(Array.from({ length: 60 }, (_, k) => [k, 'wrong']));
-
-async function screenshots(page: Page, name: string): Promise<void> {
-  for (const width of [360, 1280]) {
-    await page.setViewportSize({ width, height: 900 });
-    expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(width);
-    if (!process.env.SCREENSHOTS) continue;
-    await page.screenshot({
-      path: join(process.env.SCREENSHOTS, `${name}-${width}.png`),
-      fullPage: true,
-      clip: { x: 0, y: 0, width, height: 2000 },
-    });
-  }
-}
 
 it.each(BROWSERS)(
   'a node’s page shows its own breaks first, and their values as they are, in $name',

@@ -4,8 +4,8 @@ const POLL_MS = 1000;
 const TIMEOUT_MS = 8000;
 const byId = (id) => document.getElementById(id);
 const root = byId('node');
-/** The query that selects the listed epochs, the shown breaks and the ledger's filter. */
-const chosen = new URLSearchParams();
+/** The query that selects the listed epochs, the shown breaks and the ledger's filter. A reload keeps it. */
+const chosen = new URLSearchParams(sessionStorage.getItem('chosen') ?? '');
 let timer;
 let generation = 0;
 let isPaused = false;
@@ -69,7 +69,8 @@ function stopPolling() {
 
 function signOut(why = '') {
   stopPolling();
-  sessionStorage.removeItem('token');
+  sessionStorage.clear();
+  for (const name of [...chosen.keys()]) chosen.delete(name);
   root.replaceChildren();
   byId('working').close();
   shownAt = null;
@@ -113,90 +114,8 @@ async function refresh() {
   else if (!view.error) markStale('Updates are paused');
 }
 
-/** The break shown in the dialog. It is not refreshed, so that a person signs exactly what they looked at. */
-let working;
-const hex = (bytes) => [...new Uint8Array(bytes)].map((byte) => byte.toString(16).padStart(2, '0')).join('');
-const fromBase64 = (text) =>
-  Uint8Array.from(atob(text.replaceAll('-', '+').replaceAll('_', '/')), (each) => each.charCodeAt(0));
-
-async function readKey(file) {
-  try {
-    const pem = await file.text();
-    return await crypto.subtle.importKey(
-      'pkcs8',
-      fromBase64(pem.replace(/-----.*?-----|\s/g, '')),
-      'Ed25519',
-      true,
-      ['sign'],
-    );
-  } catch {
-    throw new Error('choose the file of your Ed25519 key, without a password');
-  }
-}
-
-/** Shows a break in the dialog. The chosen key stays. */
-function showBreak(dialog) {
-  working = dialog;
-  const key = byId('work-key');
-  byId('work-body').innerHTML = dialog.markup;
-  if (key) byId('work-key')?.replaceWith(key);
-  byId('working').showModal();
-  byId('work-title').focus();
-}
-
-/** Signs the action that the form describes at this moment. Returns the signer's name and the statement. */
-async function signForm(type) {
-  const { id, facts, proposal } = working;
-  const [owner, reason, comment] = ['owner', 'reason', 'comment'].map((name) => byId(`work-${name}`)?.value);
-  if (type === 'assign' && !owner) throw new Error('choose the owner');
-  if (type === 'propose' && !reason) throw new Error('choose the reason');
-
-  const key = await readKey(byId('work-key').files[0]);
-  const own = hex(fromBase64((await crypto.subtle.exportKey('jwk', key)).x));
-  // Work on other breaks moves the journal's head, so the statement needs the present one.
-  const { origin, people, prefix } = await call(`/ledger/${encodeURIComponent(id)}`);
-  const by = people.find((each) => each.key === own)?.name;
-  if (!by) throw new Error('this key is not in the bank’s policy');
-
-  const more = { assign: { owner }, propose: { reason }, approve: { proposal } }[type];
-  const text = JSON.stringify({ ...origin, type, by, break: id, facts, comment, ...more });
-  const signature = hex(await crypto.subtle.sign('Ed25519', key, new TextEncoder().encode(prefix + text)));
-  return { by, body: JSON.stringify({ text, signature }) };
-}
-
-/** Signs the action of a button, and says what became of it. By `seen`, the node recognises a repeat. */
-async function sign({ value: type, textContent: label }) {
-  const { id, seen } = working;
-  const isShown = () => byId('working').open && working.id === id;
-  let statement;
-  try {
-    statement = await signForm(type);
-    const { dialog } = await call(`/ledger?seen=${seen}`, 'POST', statement.body);
-    // The answer to a repeat must not clear what has been typed since the first answer.
-    if (!isShown() || working.seen !== seen) return;
-    showBreak(dialog);
-    setText('work-signed', `Signed by ${statement.by}: ${label}.`);
-    setText('work-said', '');
-  } catch (error) {
-    const isUnanswered = statement && !error.status;
-    const outcome = isUnanswered
-      ? `The node did not answer, and may have “${label}” already. Press it again: it is signed only once.`
-      : `“${label}” was not signed: ${error.message}.`;
-    setText(isShown() ? 'work-said' : 'alarm', outcome);
-  }
-}
-
-byId('working').addEventListener('close', () => byId('work-body').replaceChildren());
-
-/** The handlers of buttons, by their `data-does` attribute or their id. */
+/** The handlers of buttons, by their `data-does` attribute or their id. live-dialog.js adds more. */
 const actions = {
-  leave: () => signOut(),
-  async work({ value }) {
-    showBreak(await call(`/ledger/${encodeURIComponent(value)}`));
-    for (const id of ['work-signed', 'work-said']) setText(id, '');
-  },
-  sign,
-  done: () => byId('working').close(),
   pause() {
     isPaused = !isPaused;
     setText('pause', isPaused ? 'Resume updates' : 'Pause updates');
@@ -211,7 +130,8 @@ const actions = {
   },
   async choose({ name, value }) {
     chosen.set(name, value);
-    if (name === 'status') chosen.delete('skip');
+    if (name === 'status' || name === 'words') chosen.delete('skip');
+    sessionStorage.setItem('chosen', chosen);
     await refresh();
     if (name === 'breaks') byId('breaks-title').focus();
   },
@@ -239,6 +159,8 @@ document.addEventListener('click', async ({ target, detail: clicks }) => {
     );
   }
 });
+
+root.addEventListener('input', ({ target }) => actions.choose(target));
 
 document.addEventListener('submit', (event) => {
   event.preventDefault();

@@ -3,6 +3,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 import { isConcordatError } from '../../errors/error.js';
+import type { BreakLink } from '../../report/html/breaks/table.js';
 import type { Html } from '../../report/html/html.js';
 import type { Section } from '../../report/html/page-shell.js';
 import { failureLine } from '../../report/terminal/failure.js';
@@ -105,6 +106,8 @@ export interface Listing {
   /** The index in `all` of the first one to list. */
   readonly first: number;
   readonly resultSections: readonly Section[];
+  /** Returns the links from the breaks of an epoch into those sections. */
+  readonly breakLinks?: Panel['breakLinks'];
 }
 
 /** The part of the page that the main job renders. */
@@ -129,6 +132,8 @@ export interface Panel {
   readonly routes: readonly HttpRoute[];
   /** Renders the sections about the results, which the main job places among its own. */
   resultSections?(query: URLSearchParams): Promise<readonly Section[]>;
+  /** Returns the links from the breaks of an epoch into the sections that have just been rendered. */
+  readonly breakLinks?: ((epoch: number) => BreakLink) | undefined;
   /** Renders the sections of the page that follow those of the main job. */
   sections?(): Promise<readonly Section[]>;
   /** Adds the job's metrics to a scrape. */

@@ -33,6 +33,7 @@ dialog { max-width: min(28rem, 90vw); padding: 1.4rem; background: var(--card); 
 @media (min-width: 60rem) { .number + :not(.number) { padding-left: 2rem; } td[data-title="Key"] { min-width: 10.5rem; } }
 #working { width: 40rem; max-width: 94vw; overflow-wrap: anywhere; } #work-signed, #work-said { margin-top: .8rem; font-weight: 600; } #work-title { outline: none; }
 #working ul, #ledger ul { margin: .3rem 0; padding-left: 1.2rem; font-size: .9rem; } #working h3, #ledger h3 { margin: 1rem 0 0; }
+#working .sides { padding: 0; } button.entry { display: block; font-size: .8rem; font-weight: 400; }
 #working select { font: inherit; padding: .25rem; }
 #breaks h3 { margin: 1.2rem 0 .4rem; } .cause { margin: .8rem 0 0; }
 label.wide { display: block; margin-top: .8rem; font-size: .9rem; } label.wide input { display: block; width: 100%; }
@@ -52,7 +53,10 @@ dialog::backdrop { background: rgb(0 0 0 / .55); }
  * about the node, because it is served before sign-in.
  */
 export function operatorShell(): { readonly body: string; readonly policy: string } {
-  const script = scriptText(readFileSync(new URL('./live.js', import.meta.url), 'utf8'));
+  const parts = ['./live.js', './live-dialog.js'].map((name) =>
+    readFileSync(new URL(name, import.meta.url), 'utf8'),
+  );
+  const script = scriptText(parts.join(''));
   const page = html`<!doctype html>
 <html lang="en">
 <head>

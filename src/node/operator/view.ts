@@ -63,7 +63,8 @@ export async function operatorView(
   const resultSections = (
     await Promise.all(panels.map((panel) => panel.resultSections?.(query) ?? []))
   ).flat();
-  const content = await panels[0].render({ results, all, first, resultSections }, query);
+  const breakLinks = panels.find((panel) => panel.breakLinks)?.breakLinks;
+  const content = await panels[0].render({ results, all, first, resultSections, breakLinks }, query);
   const otherSections = await Promise.all(panels.map((panel) => panel.sections?.() ?? []));
 
   const { bank, notReadyReasons } = monitor;

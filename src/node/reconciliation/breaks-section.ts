@@ -1,12 +1,13 @@
 /** The section of the operator page that shows the breaks of one epoch. */
 
-import { breakTable } from '../../report/html/breaks/table.js';
+import { type BreakLink, breakTable } from '../../report/html/breaks/table.js';
 import { type Html, html } from '../../report/html/html.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { notComparedInWords } from '../../report/text/not-compared.js';
 import { grouped } from '../../report/text/numbers.js';
 import type { BreakExcerpt, BreakGroup } from '../operator/break-excerpt.js';
 import { fileButton, remark, withCode } from '../operator/components.js';
+import type { Listing } from '../operator/panel.js';
 import {
   type PastEpoch,
   type ResultReader,
@@ -63,7 +64,7 @@ export async function countOwnBreaks(
 const ownCount = ({ own }: BreakExcerpt, { notCompared }: PastEpoch, bank: string): number | null =>
   own.count === 0 && notCompared.some((each) => each.bank === bank) ? null : own.count;
 
-function breakTables(excerpt: BreakExcerpt, past: PastEpoch, bank: string): Html {
+function breakTables(excerpt: BreakExcerpt, past: PastEpoch, bank: string, linkOf?: BreakLink): Html {
   const { banks, own, others } = excerpt;
   if (own.count + others.count === 0) {
     const isAllCompared = past.notCompared.length === 0;
@@ -75,7 +76,7 @@ function breakTables(excerpt: BreakExcerpt, past: PastEpoch, bank: string): Html
   const group = (id: string, caption: string, { count, first }: BreakGroup, total = grouped(count)): Html => {
     const rest = `These are the ${first.length} most urgent of ${total}. breaks.csv has all, and the report can search them.`;
     return html`<div id="${id}"><h3>${caption} (${total})</h3>\
-${count > 0 ? breakTable(first, { banks, reportOf: bank, caption }) : ''}\
+${count > 0 ? breakTable(first, { banks, reportOf: bank, caption, linkOf }) : ''}\
 ${first.length < count ? remark(rest) : ''}</div>`;
   };
   const ownTotal = ownCount(excerpt, past, bank) === null ? 'unknown' : grouped(own.count);
@@ -84,7 +85,7 @@ ${group('other-breaks', 'Other banks’ breaks', others)}`;
 }
 
 /** The reader of the section, and how it came to the epoch. */
-interface SectionOptions {
+interface SectionOptions extends Pick<Listing, 'breakLinks'> {
   readonly bank: string;
   /** Whether the epoch was chosen, so that the section does not follow the newest one. */
   readonly isChosen: boolean;
@@ -96,7 +97,7 @@ interface SectionOptions {
 export async function breaksSection(
   results: ResultReader,
   past: PastEpoch | UnreadableEpoch | undefined,
-  { bank, isChosen, isSensitive }: SectionOptions,
+  { bank, isChosen, isSensitive, breakLinks }: SectionOptions,
 ): Promise<Html> {
   if (!past) return remark('Breaks appear with the first result.');
   const back = isChosen
@@ -109,7 +110,7 @@ export async function breaksSection(
   const parts = [
     html`${uncompared && html`<p class="callout">Not compared: ${uncompared}.</p>`}`,
     html`${past.readFailure ? html`<p class="cause">${withCode(describeAbsence(past))}.</p>` : ''}`,
-    'lack' in found ? remark(found.lack) : breakTables(found, past, bank),
+    'lack' in found ? remark(found.lack) : breakTables(found, past, bank, breakLinks?.(past.epoch)),
   ];
   const fileButtons = past.files
     .filter((file) => !isSensitive || !ROW_FILES.includes(file))

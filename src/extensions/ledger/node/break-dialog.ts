@@ -12,11 +12,11 @@ import { remark, withCode } from '../../../node/operator/components.js';
 import { bulletList, type Html, html } from '../../../report/html/html.js';
 import { visibleText } from '../../../report/text/excerpts.js';
 import { parseJsonAs } from '../../../system/json-file.js';
-import { sideTexts } from '../export.js';
 import { actionText, type PersonalAction } from '../journal.js';
 import type { BreakRow, Ledger } from '../ledger.js';
 import { actionShape, type SignedStatementText, STATEMENT_PREFIX, throwLedgerError } from '../statements.js';
 import { statusBadge } from './breaks-panel.js';
+import { entryFacts } from './shown-entry.js';
 
 const historyOf = (ledger: Ledger, id: string): readonly PersonalAction[] =>
   ledger.journal.work.get(id)?.actions ?? [];
@@ -30,11 +30,14 @@ export function breakDialog(ledger: Ledger, id: string) {
   const { people, head } = ledger.journal;
   const history = historyOf(ledger, id);
 
+  const { field, state, agreed, difference, sides } = entryFacts(ledger, line);
   const details = line.advice
     ? html`<h3>What to check</h3><p>${withCode(line.advice)}</p>`
-    : html`<h3>Sides</h3>${bulletList(sideTexts(line, (value) => `“${visibleText(value)}”`))}`;
-  const { markup } = html`<h2 id="work-title" tabindex="-1">${visibleText(line.key)} · ${line.field}</h2>
-<p>${statusBadge(line)} · ${line.class} · epochs ${line.first} to ${line.last} · <code>${id}</code></p>
+    : html`<h3>Agreed</h3><div id="work-agreed">${agreed}</div><h3>Who holds what</h3>${sides}\
+${difference === '' ? '' : html`<p>Difference: ${difference}</p>`}`;
+  const epochs = line.first === line.last ? `epoch ${line.first}` : `epochs ${line.first} to ${line.last}`;
+  const { markup } = html`<h2 id="work-title" tabindex="-1">${visibleText(line.key)} · ${field}</h2>
+<p>${statusBadge(line)} · ${state} · ${epochs} · <code>${id}</code></p>
 ${details}${history.length > 0 ? html`<h3>Signed</h3>${bulletList(history.map(actionText))}` : ''}
 ${people.length > 0 ? signingForm(ledger, line) : remark('Nobody can sign yet: run “concordat breaks policy”.')}`;
 
@@ -44,6 +47,7 @@ ${people.length > 0 ? signingForm(ledger, line) : remark('Nobody can sign yet: r
     prefix: STATEMENT_PREFIX,
     origin: { ...ledger.statementHeader(), previous: head },
     id,
+    key: visibleText(line.key),
     facts: line.facts,
     proposal: line.proposal,
     seen: history.length,
@@ -107,7 +111,7 @@ export function signOnce(
     return { id, isNew: false };
   }
   if (unseen.length > 0) {
-    throwLedgerError(`${unseen.at(-1)!.by} has worked on this break meanwhile. Close it, and open it again`);
+    throwLedgerError(`${unseen.at(-1)!.by} has worked on this break meanwhile: look at it again`);
   }
 
   expectDeliberate(action, ledger.row(id));

@@ -1,12 +1,29 @@
-/** Renders the break ledger on the operator page, as a filtered list. */
+/** Renders the break ledger on the operator page, as a list that can be searched and filtered. */
 
-import { badge, remark, table } from '../../../node/operator/components.js';
+import { badge, type PageRow, remark, table } from '../../../node/operator/components.js';
+import { rangeInWords } from '../../../report/html/breaks/search.js';
+import type { BreakLink } from '../../../report/html/breaks/table.js';
 import { type Html, html } from '../../../report/html/html.js';
 import { failureLine } from '../../../report/terminal/failure.js';
 import { visibleText } from '../../../report/text/excerpts.js';
+import { grouped } from '../../../report/text/numbers.js';
 import { type BreakRow, type Ledger, STATUSES } from '../ledger.js';
+import { entryIndexOf } from './entry-index.js';
+import { entryFacts } from './shown-entry.js';
 
 const ROWS_PER_PAGE = 20;
+const HEADS = [
+  'Key',
+  'Field',
+  'State',
+  'Agreed',
+  ['Difference'],
+  'Ours to correct',
+  'Status',
+  'Age (epochs)',
+  'Owner',
+  'Resolution',
+] as const;
 const TONES = {
   open: 'odd',
   lapsed: 'odd',
@@ -18,26 +35,50 @@ const TONES = {
 /** Renders the status of a break. */
 export const statusBadge = ({ status }: BreakRow): Html => badge(TONES[status], status);
 
-/**
- * Caches the rows, because the page polls every second but they change only with a new epoch or statement.
- */
-const rowCache = new WeakMap<Ledger, { stamp: string; lines: BreakRow[] }>();
-
-/** Lists the ledger's breaks, beginning with those for which this bank owes a correction. */
-function ownFirst(ledger: Ledger): BreakRow[] {
-  const lines = ledger.breaks();
-  return [...lines.filter(({ id }) => ledger.isOwn(id)), ...lines.filter(({ id }) => !ledger.isOwn(id))];
+/** Returns the function that links each of an epoch's breaks to its entry. */
+export function entryLinks(ledger: Ledger, epoch: number): BreakLink {
+  const index = entryIndexOf(ledger);
+  return (shown) => {
+    const line = index.entryOf(epoch, shown);
+    if (!line) return '';
+    const label = `Ledger: ${line.status}`;
+    return html`<button class="link entry" data-does="work" value="${line.id}" aria-haspopup="dialog" \
+aria-label="${label}, ${visibleText(line.key)}, ${line.field}">${label}</button>`;
+  };
 }
 
-function cachedRows(ledger: Ledger): BreakRow[] {
-  const stamp = JSON.stringify([ledger.epoch, ledger.journal.head]);
-  if (rowCache.get(ledger)?.stamp !== stamp) rowCache.set(ledger, { stamp, lines: ownFirst(ledger) });
-  return rowCache.get(ledger)!.lines;
+function entryRow(ledger: Ledger, line: BreakRow): PageRow {
+  const { field, state, agreed, difference } = entryFacts(ledger, line);
+  return {
+    id: `break-${line.id}`,
+    cells: [
+      html`<button class="link" data-does="work" value="${line.id}" aria-haspopup="dialog">${visibleText(line.key)}</button>`,
+      field,
+      state,
+      agreed,
+      difference,
+      ledger.isOwn(line.id) ? html`<b>yes</b>` : '',
+      statusBadge(line),
+      `${line.age} (${line.first}–${line.last})`,
+      line.owner ?? '',
+      line.reason ?? '',
+    ],
+  };
+}
+
+/**
+ * Says that the list is empty.
+ * @param matches the number of entries that have the words, whatever their status
+ */
+function describeNone(words: string, matches: number): string {
+  if (words.trim() === '') return 'There are none.';
+  if (matches === 0) return 'No entry has these words.';
+  return `Only entries of another status have these words: ${grouped(matches)}.`;
 }
 
 /**
  * Renders the ledger's section.
- * @param query `status` filters the breaks, and `skip` is the number of rows before the first one shown
+ * @param query `words` and `status` filter the breaks, and `skip` is the number of rows before the first one shown
  */
 export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Promise<Html> {
   try {
@@ -45,7 +86,8 @@ export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Pro
   } catch (error) {
     return html`<p class="callout">The ledger cannot be shown: ${failureLine(error)}</p>`;
   }
-  const all = cachedRows(ledger);
+  const words = query.get('words') ?? '';
+  const all = entryIndexOf(ledger).find(words);
   const having = (wanted: string) =>
     all.filter((line) => (wanted === 'current' ? line.isCurrent : line.status === wanted));
   const filters = ['current', ...STATUSES];
@@ -53,19 +95,7 @@ export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Pro
   const lines = having(chosen);
   const asked = Number(query.get('skip'));
   const skip = Number.isInteger(asked) && asked > 0 && asked < lines.length ? asked : 0;
-  const rows = lines.slice(skip, skip + ROWS_PER_PAGE).map((line) => ({
-    id: `break-${line.id}`,
-    cells: [
-      html`<button class="link" data-does="work" value="${line.id}" aria-haspopup="dialog">${visibleText(line.key)}</button>`,
-      line.field,
-      line.class,
-      ledger.isOwn(line.id) ? html`<b>yes</b>` : '',
-      statusBadge(line),
-      `${line.age} (${line.first}–${line.last})`,
-      line.owner ?? '',
-      line.reason ?? '',
-    ],
-  }));
+  const rows = lines.slice(skip, skip + ROWS_PER_PAGE).map((line) => entryRow(ledger, line));
   const pageButton = (to: number, word: string) =>
     html`<button data-does="choose" name="skip" value="${to}" aria-disabled="${String(to < 0 || to >= lines.length)}">${word}</button>`;
   const filterButtons = filters.map(
@@ -74,7 +104,6 @@ export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Pro
     ) => html`<button data-does="choose" name="status" value="${each}" aria-pressed="${String(each === chosen)}">\
 ${each} ${having(each).length}</button>`,
   );
-  const heads = ['Key', 'Field', 'Class', 'Ours to correct', 'Status', 'Age (epochs)', 'Owner', 'Reason'];
   const pageButtons =
     lines.length > ROWS_PER_PAGE
       ? [pageButton(skip - ROWS_PER_PAGE, 'Previous'), pageButton(skip + ROWS_PER_PAGE, 'Next')]
@@ -83,9 +112,12 @@ ${each} ${having(each).length}</button>`,
     (format) =>
       html`<button class="link" data-does="open" value="/ledger.${format}">Export ${format.toUpperCase()}</button>`,
   );
-  return html`<div class="actions filters">${filterButtons}</div>
-<div>${rows.length > 0 ? table('The ledger of breaks', heads, rows) : remark('There are none.')}</div>
-<div class="actions">${pageButtons}${exportButtons}</div>
+  const range = rangeInWords(skip, rows.length, lines.length);
+  return html`<div class="search" role="search"><label>Search the ledger \
+<input id="ledger-words" type="search" name="words" value="${words}" maxlength="200" spellcheck="false" autocomplete="off"></label></div>
+<div class="actions filters">${filterButtons}</div>
+<div>${rows.length > 0 ? table('The ledger of breaks', HEADS, rows) : remark(describeNone(words, all.length))}</div>
+<div class="actions">${pageButtons}<span class="soft">${range}</span>${exportButtons}</div>
 <div>${ledger.latest.unnamed > 0 ? remark(`Not listed, as this bank may not know their keys: ${ledger.latest.unnamed}.`) : ''}</div>
 <div>${ledger.options.masterTable ? remark('“masterTable” is set, so the breaks of deleted rows count as cleared.') : ''}</div>`;
 }

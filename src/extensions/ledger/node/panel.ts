@@ -15,7 +15,7 @@ import { EXPORT_FORMATS, exportBreaks } from '../export.js';
 import type { Ledger } from '../ledger.js';
 import { signedShape } from '../statements.js';
 import { breakDialog, signOnce } from './break-dialog.js';
-import { ledgerSection } from './breaks-panel.js';
+import { entryLinks, ledgerSection } from './breaks-panel.js';
 import { ledgerMeter } from './ledger-metrics.js';
 
 const MAX_STATEMENT_BYTES = 2 ** 14;
@@ -61,5 +61,6 @@ export const ledgerPanel = (ledger: Ledger): Panel => ({
   resultSections: async (query) => [
     { id: 'ledger', title: 'Ledger', content: await ledgerSection(ledger, query) },
   ],
+  breakLinks: (epoch) => entryLinks(ledger, epoch),
   measure: ledgerMeter(ledger.options),
 });

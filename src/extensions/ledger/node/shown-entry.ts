@@ -1,0 +1,64 @@
+/** Converts an entry of the ledger into the break that the table of breaks and its search take. */
+
+import type { Field } from '../../../data/schema/field.js';
+import type { Schema } from '../../../data/schema/schema.js';
+import { parseValue } from '../../../data/schema/value.js';
+import { unlessRefused } from '../../../errors/error.js';
+import { breakFacts } from '../../../report/html/breaks/table.js';
+import { type NamedSide, spreadOf } from '../../../report/model/named-break.js';
+import type { ShownBreak } from '../../../report/model/shown-break.js';
+import type { BreakRow, Ledger } from '../ledger.js';
+
+/** The subjects of the breaks about a whole record, by the text that the ledger has in place of a field. */
+const RECORD_SUBJECTS = new Map<string, ShownBreak['about']>([
+  ['(existence)', 'existence'],
+  ['(record)', 'record'],
+]);
+
+/** Returns an entry as it was last observed. The ledger keeps neither whole records nor the rule's reason. */
+export function shownEntry(schema: Schema, line: BreakRow): ShownBreak {
+  const about = RECORD_SUBJECTS.get(line.field) ?? null;
+  const isDecided = line.class === 'divergent';
+  const isMissingRow = about === 'existence' && line.sides.some(({ holds }) => holds === 'none');
+  const isAgreedAbsent = about === 'existence' && isDecided && !isMissingRow;
+
+  const sides = line.sides.map(({ banks, holds, value }): NamedSide => {
+    const side = { banks, holds: holds as NamedSide['holds'], value };
+    if (holds === 'none' || (holds === 'agreed' && isAgreedAbsent)) return { ...side, hasRecord: false };
+    // The holders of a missing row agree only that it exists, and their records may be wrong.
+    if (isMissingRow) return { ...side, holds: 'hidden', hasRecord: true, record: [] };
+    return { ...side, hasRecord: true, ...(about && holds === 'other' && { record: [] }) };
+  });
+  const differing = line.sides.filter(({ holds }) => holds === 'other' || (about && holds === 'none'));
+  const agreed = line.agreed ?? line.sides.find(({ holds }) => holds === 'agreed')?.value ?? null;
+  const field = schema.fields.find(({ name }) => name === line.field);
+  return {
+    key: line.key,
+    id: null,
+    field: about ? null : line.field,
+    about,
+    state: line.class,
+    reason: '',
+    agreed,
+    agreedRecord: about === 'record' && isDecided ? [] : null,
+    dissenters: isDecided ? differing.flatMap(({ banks }) => banks) : [],
+    sides,
+    difference: field ? differenceOf(field, sides, agreed) : null,
+    isRepeat: false,
+  };
+}
+
+/** Computes a break's difference from its texts. Redacted ones have no value, and so give none. */
+function differenceOf(field: Field, sides: readonly NamedSide[], agreed: string | null): string | null {
+  const parsed = (text: string | null) => (text ? unlessRefused(() => parseValue(field, text)) : null);
+  const known = sides.map(({ value }) => parsed(value)).filter((value) => typeof value === 'bigint');
+  return spreadOf(field, known, agreed === null ? undefined : parsed(agreed))?.text ?? null;
+}
+
+/** Renders an entry in the words of the table of breaks. */
+export function entryFacts({ manifest, options }: Ledger, line: BreakRow): ReturnType<typeof breakFacts> {
+  const readers = { banks: manifest.banks.map(({ id }) => id), reportOf: options.bank };
+  const facts = breakFacts(shownEntry(manifest.schema, line), readers);
+  // A missed epoch or day is no break, so nothing about it was put to a vote.
+  return line.advice ? { ...facts, state: 'not compared', agreed: '' } : facts;
+}

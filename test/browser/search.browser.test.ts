@@ -1,0 +1,157 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { Browser, Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { defineSchema } from '../../src/data/definition/schema-json.js';
+import { launchChromium } from '../../tools/chromium.mjs';
+import { ServedCluster } from '../node/bank/served-cluster.js';
+import { BANKS, type Rows, reconcileRows } from '../report/html/break-files.js';
+import { screenshots, visit } from './node-page.js';
+
+const IBAN = 'DE89 3704 0044';
+
+const ROWS: Rows = {
+  ...Object.fromEntries(
+    Array.from({ length: 200 }, (_, i) => [`z${i}`, { all: ['1.00', 'paid'], north: ['2.00', 'paid'] }]),
+  ),
+  [IBAN]: { all: ['7.00', 'paid'], north: ['9000.00', 'paid'] },
+  hidden: { all: ['1.00', 'paid'], west: ['3.00', 'paid'] },
+  extra: { all: null, north: ['1.00', 'paid'] },
+  lost: { all: ['1.00', 'paid'], south: null },
+  tie: { all: ['6.00', 'paid'], east: ['6.00', 'due'], west: ['6.00', 'due'] },
+};
+
+/** The keys that a person expects for each text, on the report and in the ledger alike. */
+const SEARCHES = {
+  '8,993.00': [IBAN],
+  '8993.00': [IBAN],
+  '9,000.00': [IBAN],
+  de8937040044: [IBAN],
+  '3704 0044': [IBAN],
+  'missing row': ['extra', 'lost'],
+
+  'records it lacks': ['lost'],
+  'no record': ['extra', 'lost'],
+  unresolved: ['tie'],
+  'outvoted Z199': ['z199'],
+  '8,993.01': [],
+};
+
+let browser: Browser;
+beforeAll(async () => {
+  browser = await launchChromium();
+});
+afterAll(() => browser?.close());
+
+describe('the search of a report', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'concordat-search-'));
+  let page: Page;
+  beforeAll(async () => {
+    const { report } = await reconcileRows(folder, ROWS, 'vote');
+    page = await browser.newPage();
+    await page.goto(pathToFileURL(report).href);
+  });
+  afterAll(() => rmSync(folder, { recursive: true }));
+  const keys = () => page.locator('#breaks td.key > div > code').allTextContents();
+
+  it('finds the words and numbers that Concordat shows', async () => {
+    for (const [words, expected] of Object.entries(SEARCHES)) {
+      await page.getByLabel('Search the breaks').fill(words);
+      expect.soft((await keys()).sort(), words).toEqual(expected);
+    }
+  });
+
+  it('finds an exact key that is typed without its spaces', async () => {
+    await page.getByLabel('Search the breaks').fill('');
+    await page.getByLabel('Exact key').fill('DE8937040044');
+    expect(await keys()).toEqual([IBAN]);
+    await page.getByLabel('Exact key').fill('');
+  });
+
+  it('keeps its filter through a jump to a section and a reload, until it is cleared', async () => {
+    await page.getByLabel('Search the breaks').fill('records it lacks');
+    await page.selectOption('[name=bank]', { label: 'south' });
+    await page.locator('nav a').last().click();
+    await page.waitForURL(/#words=/);
+    await page.reload();
+    expect(await keys()).toEqual(['lost']);
+    expect(await page.locator('[name=bank] :checked').textContent()).toBe('south');
+
+    await page.getByLabel('Search the breaks').fill('');
+    await page.selectOption('[name=bank]', '');
+    await page.reload();
+    expect(await keys()).toHaveLength(100);
+  });
+});
+
+it('the ledger has the same search and words, and each break of the node’s page leads to its entry', async () => {
+  const fields = {
+    id: { type: 'string' },
+    amount: { type: 'decimal', scale: 2, resolve: 'trimmed-mean' },
+    note: { type: 'string' },
+  } as const;
+  const schema = defineSchema({ name: 'payments', version: 1, absence: 'vote', key: ['id'], fields });
+  const rows: Rows = {
+    ...ROWS,
+    spread: { all: ['10.00', 'x'], south: ['20.00', 'x'], east: ['30.00', 'x'], west: ['40.00', 'x'] },
+  };
+  const cluster = new ServedCluster({ schema });
+  await cluster.start();
+  for (const [i, bank] of BANKS.entries()) {
+    const lines = Object.entries(rows).flatMap(([key, versions]) => {
+      const cells = bank in versions ? versions[bank] : versions.all;
+      return cells ? `${key},${cells}\n` : [];
+    });
+    cluster.node('abcd'[i]!).write('data.csv', `id,amount,note\n${lines.join('')}`);
+  }
+  for (const node of cluster.nodes.values()) await node.handle!.requestEpoch();
+  await cluster.until('a', (bank) => cluster.about(bank, 0));
+
+  const page = await visit(browser, cluster, 'a');
+  const shows = (selector: string, hasText: string | RegExp) =>
+    cluster.during(page.locator(selector, { hasText }).first().waitFor());
+  const cells = (title: string) => page.locator(`#ledger td[data-title="${title}"]`).allInnerTexts();
+  const search = async (words: string) => {
+    await page.getByLabel('Search the ledger').fill(words);
+    // The attribute has the words for which the node has answered.
+    await cluster.during(page.locator(`#ledger-words[value="${words}"]`).waitFor());
+  };
+  await shows('#ledger', 'of 206');
+
+  for (const [words, expected] of Object.entries(SEARCHES)) {
+    await search(words);
+    expect.soft((await cells('Key')).sort(), words).toEqual(expected);
+  }
+  await shows('#ledger', 'No entry has these words');
+
+  await search('missing row');
+  await page.reload();
+  await shows('#ledger', 'Showing 1 to 2 of 2');
+  expect(await page.inputValue('#ledger-words')).toBe('missing row');
+  expect(await cells('Field')).toEqual(['whole record', 'whole record']);
+  expect(await cells('State')).toEqual(['outvoted', 'outvoted']);
+  expect(await cells('Agreed')).toEqual(['no record', 'the record in the table']);
+  await screenshots(page, 'ledger-search', '#ledger');
+
+  for (const key of [IBAN, 'lost', 'tie', 'spread']) {
+    const row = page.locator('#breaks tbody tr', { has: page.locator(`code:text-is("${key}")`) });
+    await row.getByRole('button', { name: /^Ledger: open/ }).click();
+    await shows('#work-title', key);
+    const agreed = await row.locator('[data-title=Agreed]').textContent();
+    if (key !== 'lost') expect(await page.textContent('#work-agreed'), key).toBe(agreed);
+    else expect(await page.innerText('#working .sides')).toMatch(/a record.*no record: b/s);
+    await page.click('#done');
+  }
+  await screenshots(page, 'ledger-links', '#own-breaks');
+
+  // The report that the node serves has no storage, and keeps its filter all the same.
+  const [report] = await cluster.during(
+    Promise.all([page.waitForEvent('popup'), page.getByRole('button', { name: /^Report of/ }).click()]),
+  );
+  onTestFinished(() => report.close());
+  await cluster.during(report.getByLabel('Search the breaks').fill('8,993.00'));
+  await cluster.during(report.reload());
+  await cluster.during(report.locator('#breaks-found', { hasText: /^1 of/ }).waitFor());
+});
