@@ -32,7 +32,7 @@ async function voteAfter(changedAt: number, watermark: number, run: number): Pro
     schema,
     lateAfterMs: HOUR_MS,
     checkEveryMs: HOUR_MS,
-    readWhole: async () => changesAgainstBase(base, datasetOf({ 1: 'old' })),
+    readWhole: async () => ({ claims: changesAgainstBase(base, datasetOf({ 1: 'old' })) }),
     report: () => {},
   });
   feed.apply(schema, [{ upsert: { k: 1, v: 'new' }, at: new Date(changedAt) }], new Date(watermark));
@@ -167,7 +167,7 @@ export const ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
       schema,
       lateAfterMs: HOUR_MS,
       checkEveryMs: HOUR_MS,
-      readWhole: async () => changesAgainstBase(base, datasetOf(source)),
+      readWhole: async () => ({ claims: changesAgainstBase(base, datasetOf(source)) }),
       report: assert.ifError,
     });
     const { claims } = await table.read(run, base, new AbortController().signal);
@@ -194,7 +194,7 @@ export const ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
       schema: lower,
       lateAfterMs: HOUR_MS,
       checkEveryMs: HOUR_MS,
-      readWhole: async () => changesAgainstBase(base, Dataset.fromRecords(lower, [])),
+      readWhole: async () => ({ claims: changesAgainstBase(base, Dataset.fromRecords(lower, [])) }),
       report: (error) => failure.abort(error),
     });
     const vote = await table.read(run, base, failure.signal).then(

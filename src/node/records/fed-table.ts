@@ -4,6 +4,7 @@
 
 import { EventEmitter, once } from 'node:events';
 import { scheduledTimeOf } from '../../consortium/signing/run.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Base } from '../../data/base/base.js';
 import {
   type Claims,
@@ -13,7 +14,9 @@ import {
   rebase,
 } from '../../data/base/claims.js';
 import { getOrInsert } from '../../data/maps.js';
+import type { UnreadableRecord } from '../../data/records/unreadable.js';
 import { rangeOf } from '../../data/schema/key-range.js';
+import { placeholderOf } from '../../data/schema/placeholder.js';
 import { encodeRecord, keyDigest } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { errorMessage } from '../../errors/error.js';
@@ -47,6 +50,13 @@ const PAUSE_PER_READ = 9;
 
 interface TimedChange extends RecordChange {
   readonly at: number;
+  readonly unreadable: UnreadableRecord | undefined;
+}
+
+/** A bank's table, with the rows for which its claims have placeholders. */
+interface OwnTable {
+  readonly claims: Claims;
+  readonly unreadable?: readonly UnreadableRecord[];
 }
 
 /** A whole read of the source that is in progress. */
@@ -69,8 +79,10 @@ export interface FedTableOptions {
   /** The time from the end of one whole read to the start of the next. */
   readonly checkEveryMs: number;
   readonly maxBufferedBytes?: number;
+  /** The manifest's limit on unreadable rows, and the bank's index. By default, no such row is allowed. */
+  readonly placeholders?: { readonly limit: number; readonly bank: number };
   /** Reads the whole source as it is now. */
-  readWhole(signal: AbortSignal): Promise<Claims>;
+  readWhole(signal: AbortSignal): Promise<OwnTable>;
   /** Tells the operator and the program of a problem. */
   report(error: unknown): void;
 }
@@ -85,6 +97,8 @@ export class FedTable {
   otherPartitionRemovals = 0;
   /** The table as of the last cut-off, or null until the source has been read. */
   #claims: Claims | null = null;
+  /** The unreadable rows of that table, by the hex of their key digests. */
+  #unreadable = new Map<string, UnreadableRecord>();
   #pending: TimedChange[] = [];
   #bufferedBytes = 0;
   /** The time up to which all changes have arrived, or null until the feed has begun. */
@@ -148,19 +162,18 @@ export class FedTable {
    * arrived.
    * @throws the reason of the signal; the error of a whole read that it waited for; `FEED_DRIFTED`
    */
-  async read(
-    run: number,
-    base: Base,
-    signal: AbortSignal,
-  ): Promise<{ claims: Claims; isCurrent(): boolean }> {
+  async read(run: number, base: Base, signal: AbortSignal): Promise<OwnTable & { isCurrent(): boolean }> {
     const scheduled = run > 1 ? scheduledTimeOf(run) : 0;
     const needed = scheduled || this.#watermarkForRequest(run);
     let hasReadSource = false;
     for (;;) {
       await this.#awaitWatermark(needed, signal);
-      if (this.#isBypassed) return { claims: await this.options.readWhole(signal), isCurrent: () => true };
+      if (this.#isBypassed) return { ...(await this.options.readWhole(signal)), isCurrent: () => true };
       this.rebase(base);
-      if (this.#claims && !this.#doubt) break;
+      if (this.#claims && !this.#doubt) {
+        const table = this.#advance(scheduled, hasReadSource);
+        if (table) return table;
+      }
       const wholeRead = this.#wholeRead ?? this.#startWholeRead();
       wholeRead.waiting++;
       try {
@@ -171,14 +184,30 @@ export class FedTable {
       if (this.#doubt) throw this.#doubt.error;
       hasReadSource = true;
     }
+  }
+
+  /**
+   * Applies the changes up to a scheduled time, or all for 0. If they leave too many unreadable rows, it forgets
+   * the table and returns null, so that a whole read reports them.
+   */
+  #advance(scheduled: number, hasReadSource: boolean): (OwnTable & { isCurrent(): boolean }) | null {
     const { due, later } = splitAt(this.#pending, scheduled || Number.POSITIVE_INFINITY);
+    for (const { keyDigest: key, unreadable } of due) {
+      if (unreadable) this.#unreadable.set(toHex(key), unreadable);
+      else if (this.#unreadable.size > 0) this.#unreadable.delete(toHex(key));
+    }
+    if (this.#unreadable.size > (this.options.placeholders?.limit ?? 0)) {
+      this.#reset();
+      return null;
+    }
+
     const claims = changeClaims(this.#claims!, due);
     this.#claims = claims;
     this.#setPending(later);
     this.#isVoteFromSource = hasReadSource && due.length === 0;
     const isCurrent = (): boolean =>
       this.#claims !== null && !this.#doubt && (scheduled > 0 || this.#pending.length === 0);
-    return { claims, isCurrent };
+    return { claims, unreadable: [...this.#unreadable.values()], isCurrent };
   }
 
   /**
@@ -253,13 +282,14 @@ export class FedTable {
 
   #push(changes: Iterable<FeedChange>, watermark: number): void {
     const { schema, maxBufferedBytes = MAX_BUFFERED_BYTES } = this.options;
-    for (const { at, values, isRemoved } of changes) {
+    for (const each of changes) {
+      const { at, values, isRemoved, unreadable } = each;
       const key = keyDigest(schema, values);
       if (schema.partition && rangeOf(schema, values) !== schema.partition.index) {
         if (isRemoved) this.otherPartitionRemovals++;
         continue;
       }
-      const change = { at, keyDigest: key, bytes: isRemoved ? null : encodeRecord(schema, values) };
+      const change = { at, keyDigest: key, bytes: this.#bytesOf(each), unreadable };
       this.#pending.push(change);
       this.#wholeRead?.changes.push(change);
       this.#bufferedBytes += memoryOf(change);
@@ -277,6 +307,12 @@ export class FedTable {
     this.#isStale &&= !this.#hasReached(wallTime() - MAX_WATERMARK_AGE_MS);
     if (this.#overdue !== null && this.#watermark >= this.#overdue) this.#overdue = null;
     this.#events.emit('change');
+  }
+
+  #bytesOf({ values, isRemoved, unreadable }: FeedChange): Uint8Array | null {
+    const { schema, placeholders } = this.options;
+    if (isRemoved) return null;
+    return unreadable ? placeholderOf(schema, values, placeholders?.bank ?? 0) : encodeRecord(schema, values);
   }
 
   /** Forgets the table. The next whole read sees every change that is dropped here. */
@@ -390,7 +426,8 @@ export class FedTable {
    */
   async #readAndCheck({ controller: { signal }, changes }: WholeRead): Promise<void> {
     if (this.feed.awaitVisible) await this.feed.awaitVisible(signal);
-    let source = await this.options.readWhole(signal);
+    const { claims, unreadable = [] } = await this.options.readWhole(signal);
+    let source = claims;
     signal.throwIfAborted();
     const readAt = wallTime();
     let keys = 0;
@@ -412,6 +449,8 @@ export class FedTable {
       signal.throwIfAborted();
     }
     this.#claims = source;
+    const { schema } = this.options;
+    this.#unreadable = new Map(unreadable.map((row) => [toHex(keyDigest(schema, row.values)), row]));
     this.#pending = [...changes];
     if (keys === 0) return;
     this.#drifts++;

@@ -7,15 +7,18 @@
  * tell a quiet feed from a dead one.
  */
 
+import type { UnreadableRecord } from '../../data/records/unreadable.js';
 import type { Value } from '../../data/schema/value.js';
 
 /** One change that a feed delivers. */
 export interface FeedChange {
   /** The time at which the source committed the change, in Unix milliseconds. */
   readonly at: number;
-  /** The whole record, in schema order. Of a removed record, only the key fields are read. */
+  /** The whole record, in schema order. Of a removed or unreadable one, only the key fields are read. */
   readonly values: readonly Value[];
   readonly isRemoved: boolean;
+  /** Set if the row that is new, or replaces the one with its key, has an invalid value. */
+  readonly unreadable?: UnreadableRecord;
 }
 
 /** The receiver of a feed. */

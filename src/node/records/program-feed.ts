@@ -2,10 +2,16 @@
 
 import { isDate } from 'node:util/types';
 import { numberingRows, rowValues } from '../../data/records/row-loader.js';
+import {
+  type UnreadableRowLimit,
+  unreadableObject,
+  withAdvice,
+} from '../../data/records/unreadable-objects.js';
 import { isRowObject, type KeyInput, type RowInput, readField } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema-types.js';
 import type { Value } from '../../data/schema/value.js';
 import { isIterable } from '../../errors/argument.js';
+import type { ConcordatError } from '../../errors/error.js';
 import { throwUsageError } from '../../system/errors.js';
 import { wallTime } from '../../system/time.js';
 import type { Feed, FeedChange, FeedSink } from './feed.js';
@@ -58,15 +64,16 @@ export class ProgramFeed implements Feed {
   }
 
   /** @throws `USAGE_INVALID`, `DATASET_ROW_INVALID`, or the error of the iterable */
-  apply(schema: Schema, changes: Iterable<TableChange>, watermark: Date): void {
+  apply(schema: Schema, changes: Iterable<TableChange>, watermark: Date, limit?: UnreadableRowLimit): void {
     try {
       if (!isTime(watermark)) throwUsageError('the watermark must be a valid Date');
       if (!isIterable(changes)) throwUsageError('the changes must be an array or another iterable');
       const time = watermark.getTime();
       const valuesOf = rowValues(schema, { listed: this.listed });
+      const readRow = (row: unknown) => readUpsert(schema, row, valuesOf, limit);
       const checked: FeedChange[] = [];
       const add = numberingRows((change: TableChange) =>
-        checked.push(checkChange(schema, change, time, valuesOf)),
+        checked.push(checkChange(schema, change, time, readRow)),
       );
       for (const change of changes) add(change);
       this.#sink?.push(checked, time);
@@ -79,11 +86,30 @@ export class ProgramFeed implements Feed {
   }
 }
 
+type UpsertedRow = Pick<FeedChange, 'values' | 'unreadable'>;
+
+/** Checks a new row. The table that receives it counts the unreadable ones, because a later change may correct one. */
+function readUpsert(
+  schema: Schema,
+  row: unknown,
+  valuesOf: (row: unknown) => Value[],
+  limit?: UnreadableRowLimit,
+): UpsertedRow {
+  try {
+    return { values: valuesOf(row) };
+  } catch (error) {
+    const found = limit && unreadableObject(schema, row, error);
+    if (!found) throw error;
+    if (limit.rows === 0) throw withAdvice(error as ConcordatError, limit.adviceFor(1));
+    return { values: found.values, unreadable: { ...found, file: 'apply', line: null } };
+  }
+}
+
 function checkChange(
   schema: Schema,
   change: TableChange,
   watermark: number,
-  valuesOf: (row: unknown) => Value[],
+  readRow: (row: unknown) => UpsertedRow,
 ): FeedChange {
   const { upsert, remove, at, ...others }: Record<string, unknown> = isRowObject(change) ? change : {};
   if ((upsert === undefined) === (remove === undefined) || Object.keys(others).length > 0) {
@@ -91,7 +117,7 @@ function checkChange(
   }
   if (at !== undefined && !isTime(at)) throwUsageError('"at" must be a valid Date');
   const time = at?.getTime() ?? watermark;
-  if (upsert !== undefined) return { at: time, values: valuesOf(upsert), isRemoved: false };
+  if (upsert !== undefined) return { at: time, ...readRow(upsert), isRemoved: false };
   if (!isRowObject(remove)) return throwUsageError('"remove" must be an object with the fields of the key');
   const values = schema.fields.map((field, i) =>
     schema.keyIndexes.includes(i) ? readField(field, remove) : null,

@@ -33,7 +33,7 @@ function fed(options: Partial<FedTableOptions> = {}, other?: Feed) {
     readWhole: async () => {
       world.reads++;
       await world.gate;
-      return changesAgainstBase(world.base, datasetOf(world.source));
+      return { claims: changesAgainstBase(world.base, datasetOf(world.source)) };
     },
     report: (error) => world.errors.push(error),
     ...options,
@@ -112,7 +112,7 @@ it('requested checks take a tenth of the time, and a request during a check is n
   const readWhole: FedTableOptions['readWhole'] = async () => {
     starts.push(Date.now() - begin);
     await new Promise((resolve) => setTimeout(resolve, 1000));
-    return changesAgainstBase(bank.base, datasetOf(bank.source));
+    return { claims: changesAgainstBase(bank.base, datasetOf(bank.source)) };
   };
   const bank = fed({ readWhole });
   bank.apply([]);

@@ -99,7 +99,7 @@ async function follow(setup: Setup = {}) {
     checkEveryMs,
     readWhole: async () => {
       seen.reads++;
-      return changesAgainstBase(base, await (setup.aroundRead?.(readWhole) ?? readWhole()));
+      return { claims: changesAgainstBase(base, await (setup.aroundRead?.(readWhole) ?? readWhole())) };
     },
     report: (error) => seen.errors.push(error as Error),
   });

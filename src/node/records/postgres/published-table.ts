@@ -5,6 +5,7 @@
  */
 
 import type { Client, FieldDef } from 'pg';
+import type { UnreadableRecord } from '../../../data/records/unreadable.js';
 import type { Schema } from '../../../data/schema/schema.js';
 import type { Value } from '../../../data/schema/value.js';
 import type { Dialect } from '../../../sources/dialects/dialect.js';
@@ -77,6 +78,8 @@ export interface PublishedTable {
    * @throws `VALUE_INVALID`, `CSV_FILTER_INVALID`
    */
   parse(cells: string[]): Value[] | null;
+  /** Returns the key and the faults of a row that `parse` refuses, if a placeholder may stand for it. */
+  parseUnreadable(cells: string[]): UnreadableRecord | null;
 }
 
 /**
@@ -111,8 +114,12 @@ export async function inspectTable(
   // This comes last, so that nobody is told to alter a table that would be refused afterwards.
   refuse(setupProblem(catalog));
   const parse = (cells: string[]) => loader.peek({ line: 1, cells, ...types });
+  const parseUnreadable = (cells: string[]): UnreadableRecord | null => {
+    const row = loader.peekUnreadable({ line: 1, cells, ...types });
+    return row && { ...row, line: null };
+  };
   const parts = new Set(catalog.parts.map(({ oid }) => oid));
-  return { oid: catalog.oid, parts, catalog: text, columns, wanted, parse };
+  return { oid: catalog.oid, parts, catalog: text, columns, wanted, parse, parseUnreadable };
 }
 
 function tableProblem({ kind, hasRowSecurity, hasHeirs, isSubscribed, parts }: Catalog): string | null {

@@ -58,7 +58,7 @@ export class Transaction {
 
   /**
    * Returns the removals and then the new records, or null if the table must be read again. That read reports
-   * a row that is invalid or repeats a key.
+   * a row that repeats a key, or is invalid and cannot get a placeholder.
    */
   changes(at: number): FeedChange[] | null {
     const balances = this.#balances;
@@ -68,19 +68,32 @@ export class Transaction {
     return unlessRefused(() => {
       for (const [text, balance] of balances) {
         const cells: (string | null)[] = JSON.parse(text);
-        const values = this.table.parse(cells.map((cell) => cell ?? ''));
-        if (!values) continue;
-        // This refuses a record that is too large, which would otherwise make the feed fail.
-        encodeRecord(this.schema, values);
+        const row = this.#parse(cells.map((cell) => cell ?? ''));
+        if (!row) continue;
+        const { values } = row;
         if (balance < 0) {
           removed.push({ at, values, isRemoved: true });
           continue;
         }
         const key = toHex(keyDigest(this.schema, values));
         if (balance > 1 || added.has(key)) return null;
-        added.set(key, { at, values, isRemoved: false });
+        added.set(key, { at, ...row, isRemoved: false });
       }
       return [...removed, ...added.values()];
     });
+  }
+
+  /** Returns a row's record, or its key and faults if a placeholder may stand for it. Null if it has no record. */
+  #parse(cells: string[]): Pick<FeedChange, 'values' | 'unreadable'> | null {
+    try {
+      const values = this.table.parse(cells);
+      // This refuses a record that is too large, which would otherwise make the feed fail.
+      if (values) encodeRecord(this.schema, values);
+      return values && { values };
+    } catch (error) {
+      const unreadable = this.table.parseUnreadable(cells);
+      if (!unreadable) throw error;
+      return { values: unreadable.values, unreadable };
+    }
   }
 }
