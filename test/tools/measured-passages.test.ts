@@ -1,5 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { COSTS_PAGE, HEADLINES, passageOf, README, withPassage } from '../../tools/measurements/passages.js';
+import {
+  COSTS_PAGE,
+  HEADLINES,
+  passageOf,
+  README,
+  withOrigins,
+  withPassage,
+} from '../../tools/measurements/passages.js';
 import { SECTIONS } from '../../tools/measurements/sections.js';
 import { textOf } from '../package/documents.js';
 
@@ -15,6 +22,12 @@ describe('the passages that `npm run measure` writes', () => {
     const renewed = withPassage(page, name, 'It costs $& now.');
     expect(passageOf(renewed, name)).toBe('It costs $& now.');
     expect(withPassage(renewed, name, passageOf(page, name))).toBe(page);
+  });
+
+  it('have their commit and machine named once, in a list that is up to date', () => {
+    expect(withOrigins(page, Object.keys(SECTIONS))).toBe(page);
+    const shown = page.replaceAll(/<!--.*?-->/g, '').match(/commit [\da-f]{7}.*?:/g)!;
+    expect(shown).toEqual([...new Set(shown)]);
   });
 
   it.each(Object.entries(HEADLINES))(

@@ -10,7 +10,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { buildOf } from '../bench/epochs/build.js';
 import { describeHostBriefly } from '../bench/machine.js';
-import { COSTS_PAGE, HEADLINES, README, withPassage } from './passages.js';
+import { COSTS_PAGE, HEADLINES, originComment, README, withOrigins, withPassage } from './passages.js';
 import { SECTIONS, type Section } from './sections.js';
 
 /** A section that takes longer has hung, and must not keep the others from running. */
@@ -25,11 +25,10 @@ if (positionals.some((name) => !names.includes(name))) {
   console.error(`usage: npm run measure -- [--trial] [NAME…]\nnames: ${names.join(', ')}`);
   process.exit(2);
 }
-const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
 const build = buildOf('.', '');
 
 /** Runs a section's program, and returns its passage. */
-function measure(name: string, { kind, program, full, trial, legend }: Section): string {
+function measure({ kind, program, full, trial, legend }: Section): string {
   const words = `${program} ${(values.trial ? trial : full) ?? ''}`.trim().split(' ');
   const { status, signal, stdout } = spawnSync(process.execPath, words, {
     encoding: 'utf8',
@@ -40,12 +39,12 @@ function measure(name: string, { kind, program, full, trial, legend }: Section):
   if (status !== 0) throw new Error(`its program ended with ${status ?? signal}`);
 
   const machine = kind === 'times' ? `, on ${describeHostBriefly()}` : '';
-  const origin = `*\`npm run measure -- ${name}\` measured this for ${version} at ${build.name}${machine}.*`;
+  const origin = originComment(build.name + machine);
   return [legend, stdout.trim(), origin].filter((part) => part !== undefined).join('\n\n');
 }
 
-function write(file: string, name: string, passage: string): void {
-  if (!values.trial) writeFileSync(file, withPassage(readFileSync(file, 'utf8'), name, passage));
+function rewrite(file: string, change: (page: string) => string): void {
+  if (!values.trial) writeFileSync(file, change(readFileSync(file, 'utf8')));
 }
 
 const chosen = Object.entries(SECTIONS).filter(
@@ -56,10 +55,10 @@ for (const [index, [name, section]] of chosen.entries()) {
   console.error(`measure: ${name}, ${index + 1} of ${chosen.length}`);
   const start = performance.now();
   try {
-    const passage = measure(name, section);
-    write(COSTS_PAGE, name, passage);
+    const passage = measure(section);
+    rewrite(COSTS_PAGE, (page) => withOrigins(withPassage(page, name, passage), Object.keys(SECTIONS)));
     const headlineOf = HEADLINES[name];
-    if (headlineOf) write(README, name, headlineOf(passage));
+    if (headlineOf) rewrite(README, (page) => withPassage(page, name, headlineOf(passage)));
     console.error(`measure: ${name} took ${Math.round((performance.now() - start) / 1000)} s`);
   } catch (error) {
     console.error(`measure: ${name} failed: ${(error as Error).message}`);

@@ -25,6 +25,23 @@ export function withPassage(page: string, name: string, passage: string): string
   return page.replace(passagePattern(name), () => `\n${passage}\n\n`);
 }
 
+/** Returns the comment that ends a passage, with the build and, for times, the machine that it was measured on. */
+export const originComment = (origin: string): string => `<!-- Measured at ${origin}. -->`;
+
+/** The passage that names the origins of all others. */
+const ORIGINS = /(?<=<!-- Written by `npm run measure`\. -->\n).*?(?=<!-- End of )/s;
+
+/** Returns the page with a passage that names each origin of these sections once. */
+export function withOrigins(page: string, names: readonly string[]): string {
+  const namesByOrigin = new Map<string, string[]>();
+  for (const name of names) {
+    const origin = /<!-- Measured at (.+)\. -->$/.exec(passageOf(page, name))![1]!;
+    namesByOrigin.set(origin, [...(namesByOrigin.get(origin) ?? []), `\`${name}\``]);
+  }
+  const lines = Array.from(namesByOrigin, ([origin, sections]) => `- At ${origin}: ${sections.join(', ')}.`);
+  return page.replace(ORIGINS, () => `\n${lines.join('\n')}\n\n`);
+}
+
 /** Returns the README's sentence on the cost of an epoch, from the passage of the section `profiles`. */
 function epochHeadlineOf(profiles: string): string {
   const rowOf = (epoch: string) => {
