@@ -10,6 +10,7 @@ import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import { sketchStatement } from '../../../protocol/wire/statements.js';
 import { Random } from '../../../virtual/random.js';
 import { falsifyRecord, misstateField } from '../../datasets/falsify.js';
+import { claimingPlaceholders, type PlaceholderClaim } from '../../datasets/placeholders.js';
 import { defineAdversary, type RecordsContext } from '../adversary.js';
 import { rewriteMessages } from '../toolkit/attack-steps.js';
 
@@ -102,6 +103,30 @@ export const disputeStorm = defineAdversary({
       return misstateField(dataset.schema, values, shared.chance(0.5) ? shared : random);
     });
     return Dataset.fromRecords(dataset.schema, rows);
+  },
+});
+
+/** The fraction of its records for which `false-placeholders` claims a placeholder of its own making. */
+const UNREADABLE_SHARE = 0.5;
+
+/**
+ * Attacks the rule that a placeholder weighs no more than a withheld version. It copies a placeholder of another
+ * bank for every key that has one, which can settle that key. All accomplices also claim placeholders for the
+ * same other keys, with any index and beyond any limit. Without `maxUnreadableRows`, dealing one is a provable
+ * fault.
+ */
+export const falsePlaceholders = defineAdversary({
+  name: 'false-placeholders',
+  description: 'claims that it cannot read half of its rows, and copies the placeholders of other banks',
+  records: (dataset, { datasets = [], index, random, sharedRandom }) => {
+    const seed = sharedRandom.fork('placeholders').bytes(32);
+    const invented = dataset.entries
+      .filter(({ keyDigest }) => new Random(concatBytes(seed, keyDigest)).chance(UNREADABLE_SHARE))
+      .map(({ values }): PlaceholderClaim => ({ values, bank: random.pick([index, random.int(256)]) }));
+    const copied = datasets.flatMap(({ entries }, bank) =>
+      entries.filter(({ isPlaceholder }) => isPlaceholder).map(({ values }) => ({ values, bank })),
+    );
+    return claimingPlaceholders(dataset, [...invented, ...copied]);
   },
 });
 
