@@ -20,6 +20,7 @@ import {
   runDecision,
   smallerDecisionScenarios,
 } from './decisions/run.js';
+import { MIN_PLACEHOLDER_COVERAGE, placeholderCoverage } from './epochs/bad-rows.js';
 import { type BaseSituation, MIN_BASE_COVERAGE } from './epochs/base-coverage.js';
 import { drawEpochScenario, VARIANTS, variantOf } from './epochs/draw-scenario.js';
 import { EpochCampaign } from './epochs/run.js';
@@ -35,6 +36,7 @@ import {
   withRetiredKeys,
 } from './nodes/scenario.js';
 import { withWeek } from './nodes/week-scenario.js';
+import { MIN_PROTOCOL_COVERAGE, protocolCoverage } from './protocols.js';
 import { ENGINES } from './replication/engines.js';
 import { runReconfiguration } from './replication/reconfiguration/run.js';
 import { type ReconfiguringScenario, withManifests } from './replication/reconfiguration/scenario.js';
@@ -85,8 +87,11 @@ async function epochs(banks?: number, isGuarded = false): Promise<Campaign<Scena
       const situations = Object.keys(MIN_BASE_COVERAGE) as BaseSituation[];
       const baseCoverage = Object.fromEntries(situations.map((name) => [name, verdict.situations.has(name)]));
       const coverage = {
-        'protocol 12': scenario.protocol === 12,
-        'protocol 13': scenario.protocol === undefined,
+        ...protocolCoverage(scenario),
+        ...placeholderCoverage(verdict.placeholders),
+        'a change that adds or removes unreadable rows':
+          verdict.reconfigured &&
+          !scenario.badRows !== !(scenario.reconfiguration!.badRows ?? scenario.badRows),
         'the private profile': Boolean(scenario.oprf),
         'the guarded profile': Boolean(scenario.guarded),
         'a change of profile': verdict.reconfigured && Boolean(scenario.reconfiguration!.profile),
@@ -114,8 +119,9 @@ async function epochs(banks?: number, isGuarded = false): Promise<Campaign<Scena
     smaller: smallerScenarios,
     maxShrinkRuns: 60,
     minCoverage: {
-      'protocol 12': 0.1,
-      'protocol 13': 0.5,
+      ...MIN_PROTOCOL_COVERAGE,
+      ...MIN_PLACEHOLDER_COVERAGE,
+      'a change that adds or removes unreadable rows': 0.05,
       ...(!isGuarded && { 'the private profile': 0.15 }),
       'the guarded profile': 0.1,
       'a view change': 0.3,

@@ -63,6 +63,7 @@ export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {
   for (const chance of ['noise', 'divergence', 'disputed'] as const)
     if (scenario[chance] > 0) yield { ...scenario, [chance]: 0 };
   if (scenario.scattered) yield { ...scenario, scattered: 0 };
+  if (scenario.badRows) yield { ...scenario, badRows: 0 };
   if (scenario.mixed) yield { ...scenario, mixed: 0 };
   if (scenario.differenceMargin !== undefined && scenario.outlier === undefined)
     yield without(scenario, 'differenceMargin');

@@ -241,13 +241,14 @@ describe('whole epochs with real cryptography', () => {
     [740896, 'OPRF requests overtake each other, and a bucket holds one batch'],
   ])('keep them in seed %i, where %s', async (seed) => {
     const campaign = new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto()));
-    expect(campaign.run(drawScenario(seed)).violations).toEqual([]);
+    expect(campaign.run({ ...drawScenario(seed), protocol: 13 }).violations).toEqual([]);
   });
 
   it('are reported truthfully by an input that has lost its disk and read other records', async () => {
     const scenario: Scenario = {
       ...calm,
       seed: 29000017,
+      protocol: 13,
       banks: 7,
       faults: 2,
       disputed: 0.2,
@@ -286,6 +287,7 @@ describe('whole epochs with real cryptography', () => {
   it('let a bank fetch rows that a Byzantine authority has decided against all honest banks', async () => {
     const scenario: Scenario = {
       seed: 900015,
+      protocol: 13,
       banks: 10,
       faults: 3,
       epochs: 3,
@@ -361,6 +363,7 @@ describe('whole epochs with real cryptography', () => {
     const scenario: Scenario = {
       ...calm,
       seed: 986,
+      protocol: 13,
       records: 1,
       divergence: 0,
       statistics: 'on',

@@ -8,6 +8,7 @@ import { Random } from '../../../src/virtual/random.js';
 import type { Trigger } from '../../sim/adversaries/combine.js';
 import { drawInstability } from '../instability.js';
 import { farNetwork } from '../worst-case-networks.js';
+import { FALSE_PLACEHOLDERS, withBadRows } from './bad-rows.js';
 import { BASE_STRATEGIES, withHistory } from './history.js';
 import { idsOf } from './inputs.js';
 import { withChangeTo, withGuardedProfile, withPrivateProfile } from './profiles.js';
@@ -31,6 +32,8 @@ const PRIVATE_SHARE = 1 / 3;
 const GUARDED_SHARE = 0.4;
 /** The share of scenarios under the oldest protocol. */
 const OLDEST_PROTOCOL_SHARE = 0.25;
+/** The share of the other scenarios that are under protocol 13. */
+const PROTOCOL_13_SHARE = 0.16;
 /** The share of the scenarios with vouchers in which the Byzantine bank also omits them. */
 const VOUCHERS_SHARE = 0.15;
 /** The share of scenarios that require proofs of statistics. */
@@ -114,16 +117,17 @@ export function variantOf(scenario: Scenario): string {
  */
 export function drawEpochScenario(seed: number, banks?: number, isGuarded = false): Scenario {
   const drawn = withMinorityVersions(withAttackOnVouchers(drawUnderAnyProfile(seed, banks, isGuarded)));
-  return withProtocol(withStop(withByzantineAuthority(drawn)));
+  return withBadRows(withProtocol(withStop(withByzantineAuthority(drawn))));
 }
 
-/** Puts some scenarios under the oldest protocol. Half of their reconfigurations move to the newest. */
+/** Puts some scenarios under an older protocol. Half of their reconfigurations move to the newest. */
 export function withProtocol(scenario: Scenario): Scenario {
   const random = new Random(scenario.seed).fork('protocol');
-  if (!random.chance(OLDEST_PROTOCOL_SHARE)) return scenario;
+  const isOldest = random.chance(OLDEST_PROTOCOL_SHARE);
+  if (!isOldest && !random.chance(PROTOCOL_13_SHARE)) return scenario;
   const plan = scenario.reconfiguration;
   const raised = plan && random.chance(0.5) && { reconfiguration: { ...plan, raisesProtocol: true } };
-  return { ...scenario, protocol: OLDEST_PROTOCOL, ...raised };
+  return { ...scenario, protocol: isOldest ? OLDEST_PROTOCOL : 13, ...raised };
 }
 
 /** In some scenarios with the rules against blind claims, makes the Byzantine bank omit vouchers. */
@@ -359,7 +363,7 @@ function drawByzantine(banks: number, faults: number, delta: number, random: Ran
             (name) =>
               ![...OPRF_STRATEGIES, ...BASE_STRATEGIES, ...ON_NOTICES, ...ON_DISPUTES].includes(name) &&
               ![...PROVING, ...ON_OPENINGS, ...ON_RESOLUTIONS, ...ON_REVEALS].includes(name) &&
-              !['stale-run', 'omit-vouchers'].includes(name),
+              !['stale-run', 'omit-vouchers', FALSE_PLACEHOLDERS].includes(name),
           ),
         )
         .slice(0, several);

@@ -1,10 +1,15 @@
 /** Derives the bank names, manifest parameters and datasets of a scenario. */
 
-import { MIN_DIFFERENCES, type ProtocolParameters } from '../../../src/consortium/manifest/parameters.js';
+import {
+  MAX_UNREADABLE_ROWS,
+  MIN_DIFFERENCES,
+  type ProtocolParameters,
+} from '../../../src/consortium/manifest/parameters.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { type GeneratedDatasets, generate, generateEpochs } from '../../../src/sim/datasets/generate.js';
 import { Random } from '../../../src/virtual/random.js';
+import { spoilRows } from './bad-rows.js';
 import { applyHistory } from './history.js';
 import { honestOf, profileIn, type Scenario } from './scenario.js';
 
@@ -24,6 +29,7 @@ export const parametersOf = (scenario: Scenario): Partial<ProtocolParameters> =>
   ...(scenario.reconcileFunction && {
     reconcileFunction: { name: 'campaign', version: 1, timeLimitMs: scenario.reconcileFunction.timeLimitMs },
   }),
+  ...(scenario.badRows ? { maxUnreadableRows: MAX_UNREADABLE_ROWS } : {}),
   ...(scenario.rateLimit === null ? {} : { disclosureRateLimit: scenario.rateLimit }),
   ...(scenario.differenceMargin === undefined
     ? {}
@@ -62,6 +68,12 @@ function countDifferingKeys(datasets: readonly Dataset[]): number {
 
 /** Generates the datasets of an epoch. */
 export function datasetsOf(scenario: Scenario, epoch: number): GeneratedDatasets {
+  const generated = readableDatasetsOf(scenario, epoch);
+  return { ...generated, datasets: spoilRows(generated.datasets, scenario, epoch) };
+}
+
+/** Generates the datasets of an epoch as they would be if every row could be read. */
+function readableDatasetsOf(scenario: Scenario, epoch: number): GeneratedDatasets {
   const { banks, faults, records, divergence, disputed, noise, seed, absence = 'vote', authority } = scenario;
   const random = new Random(seed).fork(`data/${epoch}`);
   // The generator gives errors only to the banks that it takes for honest.
@@ -126,11 +138,11 @@ function falsifyAuthorities(generated: GeneratedDatasets, scenario: Scenario): G
  * would hold in another epoch, and drops others.
  */
 export function runDatasetsOf(scenario: Scenario, epoch: number, place: number): Dataset[] {
-  const other = datasetsOf(scenario, epoch + (scenario.history ? 1 : 1000) * place);
-  const { truth, datasets } = datasetsOf(scenario, epoch);
+  const other = readableDatasetsOf(scenario, epoch + (scenario.history ? 1 : 1000) * place);
+  const { truth, datasets } = readableDatasetsOf(scenario, epoch);
   const dropped = truth.entries.filter((_, i) => i % 5 === place);
   const changed = other.truth.entries.filter((_, i) => i % 3 === 0);
-  return datasets.map((dataset, bank) =>
+  const later = datasets.map((dataset, bank) =>
     dataset
       .update({ removed: dropped.flatMap(({ keyDigest }) => dataset.get(keyDigest)?.keyDigest ?? []) })
       .update({
@@ -140,6 +152,7 @@ export function runDatasetsOf(scenario: Scenario, epoch: number, place: number):
         }),
       }),
   );
+  return spoilRows(later, scenario, epoch, place);
 }
 
 /** Leaves each of this share of the keys with only some banks, so that keys have every number of holders. */

@@ -161,7 +161,7 @@ export class ReconfigurationRun {
 
   #nextConfiguration(): Configuration & { readonly consortium: Consortium } {
     const { scenario } = this;
-    const { joining, leaving, rekeyed, profile, raisesProtocol } = scenario.reconfiguration!;
+    const { joining, leaving, rekeyed, profile, raisesProtocol, badRows } = scenario.reconfiguration!;
     const staying = [...Array(scenario.banks).keys()].filter((bank) => !leaving.includes(bank));
     const spare = this.spare(joining + rekeyed.length);
     const added = Array.from({ length: joining }, (_, i) => scenario.banks + i);
@@ -184,6 +184,7 @@ export class ReconfigurationRun {
       byzantine,
       epochs: 1,
       ...(raisesProtocol && { protocol: PROTOCOL_VERSION }),
+      ...(badRows !== undefined && { badRows }),
       ...(profile === 'guarded' && { guarded: true }),
       ...(profile === 'private' && { oprf: {} }),
     };

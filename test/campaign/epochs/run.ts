@@ -18,6 +18,7 @@ import { violationOf } from '../campaign.js';
 import { forgeStop } from '../forge-stop.js';
 import { ResolutionChecker, type ResolutionSituation } from '../resolution/checker.js';
 import { slowestNetwork } from '../worst-case-networks.js';
+import { FALSE_PLACEHOLDERS, type PlaceholderSituation, placeholderSituations } from './bad-rows.js';
 import { BaseCoverage, type BaseSituation } from './base-coverage.js';
 import type { CampaignConsortiumOptions } from './consortium.js';
 import { CampaignConsortium } from './consortium.js';
@@ -60,6 +61,8 @@ export interface EpochVerdict {
   readonly situations: ReadonlySet<BaseSituation>;
   /** The situations of a reconcile function that occurred. */
   readonly resolutions: ReadonlySet<ResolutionSituation>;
+  /** The situations of unreadable rows that occurred. */
+  readonly placeholders: ReadonlySet<PlaceholderSituation>;
   /** The OPRF rounds; empty except under the private profile. */
   readonly oprf: readonly OprfRecord[];
   /**
@@ -87,6 +90,7 @@ export class EpochCampaign {
   #earlierRun = false;
   #situations = new Set<BaseSituation>();
   #resolutions = new Set<ResolutionSituation>();
+  #placeholders = new Set<PlaceholderSituation>();
   /** The checker of the current simulation, if that has a reconcile function. */
   #resolutionChecker: ResolutionChecker | undefined;
 
@@ -118,6 +122,7 @@ export class EpochCampaign {
     this.#earlierRun = false;
     this.#situations = new Set();
     this.#resolutions = new Set();
+    this.#placeholders = new Set();
     let violations: string[];
     try {
       violations = this.#check(scenario, records, acted);
@@ -137,6 +142,7 @@ export class EpochCampaign {
       earlierRun: this.#earlierRun,
       situations: this.#situations,
       resolutions: this.#resolutions,
+      placeholders: this.#placeholders,
       oprf: records.flatMap(({ oprf }) => oprf ?? []),
       reconfigured: this.#reconfigured,
       stoppedBegunEpoch: this.#stoppedBegunEpoch,
@@ -263,6 +269,8 @@ export class EpochCampaign {
         if (scenario.byzantine.some((each) => each.bank === bank)) return;
         this.#earlierRun ||= output.type === 'records-request';
         coverage.onOutput(bank, output);
+        for (const situation of placeholderSituations(output, acted.has(FALSE_PLACEHOLDERS)))
+          this.#placeholders.add(situation);
         checker?.onOutput(bank, output);
       },
       suite: this.#suite,

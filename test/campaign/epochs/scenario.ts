@@ -36,6 +36,8 @@ export interface Scenario {
   readonly scattered?: number;
   /** The share of keys on which honest banks differ in amount and currency, while Byzantine banks mix the two; 0 when left out. */
   readonly mixed?: number;
+  /** The share of keys that some banks cannot read; 0 when left out. Any other share sets `maxUnreadableRows`. */
+  readonly badRows?: number;
   /** The disclosure rate limit, or null for the manifest's default. */
   readonly rateLimit: number | null;
   readonly statistics: StatisticsMode;
@@ -130,6 +132,8 @@ export interface ReconfigurationPlan {
   readonly rekeyed: readonly number[];
   /** Moves the successor to the newest protocol. Otherwise it keeps the one in force. */
   readonly raisesProtocol?: boolean;
+  /** The share of unreadable keys under the successor. When left out, it stays. */
+  readonly badRows?: number;
   /** The successor's profile, if it is stronger. */
   readonly profile?: 'guarded' | 'private';
   /** Generates a new OPRF key even if the old one could be reshared. */

@@ -17,7 +17,7 @@ it.each(Object.keys(REGRESSIONS))('%s', async (title) => {
 
 it('a mistaken key may stay unresolved if a bank is absent and no output of the function is certified', async () => {
   const { violations, coverage } = await runNodes(
-    withFunction(drawNodeScenario(790154)),
+    withFunction({ ...drawNodeScenario(790154), protocol: 13 }),
     await loadCryptography(),
   );
   expect([violations, coverage?.['a resolution without a certificate']]).toEqual([[], true]);

@@ -92,8 +92,9 @@ async function runAmongServices(
   if (violations.length > 0) throw new Error(violations[0]);
 }
 
+/** Runs a scenario under the protocol with which it was found, because its leaders depend on that. */
 async function runScenario(scenario: NodeScenario): Promise<void> {
-  const { violations } = await runNodes(scenario, await cryptography());
+  const { violations } = await runNodes({ ...scenario, protocol: 13 }, await cryptography());
   if (violations.length > 0) throw new Error(violations[0]);
 }
 
