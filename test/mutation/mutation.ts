@@ -71,6 +71,7 @@ export interface ScriptedCampaign {
     | 'nodes'
     | 'oprf-epoch'
     | 'oprf-protocol'
+    | 'placeholders'
     | 'profiles'
     | 'recovery-checks'
     | 'rejoining'

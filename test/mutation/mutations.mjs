@@ -12,6 +12,7 @@ import { integrity } from './mutations/integrity.mjs';
 import { linearStart } from './mutations/linear-start.mjs';
 import { log } from './mutations/log.mjs';
 import { oprf } from './mutations/oprf.mjs';
+import { placeholders } from './mutations/placeholders.mjs';
 import { recovery } from './mutations/recovery.mjs';
 import { recoveryChecks } from './mutations/recovery-checks.mjs';
 import { resolution } from './mutations/resolution.mjs';
@@ -25,6 +26,7 @@ export const MUTATIONS_BY_SUBJECT = {
   Integrity: integrity,
   Validity: validity,
   'The reconcile function': resolution,
+  Placeholders: placeholders,
   Confidentiality: confidentiality,
   'Blind claims': blindClaims,
   'Inclusion in the linear start': linearStart,

@@ -24,6 +24,7 @@ const SCRIPTED = {
   'oprf-epoch': ['../attacks/oprf-epoch.ts', 'oprfEpochAttacks'],
   'oprf-protocol': ['../attacks/oprf-protocol.ts', 'oprfProtocolAttacks'],
   log: ['../attacks/log/attacks.ts', 'logAttacks'],
+  placeholders: ['../attacks/placeholders.ts', 'placeholderAttacks'],
   profiles: ['../attacks/profiles.ts', 'profileAttacks'],
   rejoining: ['../attacks/rejoining.ts', 'rejoiningAttacks'],
   resolution: ['../protocol/steps/resolve/function-certifier-attacks.ts', 'certifierAttacks'],
