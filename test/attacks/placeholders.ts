@@ -5,6 +5,7 @@ import { equalBytes } from '../../src/crypto/encoding/bytes.js';
 import { parseSchema } from '../../src/data/definition/schema-json.js';
 import { placeholderOf } from '../../src/data/schema/placeholder.js';
 import type { Value } from '../../src/data/schema/value.js';
+import { isConcordatError } from '../../src/errors/error.js';
 import { adversaries } from '../../src/sim/adversaries/adversaries.js';
 import type { Attack, Attacks } from './attack.js';
 import { createPlaceholderRunner, type Holding, type PlaceholderTerms } from './placeholder-epochs.js';
@@ -26,12 +27,12 @@ const TEXT = { type: 'string' };
 const ABSTAINS = { optional: true, empty: 'abstain' };
 const TRUSTED = { resolve: { authority: ['bank-0'] } };
 const AMOUNT = { amount: INTEGER };
-/** The filler of this field is 100, and no honest bank's number is absent. */
+/** A field that cannot be empty, and whose fixed value in a placeholder is 100. */
 const BOUNDED = { amount: { ...INTEGER, min: '100', max: '999' } };
 const RATED = { ...AMOUNT, rating: { ...TEXT, ...ABSTAINS, ...TRUSTED } };
 const DATED = { amount: { ...INTEGER, resolve: { latest: 'day' } }, day: { type: 'date' } };
 const TIED = { amount: { ...INTEGER, ...TRUSTED }, currency: { ...TEXT, resolve: { with: 'amount' } } };
-/** Makes the first bank honest and the last one the authority, whose version is then never opened. */
+/** Makes the Byzantine bank the authority, and has it withhold its version. */
 const WITHHELD_RATING = {
   fields: { ...AMOUNT, rating: { ...TEXT, ...ABSTAINS, resolve: { authority: ['bank-3'] } } },
   held: '1 _; 1 _; 1 _; 1 AA',
@@ -46,7 +47,7 @@ const KEY_ATTACKS: Readonly<Record<string, KeyAttack>> = {
     held: '10; !; !; !',
     row: 'undecided',
   },
-  'placeholders outnumber a value': { fields: AMOUNT, held: '20; 20; !; !; !', row: '?' },
+  'half of the holders cannot read the row': { fields: AMOUNT, held: '20; 20; !; !; -', row: '?' },
   'placeholders try to veto a majority': { fields: AMOUNT, held: '10; 10; 10; 10; !; !; !', row: '10' },
   'placeholders try to veto an authority': {
     fields: { amount: { ...INTEGER, ...TRUSTED } },
@@ -158,8 +159,14 @@ export async function placeholderAttacks(): Promise<Attacks> {
     },
     // Two banks tolerate no fault, so the epoch need not end.
     'all other banks copy a placeholder': () => {
-      const { outcome } = run({ fields: AMOUNT, attackers: 1 }, keyOf('!; !0'));
-      return outcome ? ['a placeholder is sealed as a unanimous row'] : [];
+      try {
+        const { outcome } = run({ fields: AMOUNT, attackers: 1 }, keyOf('!; !0'));
+        return outcome ? ['a placeholder has entered the table'] : [];
+      } catch (error) {
+        // Whoever reads the new base finds a byte after a record.
+        if (isConcordatError(error, 'ENCODING_TRAILING')) return ['a placeholder has entered the table'];
+        throw error;
+      }
     },
     'a placeholder is made from a row with values': () => {
       const fields = { id: INTEGER, ...AMOUNT };

@@ -56,7 +56,7 @@ export const placeholders = [
     find: 'row.column.filter((_, input) => withholds(input)).length',
     replace: `row.column.filter((_, input) => withholds(input)).length - ${PLACEHOLDER_HOLDERS}`,
     campaign: 'placeholders',
-    attack: 'placeholders outnumber a value',
+    attack: 'half of the holders cannot read the row',
     alarm: /^result: .* with a value that no rule allows$/,
   },
   {
@@ -169,6 +169,6 @@ export const placeholders = [
     replace: 'false',
     campaign: 'placeholders',
     attack: 'all other banks copy a placeholder',
-    alarm: /^a placeholder is sealed as a unanimous row$/,
+    alarm: /^a placeholder has entered the table$/,
   },
 ];
