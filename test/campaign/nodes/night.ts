@@ -40,7 +40,9 @@ export function withNight(scenario: NodeScenario): NodeScenario {
 
 /** Returns the value of the day's row that a bank has contributed, null if it lacked the row, or undefined if the result does not say. */
 export async function contributedDay(result: EpochResult, bank: string): Promise<number | null | undefined> {
-  if (result.state !== 'complete' || result.notCompared.some((each) => each.bank === bank)) return undefined;
+  if (result.state !== 'complete') return undefined;
+  // The day's row can always be read.
+  if (result.notCompared.some((each) => each.bank === bank && each.cause !== 'unreadable')) return undefined;
   const mayBeAboutDay = result.breaks.filter(({ key }) => key === null || Number(key.k) === DAY_KEY);
   for (const { key, field, sides } of mayBeAboutDay) {
     const { holds, value } = sides.find(({ banks }) => banks.includes(bank)) ?? {};

@@ -75,6 +75,8 @@ export interface NodeScenario {
   } | null;
   /** The honest bank that has a wrong value in epoch 1, if any. */
   readonly mistaken: string | null;
+  /** The banks that cannot read one row in most epochs. The manifests then set `maxUnreadableRows`. */
+  readonly badRows?: readonly string[] | undefined;
   /** A reconcile function that takes `afterMs`, and has a fault at some banks. */
   readonly reconcileFunction?:
     | {
@@ -227,13 +229,14 @@ export function withTornAppend(scenario: NodeScenario): NodeScenario {
 }
 
 /**
- * Gives one scenario in five protocol 12. In the others, half of the Byzantine banks attack the fetching of results, and
+ * Gives one scenario in five protocol 12, and some protocol 13. From 13 on, half of the Byzantine banks attack the fetching of results, and
  * an honest bank is then down for long enough to need it.
  */
-export function withProtocol(scenario: NodeScenario): NodeScenario {
-  const { seed, banks, byzantine, faults, healMs } = scenario;
+export function withProtocol(drawn: NodeScenario): NodeScenario {
+  const { seed, banks, byzantine, faults, healMs } = drawn;
   const random = new Random(seed).fork('protocol');
-  if (random.chance(0.2)) return { ...scenario, protocol: 12 };
+  if (random.chance(0.2)) return { ...drawn, protocol: 12 };
+  const scenario = new Random(seed).fork('protocol 13').chance(0.15) ? { ...drawn, protocol: 13 } : drawn;
   if (!byzantine || !random.chance(0.5)) return scenario;
   const strategy = random.pick(Object.keys(RESULT_ADVERSARIES) as ResultStrategy[]);
   const victim = random.pick(banks.filter((bank) => bank !== byzantine.bank));
@@ -247,7 +250,7 @@ export function withProtocol(scenario: NodeScenario): NodeScenario {
 }
 
 /**
- * In most scenarios with a change of manifest under protocol 13, keeps an honest bank down for the two epochs
+ * In most scenarios with a change of manifest from protocol 13 on, keeps an honest bank down for the two epochs
  * before that change, so that it must fetch a seal. Where f allows it, a Byzantine bank attacks that fetch, unless it
  * already aims at the change or at results.
  */
@@ -360,6 +363,7 @@ export function* smallerNodeScenarios(scenario: NodeScenario): Iterable<NodeScen
   if (changes.length > 0 && !deadEnd) yield { ...scenario, changes: changes.slice(0, -1) };
   if (skewsMs.length > 0) yield { ...scenario, skewsMs: [] };
   const plain = {
+    badRows: undefined,
     profile: 'shared',
     protocol: undefined,
     nextProfile: undefined,

@@ -30,5 +30,5 @@ export class Mirror {
 /** Returns the banks' own records of a day, with the value that their function gives the disputed key. */
 export function trueTableOf(day: number): Map<number, number> {
   const rows = [...tableOf(day, 40), { k: DISPUTED_KEY, v: resolvedValueOf(day) }];
-  return new Map(rows.map(({ k, v }) => [k, v]));
+  return new Map(rows.map(({ k, v }) => [k, Number(v)]));
 }
