@@ -17,12 +17,8 @@ const banks = await Promise.all(
   })),
 );
 
-// The public documents travel through any store that all banks can reach. It need not be trusted.
-const documents = new Map();
-const exchange = { put: (name, text) => documents.set(name, text), get: (name) => documents.get(name) };
-
+// The banks call each other at their addresses, and accept only the keys with those fingerprints.
 const agreed = {
-  exchange,
   attempt: 'first',
   banks,
   schema,

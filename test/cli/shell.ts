@@ -46,3 +46,7 @@ export async function outputOf(run: Run, exitCode = 0): Promise<string> {
 /** Waits until each of the commands has printed a text. */
 export const said = (runs: readonly Run[], text: string) =>
   Promise.all(runs.map((run) => expect.poll(() => run.output, { timeout: 120_000 }).toContain(text)));
+
+/** Returns a guide's commands without the options that send their files over the network. */
+export const withCarriedFiles = (text: string): string =>
+  text.replaceAll(/ --online| --inviter \$INVITER/g, '');

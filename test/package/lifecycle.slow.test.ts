@@ -96,7 +96,10 @@ describe('the example of a whole life', () => {
 });
 
 it('the example of the embedding tutorial creates four banks', async () => {
-  const setup = join(project.root, 'examples/embedded/setup.mjs');
+  const example = (name: string) => readFileSync(join(project.root, 'examples/embedded', name), 'utf8');
+  const onFreePorts = `address: ${JSON.stringify(await freeAddresses(4))}[i],`;
+  project.write('schema.json', example('schema.json'));
+  const setup = project.write('setup.mjs', example('setup.mjs').replace(/address: .*/, onFreePorts));
   const first = await run(setup);
   const { consortiumId } = JSON.parse(readFileSync(join(project.directory, 'west/manifest.json'), 'utf8'));
   expect(first).toEqual({ stdout: `created the consortium ${consortiumId}\n`, stderr: '' });

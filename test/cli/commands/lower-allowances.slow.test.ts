@@ -5,12 +5,12 @@ import { freeAddresses, PASSWORD } from '../../node/service/world.js';
 import { figuresIn, paragraphsOf, textOf } from '../../package/documents.js';
 import { build } from '../built.js';
 import { addFingerprints } from '../fingerprints.js';
-import { openShell, outputOf, type Run, said } from '../shell.js';
+import { openShell, outputOf, type Run, said, withCarriedFiles } from '../shell.js';
 
 const advice = textOf('docs/guides/privacy.md#operate-under-the-private-profile')
   .split(/^## /m)
   .find((section) => section.startsWith('Lower the allowances'))!;
-const members = textOf('docs/guides/changes.md#change-the-members-or-the-schema');
+const members = withCarriedFiles(textOf('docs/guides/changes.md#change-the-members-or-the-schema'));
 
 /** Returns the first command in a text that begins with these words. */
 const commandIn = (text: string, words: string): string =>

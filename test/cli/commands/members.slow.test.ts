@@ -5,7 +5,7 @@ import { freeAddresses, PASSWORD } from '../../node/service/world.js';
 import { blocksOf, textOf } from '../../package/documents.js';
 import { build } from '../built.js';
 import { addFingerprints } from '../fingerprints.js';
-import { openShell, outputOf, type Run, said } from '../shell.js';
+import { openShell, outputOf, type Run, said, withCarriedFiles } from '../shell.js';
 
 const FOUNDERS = ['north', 'south', 'east', 'west'];
 const SCHEMA = {
@@ -34,7 +34,7 @@ async function seal(banks: readonly string[], epoch: number): Promise<string[]> 
 }
 
 const [keygenLine, addLine, joinLine, , removeLine, , changeLine] = blocksOf(
-  textOf('docs/guides/changes.md#change-the-members-or-the-schema'),
+  withCarriedFiles(textOf('docs/guides/changes.md#change-the-members-or-the-schema')),
 )
   .filter(({ language }) => language === 'sh')
   .map(({ code }) => code.trim().replace('npx concordat ', '')) as [

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, it, vi } from 'vitest';
@@ -79,14 +79,7 @@ it('two programs and two commands create a consortium, seal three epochs under t
     banks: Object.fromEntries(banks.map(({ bank, address }) => [bank, address])),
     fingerprints: Object.fromEntries(banks.map(({ bank, fingerprint }) => [bank, fingerprint])),
   });
-  mkdirSync(folder.at('exchange'));
-  const fileOf = (name: string) => folder.at(name.replace('first/', 'exchange/'));
-  const exchange = {
-    put: (name: string, text: string) => replaceFile(fileOf(name), text),
-    get: (name: string) => (existsSync(fileOf(name)) ? readFileSync(fileOf(name), 'utf8') : null),
-  };
   const agreed = {
-    exchange,
     attempt: 'first',
     banks,
     schema: parseSchema(JSON.parse(schemaText)),

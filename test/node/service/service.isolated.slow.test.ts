@@ -440,7 +440,8 @@ describe('the tutorial with four nodes', () => {
     expect(await running).toEqual([0, 0, 0, 0]);
     for (const line of check!) expect(await type([line]), line).toEqual([0]);
     remove('node.json', 'state');
-    expect(await type(init!)).toEqual([2, 2, 2, 2]);
+    // North has lost its log, and the others only offer their last files again.
+    expect(await type(init!)).toEqual([2, 0, 0, 0]);
     expect(JSON.stringify(world.lines)).not.toContain(token);
   });
 });
