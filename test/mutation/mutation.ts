@@ -82,6 +82,7 @@ export interface ScriptedCampaign {
     | 'positions'
     | 'setup'
     | 'stop'
+    | 'unreadable-rows'
     | 'voting';
   /** The attack's title, or its beginning. */
   readonly attack: string;

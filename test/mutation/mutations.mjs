@@ -18,6 +18,7 @@ import { recoveryChecks } from './mutations/recovery-checks.mjs';
 import { resolution } from './mutations/resolution.mjs';
 import { retiredKeys } from './mutations/retired-keys.mjs';
 import { stop } from './mutations/stop.mjs';
+import { unreadableRows } from './mutations/unreadable-rows.mjs';
 import { validity } from './mutations/validity.mjs';
 
 /** The mutations, by the guarantee or the feature whose rules they break. Their members are described in mutation.ts. */
@@ -27,6 +28,7 @@ export const MUTATIONS_BY_SUBJECT = {
   Validity: validity,
   'The reconcile function': resolution,
   Placeholders: placeholders,
+  'Unreadable rows': unreadableRows,
   Confidentiality: confidentiality,
   'Blind claims': blindClaims,
   'Inclusion in the linear start': linearStart,

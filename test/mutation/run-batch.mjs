@@ -45,6 +45,7 @@ const NODE_ATTACKS = {
   restart: '../node/restart-attacks.ts',
   positions: '../attacks/positions.ts',
   setup: '../attacks/setup.ts',
+  'unreadable-rows': '../attacks/unreadable-rows.ts',
 };
 
 const { attackTitled } = await importTypeScript(join(import.meta.dirname, '../attacks/attack.ts'));
