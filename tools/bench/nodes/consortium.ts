@@ -41,6 +41,8 @@ export interface Setup {
   readonly input: 'export' | 'feed';
   /** The table to export in place of the payments. `node init` does not read it, and so derives no limits from it. */
   readonly table?: ExportedTable;
+  /** Whether some of the exported payments are unreadable at all banks throughout. */
+  readonly hasUnreadableRows?: boolean;
   /** Further members of `consortium.json`. */
   readonly terms: object;
 }
@@ -82,6 +84,7 @@ export class Consortium {
     this.#banks = NAMES.slice(0, setup.banks);
     this.#services = setup.hasJob ? this.#banks.slice(0, -1) : this.#banks;
     this.payments = new Payments(setup.records, WRONG_ROWS);
+    if (setup.hasUnreadableRows) this.payments.addUnknownCurrencies();
   }
 
   get #table(): ExportedTable {
@@ -230,7 +233,8 @@ export class Consortium {
       const { state, seal } = this.result(index, epoch)!;
       const { unanimous, settled } = seal.totals;
       const isWhole =
-        unanimous! + settled! === this.#table.size && settled! >= (this.#banks.length - 1) * WRONG_ROWS;
+        unanimous! + settled! + this.payments.unreadableRows === this.#table.size &&
+        settled! >= (this.#banks.length - 1) * WRONG_ROWS;
       if (state !== 'complete' || !isWhole)
         throw new Error(
           `epoch ${epoch} is ${state} at ${this.#banks[index]}, with ${JSON.stringify(seal.totals)}`,

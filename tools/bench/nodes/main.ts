@@ -10,7 +10,7 @@ import type { Cost } from '../epochs/cost.js';
 import { describeHost } from '../machine.js';
 import { duration, line, times } from '../table.js';
 import { Consortium, type EpochCost, PATIENT, type Setup } from './consortium.js';
-import { CHANGES, WRONG_ROWS } from './payments.js';
+import { CHANGES, UNREADABLE_ROWS, WRONG_ROWS } from './payments.js';
 import { fourFiles, wrongColumn } from './reconcile.js';
 import { soak } from './soak.js';
 import { median, resetPeak } from './usage.js';
@@ -31,6 +31,7 @@ const command = new Command('npm run bench -- nodes')
       'profiles',
       'feeds',
       'busy-days',
+      'unreadable',
       'reconcile',
       'differences',
       'soak',
@@ -174,6 +175,36 @@ async function busyDaysSection(): Promise<string[]> {
   ];
 }
 
+const QUIET_EPOCHS = 7;
+
+async function unreadableSection(): Promise<string[]> {
+  const size = Math.ceil(records / 5);
+  const terms = { ...PATIENT, profile: 'guarded', maxUnreadableRows: 20 };
+  const quietEpochMs = (hasUnreadableRows: boolean): Promise<number> =>
+    withConsortium(
+      'unreadable',
+      { build, records: size, input: 'export', hasUnreadableRows, terms },
+      async (consortium) => {
+        await consortium.measureEpoch(0);
+        const costs: number[] = [];
+        for (let epoch = 1; epoch <= QUIET_EPOCHS; epoch++)
+          costs.push((await consortium.measureEpoch(epoch, 0)).ms);
+        return median(costs);
+      },
+    );
+  const clean = await quietEpochMs(false);
+  const dirty = await quietEpochMs(true);
+  return [
+    `Four services under \`guarded\` read exports of ${grouped(size)} rows, which are written again without a change before each epoch. No bank can read the unreadable rows, so their keys are disputed in every epoch. Times are medians of ${QUIET_EPOCHS} epochs.`,
+    [
+      line('unreadable rows', 'processor time of a node', 'ratio'),
+      line('--:', '--:', '--:'),
+      line('0', duration(clean), times(1)),
+      line(String(UNREADABLE_ROWS), duration(dirty), times(dirty / clean)),
+    ].join('\n'),
+  ];
+}
+
 async function reconcileSection(): Promise<string[]> {
   const size = Math.ceil(records / 4);
   const { ours, peer } = await fourFiles(build, size, join(scratch, 'four'));
@@ -245,6 +276,7 @@ const PARTS = {
   profiles: profilesSection,
   feeds: feedsSection,
   'busy-days': busyDaysSection,
+  unreadable: unreadableSection,
   reconcile: reconcileSection,
   differences: differencesSection,
   soak: soakSection,

@@ -47,6 +47,9 @@ function payment(index: number, extra: number): Payment {
   };
 }
 
+/** The number of standing rows that a bank cannot read, in the tables that have any. */
+export const UNREADABLE_ROWS = 10;
+
 /** The changes of one epoch. */
 export interface PaymentChanges {
   readonly rows: Payment[];
@@ -62,6 +65,8 @@ export class Payments {
   /** The number of times that each changed row was revised, or null if it is removed. */
   readonly #revisions = new Map<number, number | null>();
   readonly #wrongEvery: number;
+  /** The indices of the rows whose currency no bank can read. */
+  readonly #unreadable = new Set<number>();
   #end: number;
   #draws = 0;
 
@@ -81,6 +86,16 @@ export class Payments {
   /** The number of rows. */
   get size(): number {
     return this.#end - [...this.#revisions.values()].filter((revision) => revision === null).length;
+  }
+
+  /** The number of rows that no bank can read. */
+  get unreadableRows(): number {
+    return this.#unreadable.size;
+  }
+
+  /** Gives {@link UNREADABLE_ROWS} rows, which no bank has wrong, a currency that the schema lacks at all banks. */
+  addUnknownCurrencies(): void {
+    for (let i = 0; i < UNREADABLE_ROWS; i++) this.#unreadable.add(2 * i * this.#wrongEvery + MAX_BANKS);
   }
 
   /** Changes rows all over the table: 60% are updated, 10% removed and 30% appended. */
@@ -151,6 +166,7 @@ export class Payments {
   }
 
   #row(index: number, bank: number | null): Payment {
-    return payment(index, (this.#revisions.get(index) ?? 0) + (this.#isWrong(index, bank) ? 5 : 0));
+    const row = payment(index, (this.#revisions.get(index) ?? 0) + (this.#isWrong(index, bank) ? 5 : 0));
+    return this.#unreadable.has(index) ? { ...row, currency: 'XAU' } : row;
   }
 }
