@@ -38,7 +38,7 @@ const documents = new Map();
 const exchange = { put: (name, text) => documents.set(name, text), get: (name) => documents.get(name) };
 
 async function start(name) {
-  const terms = { profile: 'guarded' };
+  const terms = { profile: 'guarded', maxUnreadableRows: 20 };
   const { config } = await createConsortium({
     ...own(name),
     exchange,

@@ -24,7 +24,8 @@ async function setUp() {
   );
   const documents = new Map();
   const exchange = { put: (name, text) => documents.set(name, text), get: (name) => documents.get(name) };
-  const agreed = { exchange, attempt: 'first', banks, schema, terms: { profile: 'private', delta: 1000 } };
+  const terms = { profile: 'private', delta: 1000, maxUnreadableRows: 20 };
+  const agreed = { exchange, attempt: 'first', banks, schema, terms };
   await Promise.all(names.map((bank) => createConsortium({ ...agreed, ...own(bank), rows: 2 })));
 }
 
