@@ -10,7 +10,7 @@ import { pathsIn } from '../../system/input.js';
 /** The paths below each of a node's folders at which it never leaves an empty file. */
 const NEVER_EMPTY = {
   results:
-    /^((seals\/)?\d{6,}|missed-days|evidence|observations)\/(late\/)?([\w-]+\.json|changes\.csv|list\.bin|node\.sqlite)$/,
+    /^((seals\/)?\d{6,}|missed-days|evidence|observations)\/(late\/)?([\w-]+\.json|(changes|rejects)\.csv|list\.bin|node\.sqlite)$/,
   ledger: /^(secret|journal\/\d+)\.json$/,
   directory: /^(breaks\/node\.sqlite|from-\d+\/bases|disclosures\/[^/]+)$/,
 };

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import * as v from 'valibot';
+import type { UnreadableRowReport } from '../../data/records/unreadable.js';
 import type { NotCompared } from '../../protocol/model/outcome/not-compared.js';
 import { CHANGES_FILE } from '../../report/files/table-csv.js';
 import { throwInputError } from '../../system/errors.js';
@@ -46,6 +47,8 @@ export interface EpochSummary extends v.InferOutput<typeof sealSummary> {
   readonly readFailure: string | undefined;
   /** The records that were not compared. */
   readonly notCompared: readonly NotCompared[];
+  /** The rows for which this bank offered placeholders. */
+  readonly unreadableRows: readonly UnreadableRowReport[];
   /** The names in the epoch's folder. */
   readonly names: readonly string[];
 }
@@ -106,6 +109,7 @@ export class EpochSummaries {
       isFetched: best !== folder || details?.isFetched === true,
       notCompared: details?.notCompared ?? [],
       readFailure: details?.readFailure,
+      unreadableRows: details?.unreadableRows ?? [],
     };
     if (this.#cache.size >= MAX_CACHED_EPOCHS) this.#cache.clear();
     this.#cache.set(epoch, summary);

@@ -1,5 +1,6 @@
 import { runOf } from '../../consortium/signing/run.js';
 import type { Suite } from '../../consortium/signing/suite.js';
+import { reportOfRow } from '../../data/records/unreadable.js';
 import type { Steps } from '../../data/steps.js';
 import { unlessRefused } from '../../errors/error.js';
 import { sketchKeyOf } from '../../protocol/model/draft/new-view.js';
@@ -8,6 +9,7 @@ import { type OutcomeRow, storedChanges } from '../../protocol/model/outcome/res
 import { sealDocument } from '../../protocol/model/seal/documents.js';
 import { isSkipped } from '../../protocol/model/seal/reconfiguration-document.js';
 import { needsResolution } from '../../protocol/model/seal/seal.js';
+import { REJECTS_FILE, rejectsCsv } from '../../report/files/result-texts.js';
 import { CHANGES_FILE, changesCsv, tableStyleOf } from '../../report/files/table-csv.js';
 import { asOutput } from '../../system/errors.js';
 import { jsonText } from '../../system/json-file.js';
@@ -51,7 +53,7 @@ export class FolderWriter {
    * @throws `OUTPUT_FAILED`
    */
   *write(pending: PendingResult): Steps {
-    const { manifest, bank, sealed, tableEpoch, info, consortium, isFetched } = pending;
+    const { manifest, bank, sealed, tableEpoch, info, consortium, isFetched, rejects = [] } = pending;
     const { epoch, seal, draft } = sealed;
     const { results, directory } = this.config;
     const state = resultState(sealed);
@@ -64,7 +66,9 @@ export class FolderWriter {
         owedDay: this.countDays(pending),
         ...details,
         ...info,
+        ...(rejects.length > 0 && { unreadableRows: rejects.map(reportOfRow) }),
       };
+      if (rejects.length > 0) files.set(REJECTS_FILE, rejectsCsv(rejects));
       files.set('seal.json', jsonText(sealDocument(manifest, seal)));
       return this.#writeFolder(epoch, files.set('epoch.json', jsonText(about)));
     };

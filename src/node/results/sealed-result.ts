@@ -2,6 +2,7 @@
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
+import type { RejectedRow } from '../../data/records/unreadable.js';
 import type { FetchedResult, SealedOutput } from '../../protocol/effects/effects.js';
 import { notComparedIn } from '../../protocol/model/outcome/not-compared.js';
 import type { Outcome } from '../../protocol/model/outcome/outcome.js';
@@ -47,6 +48,8 @@ export interface NodeResult {
   readonly tableEpoch: number;
   /** The configuration of the manifest, with those before it. */
   readonly consortium?: Configuration | undefined;
+  /** The rows that this bank could not read for the sealed run. */
+  readonly rejects?: readonly RejectedRow[];
 }
 
 /** A sealed epoch that waits to be written. */
