@@ -13,18 +13,28 @@ export interface UnreadableRowFlags {
   readonly skipBadRows?: boolean;
 }
 
-/** Returns the limit of a dry run among this many files. */
-export function limitOfFlags(files: number, flags: UnreadableRowFlags): UnreadableRowLimit {
+const joined = (options: readonly (string | false | undefined)[]): string =>
+  options.filter(Boolean).join(' ');
+
+/** Returns the limit that these options give a dry run. */
+export function limitOfFlags(flags: UnreadableRowFlags): UnreadableRowLimit {
   const { maxUnreadableRows: rows = 0, protocol = PROTOCOL_VERSION, skipBadRows } = flags;
   const adviceFor = (needed: number): string => {
-    if (files < 2) return '';
-    const fact = `The term "maxUnreadableRows" allows ${rows === 0 ? 'no such row' : `${counted(rows, 'such row')} in a file`}`;
+    const fact = `The term "maxUnreadableRows" allows ${counted(rows, 'row')} with an invalid value in a file`;
     if (needed > MAX_UNREADABLE_ROWS) return `${fact}, and cannot allow all of them`;
 
-    const newer = protocolRules(protocol).allowsPlaceholders ? '' : `--protocol ${PROTOCOL_VERSION} `;
-    const options = `${newer}--max-unreadable-rows ${proposedLimit(needed)}`;
-    const instead = skipBadRows ? ' instead of --skip-bad-rows' : '';
-    return `${fact}. To compare the other rows meanwhile, give \`concordat reconcile\` ${options}${instead}`;
+    const isOutdated = !protocolRules(protocol).allowsPlaceholders;
+    const options = [
+      isOutdated && `--protocol ${PROTOCOL_VERSION}`,
+      `--max-unreadable-rows ${proposedLimit(needed)}`,
+    ];
+    const replaced = [
+      isOutdated && `--protocol ${protocol}`,
+      flags.maxUnreadableRows !== undefined && `--max-unreadable-rows ${rows}`,
+      skipBadRows && '--skip-bad-rows',
+    ];
+    const instead = replaced.some(Boolean) ? ` instead of ${joined(replaced)}` : '';
+    return `${fact}. To compare the other rows meanwhile, give \`concordat reconcile\` ${joined(options)}${instead}`;
   };
   return { rows, adviceFor };
 }

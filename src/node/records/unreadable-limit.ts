@@ -14,23 +14,26 @@ export type LimitTerms = Pick<Manifest, 'schema'> & Partial<Pick<Manifest, 'bank
 export const placeholderIndex = ({ banks = [] }: LimitTerms, bank: string): number =>
   banks.findIndex(({ id }) => id === bank);
 
-/** Returns the limit of a manifest. Its advice quotes nothing of a row, so it may be logged. */
-export function unreadableRowLimit({
-  schema,
-  banks = [],
-  parameters,
-  rules,
-}: LimitTerms): UnreadableRowLimit {
+const BEFORE_FIRST_SEAL =
+  'That change needs a first seal: see "The first epoch of a manifest is halted" in docs/guides/runbook.md';
+
+/**
+ * Returns the limit of a manifest. Its advice quotes nothing of a row, so it may be logged.
+ * @param epoch the epoch for which the rows are read, if that is known
+ */
+export function unreadableRowLimit(terms: LimitTerms, epoch?: number): UnreadableRowLimit {
+  const { schema, banks = [], parameters, rules } = terms;
   const rows = parameters?.maxUnreadableRows ?? 0;
   const adviceFor = (needed: number): string => {
     if (banks.length < 2) return '';
-    const fact = `The term "maxUnreadableRows" allows ${rows === 0 ? 'no such row' : counted(rows, 'such row')}`;
+    const fact = `The term "maxUnreadableRows" allows ${counted(rows, 'row')} with an invalid value`;
     if (needed > MAX_UNREADABLE_ROWS) return `${fact}, and cannot allow all of them`;
 
     const config = schema.partition ? ' with the --config of partition 0' : '';
     const protocol = rules?.allowsPlaceholders ? '' : ` --protocol ${PROTOCOL_VERSION}`;
     const command = `concordat node change${protocol} --max-unreadable-rows ${proposedLimit(needed)}`;
-    return `${fact}. To compare the other rows meanwhile, all banks run \`${command}\`${config}`;
+    const action = `To compare the other rows meanwhile, all banks run \`${command}\`${config}`;
+    return [fact, action, ...(epoch === 0 ? [BEFORE_FIRST_SEAL] : [])].join('. ');
   };
   return { rows, adviceFor };
 }

@@ -4,6 +4,8 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import pg from 'pg';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { PROTOCOL_VERSION, protocolRules } from '../../../src/consortium/manifest/protocol-version.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import { changesAgainstBase } from '../../../src/data/base/claims.js';
@@ -11,7 +13,7 @@ import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
-import { type ExportSettings, locateExport } from '../../../src/node/records/data-source.js';
+import { type ExportSettings, locateExport, readRecords } from '../../../src/node/records/data-source.js';
 import { FedTable } from '../../../src/node/records/fed-table.js';
 import type { FeedChange } from '../../../src/node/records/feed.js';
 import { PostgresFeed } from '../../../src/node/records/postgres/postgres-feed.js';
@@ -634,6 +636,49 @@ describe.skipIf(!POSTGRES_BIN)('a feed from PostgreSQL', { timeout: 60_000 }, ()
     await expect(bank.read()).rejects.toMatchObject({ code: 'CSV_ROW_INVALID' });
     await sql('DELETE FROM t WHERE k = 3');
     expect(await bank.read()).toEqual({ 1: 'a', 2: 'b' });
+  });
+
+  it('offers a placeholder for a row with an invalid value, and follows that row without a whole read', async () => {
+    await sql(`${READY}; INSERT INTO t VALUES (3, NULL)`);
+    const rules = protocolRules(PROTOCOL_VERSION);
+    const terms = {
+      schema: accounts,
+      proofs: null,
+      banks: [{ id: 'a' }],
+      parameters: { maxUnreadableRows: 2 },
+      rules,
+    };
+    const settings = settingsOf({});
+    const base = memoryBases({ schema: accounts, oprf: null }).empty;
+    const readSourceWhole = async () => {
+      const { dataset } = await readRecords(settings, terms as unknown as Manifest, 0);
+      return { claims: changesAgainstBase(base, dataset), unreadable: dataset.omissions?.unreadable ?? [] };
+    };
+    const readWhole = vi.fn(readSourceWhole);
+    const report = vi.fn();
+    const table = new FedTable(new PostgresFeed(settings, accounts), {
+      schema: accounts,
+      lateAfterMs: 3_600_000,
+      checkEveryMs: 3_600_000,
+      placeholders: { limit: 2, bank: 0 },
+      readWhole,
+      report,
+    });
+    onTestFinished(() => table.close());
+    async function unreadableAfter(change: string) {
+      await sql(change);
+      const { claims, unreadable } = await table.read(1, base, new AbortController().signal);
+      expect(recordsOf(claims)).toEqual(recordsOf((await readSourceWhole()).claims));
+      return unreadable!.map(({ values, column }) => `${values[0]} ${column}`);
+    }
+
+    expect(await unreadableAfter('SELECT 1')).toEqual(['3 v']);
+    expect(await unreadableAfter('UPDATE t SET v = NULL WHERE k = 1')).toEqual(['3 v', '1 v']);
+    expect(await unreadableAfter('UPDATE t SET k = 4 WHERE k = 3')).toEqual(['1 v', '4 v']);
+    expect(await unreadableAfter("UPDATE t SET v = 'a' WHERE k = 1; DELETE FROM t WHERE k = 4")).toEqual([]);
+    expect(readWhole).toHaveBeenCalledTimes(1);
+    await expect(unreadableAfter('INSERT INTO t VALUES (5), (6), (7)')).rejects.toThrow('v: is empty');
+    expect(report).not.toHaveBeenCalled();
   });
 
   const RENAME = "ALTER TYPE letter RENAME VALUE 'a' TO 'z'";

@@ -37,6 +37,7 @@ const summaryOf = ({ table, failure }: TableReadResult) => ({
   records: table?.dataset.entries.map((entry) => [entry.keyDigest, entry.digest, entry.bytes].map(toHex)),
   notices: table?.notices,
   badRows: table?.badRows,
+  omissions: table?.dataset.omissions,
   repeats: table?.repeats,
   columns: table?.columns.map(({ column, surplus }) => ({ column, surplus })),
 });
@@ -96,6 +97,12 @@ describe('reading similar files', () => {
       const texts = [first, ...copies].map((each) => csv(each));
       await parsedOf(texts, Array(texts.length).fill(dialect));
     }
+  });
+
+  it('parses of the other files only the unreadable rows, wherever each has them', async () => {
+    const dirty = ROWS.with(7, '7,v,bad,x');
+    const texts = [dirty, dirty.toReversed(), ROWS, dirty.with(90, '90,v,worse,x')].map((rows) => csv(rows));
+    expect(await parsedOf(texts)).toBe(200 + 2 + 2 + 4);
   });
 
   it('reports bad, repeated and doubtful rows as whole reads do', async () => {
