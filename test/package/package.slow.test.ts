@@ -280,7 +280,7 @@ it('the example of the README prints what it says, in a project of somebody else
   const [example, ...others] = snippets().filter(({ place }) => place.startsWith('README.md'));
   expect(others).toEqual([]);
   const { stdout } = await run(process.execPath, [project.write('readme.mjs', transpiled(example!.code))]);
-  const statedLines = example!.code.match(/(?<=^console\.log.* \/\/ ).+\n/gm);
+  const statedLines = example!.code.match(/(?<=^ *console\.log.* \/\/ ).+\n/gm);
   expect(stdout).toBe(statedLines?.join(''));
 });
 

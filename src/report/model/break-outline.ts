@@ -20,7 +20,7 @@ export interface BreakOutline extends Pick<Break, 'state' | 'field' | 'holders' 
 }
 
 /** Returns whether a break {@link concerns} a bank. */
-export function outlineConcerns(outline: BreakOutline, bank: string): boolean {
+export function outlineConcerns(outline: Omit<BreakOutline, 'values' | 'decode'>, bank: string): boolean {
   const { state, about = null, holders, dissenters } = outline;
   const sides = outline.sides.map(({ banks }) => ({
     banks,
