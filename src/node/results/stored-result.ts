@@ -256,16 +256,19 @@ export function expectSealedRows({ folder, seal }: CompleteResult, rows: Result)
 /** The milliseconds after which a long read lets the node handle its messages. */
 const SLICE_MS = 10;
 
-/** Yields what `read` finds in the store of a result, without holding up the node. */
+/**
+ * Yields what `read` finds in the store of a result, without holding up the node. An undefined item is left
+ * out, and only allows a pause.
+ */
 export async function* streamRows<T>(
   result: CompleteResult,
-  read: (store: StoredResults) => Iterable<T>,
+  read: (store: StoredResults) => Iterable<T | undefined>,
 ): AsyncGenerator<T, void> {
   const results = openRows(result);
   try {
     let pauseAt = monotonicTime() + SLICE_MS;
     for (const item of read(results)) {
-      yield item;
+      if (item !== undefined) yield item;
       if (monotonicTime() < pauseAt) continue;
       await nextTurn();
       pauseAt = monotonicTime() + SLICE_MS;

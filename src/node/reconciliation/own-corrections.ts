@@ -1,0 +1,124 @@
+/** Reads a bank's corrections from its stored results: for a program, for the page, and for `export`. */
+
+import { finish, mapInSteps, type Steps } from '../../data/steps.js';
+import { type NotCompared, notComparedIn } from '../../protocol/model/outcome/not-compared.js';
+import { configurationAt } from '../../protocol/model/seal/reconfiguration-document.js';
+import { type CorrectionsPart, correctionsJsonl } from '../../report/files/corrections-file.js';
+import {
+  breaksByKey,
+  type Correction,
+  type CorrectionsSummary,
+  correctionOf,
+  correctionsOf,
+  FETCHED_SUMMARY,
+  type KeyBreaks,
+  summariseCorrections,
+} from '../../report/model/corrections.js';
+import type { ReportedOutcome } from '../../report/model/outcome-details.js';
+import { correctionsInWords } from '../../report/text/corrections.js';
+import type { Dialect } from '../../sources/dialects/dialect.js';
+import { inTurns, nextTurn } from '../../system/time.js';
+import { isFetched, type NodeEpoch, outcomesOf } from '../jobs/partitioned-result.js';
+import { keyBreaksIn } from '../results/outcome-lines.js';
+import type { CompleteResult } from '../results/stored-epochs.js';
+import { expectSealedRows, type StoredResults, withRowsInTurns } from '../results/stored-result.js';
+import { bankError } from '../service/bank-error.js';
+import { dataInForce, dialectInForce } from '../service/node-dialect.js';
+
+/** Counts a bank's corrections in a stored result, whose outcome has been read. */
+export function* summaryOf(
+  { manifest, seal, list }: CompleteResult,
+  bank: string,
+  outcome: ReportedOutcome,
+): Steps<CorrectionsSummary> {
+  if (list.result.isFetched) return FETCHED_SUMMARY;
+  const notCompared = notComparedIn(manifest, seal, outcome);
+  return yield* summariseCorrections({ bank, manifest }, breaksByKey(outcome.breaks), notCompared);
+}
+
+/**
+ * Yields a bank's corrections, and decodes the breaks of only one key at a time. It yields undefined for a key
+ * without one, so that the reader can pause among other banks' breaks too.
+ */
+export function* storedCorrections(
+  { manifest, list }: CompleteResult,
+  bank: string,
+  store: StoredResults,
+): Generator<Correction | undefined> {
+  const result = store.get(list.result);
+  for (const breaks of keyBreaksIn(store.lines(list.result))) {
+    yield correctionOf({ bank, manifest }, result, breaks) ?? undefined;
+  }
+}
+
+/**
+ * Returns the dialect that a node's settings give for an epoch, or null if a program supplies its records.
+ * @throws `INPUT_UNREADABLE`
+ */
+function dialectOf({ config, consortium, manifest, epoch }: NodeEpoch): Dialect | null {
+  const data = dataInForce(config, configurationAt(consortium, epoch));
+  return data ? dialectInForce(data, manifest.schema, epoch).dialect : null;
+}
+
+/**
+ * Renders an epoch's `corrections.jsonl` in pieces, without holding up the node.
+ * @throws `RESULT_UNAVAILABLE`, also if the corrections are unknown; `INPUT_UNREADABLE`
+ */
+export async function renderCorrections(stored: NodeEpoch<CompleteResult>): Promise<AsyncIterable<string>> {
+  const { epoch, manifest, list } = stored;
+  const { bank } = stored.config;
+  const found = await withRowsInTurns(stored, async (store) => {
+    const outcome = await inTurns(store.outcomeInSteps(list.result));
+    expectSealedRows(stored, outcome);
+    const summary = await inTurns(summaryOf(stored, bank, outcome));
+    if (!summary.isKnown) {
+      throw bankError({ code: 'RESULT_UNAVAILABLE', epoch }, correctionsInWords(bank, summary));
+    }
+    const keys = breaksByKey(outcome.breaks);
+    return inTurns(mapInSteps(keys, (breaks) => correctionOf({ bank, manifest }, outcome, breaks) ?? []));
+  });
+
+  const part = { corrections: found.flat(), dialect: dialectOf(stored) };
+  return {
+    async *[Symbol.asyncIterator]() {
+      for (const piece of correctionsJsonl(manifest.schema, [part])) {
+        yield piece;
+        await nextTurn();
+      }
+    },
+  };
+}
+
+/**
+ * Returns the summary of a bank's corrections in one epoch of a node or of all its partitions and, if they are
+ * known, the text of `corrections.jsonl`. Only one partition is in memory at a time.
+ * @param notCompared the entries of the whole table
+ * @throws `INPUT_UNREADABLE`, `RESULT_UNAVAILABLE`
+ */
+export function exportedCorrections(
+  parts: readonly NodeEpoch<CompleteResult>[],
+  notCompared: readonly NotCompared[],
+): { readonly summary: CorrectionsSummary; readonly text: Iterable<string> | null } {
+  const { config, manifest } = parts[0]!;
+  const own = { bank: config.bank, manifest };
+  function* keys(): Generator<KeyBreaks> {
+    for (const { outcome } of outcomesOf(parts)) yield* breaksByKey(outcome.breaks);
+  }
+  const summary = parts.some(isFetched)
+    ? FETCHED_SUMMARY
+    : finish(summariseCorrections(own, keys(), notCompared));
+  if (!summary.isKnown) return { summary, text: null };
+
+  const dialects = parts.map(dialectOf);
+  function* corrections(): Generator<CorrectionsPart> {
+    for (const [i, part] of parts.entries()) {
+      for (const { outcome } of outcomesOf([part])) {
+        yield {
+          corrections: correctionsOf({ ...own, manifest: part.manifest }, outcome),
+          dialect: dialects[i]!,
+        };
+      }
+    }
+  }
+  return { summary, text: correctionsJsonl(manifest.schema, corrections()) };
+}
