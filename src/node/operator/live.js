@@ -130,7 +130,7 @@ const actions = {
   },
   async choose({ name, value }) {
     chosen.set(name, value);
-    if (name === 'status' || name === 'words') chosen.delete('skip');
+    if (['status', 'words', 'own'].includes(name)) chosen.delete('skip');
     sessionStorage.setItem('chosen', chosen);
     await refresh();
     if (name === 'breaks') byId('breaks-title').focus();

@@ -70,15 +70,16 @@ function entryRow(ledger: Ledger, line: BreakRow): PageRow {
  * Says that the list is empty.
  * @param matches the number of entries that have the words, whatever their status
  */
-function describeNone(words: string, matches: number): string {
+function describeNone(words: string, matches: number, isOwnOnly: boolean): string {
   if (words.trim() === '') return 'There are none.';
-  if (matches === 0) return 'No entry has these words.';
+  if (matches === 0) return `No entry ${isOwnOnly ? 'of ours ' : ''}has these words.`;
   return `Only entries of another status have these words: ${grouped(matches)}.`;
 }
 
 /**
  * Renders the ledger's section.
- * @param query `words` and `status` filter the breaks, and `skip` is the number of rows before the first one shown
+ * @param query `words`, `status` and `own` filter the breaks, and `skip` is the number of rows before the first
+ * one shown
  */
 export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Promise<Html> {
   try {
@@ -87,7 +88,9 @@ export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Pro
     return html`<p class="callout">The ledger cannot be shown: ${failureLine(error)}</p>`;
   }
   const words = query.get('words') ?? '';
-  const all = entryIndexOf(ledger).find(words);
+  const isOwnOnly = query.get('own') === 'true';
+  const found = entryIndexOf(ledger).find(words);
+  const all = isOwnOnly ? found.filter(({ id }) => ledger.isOwn(id)) : found;
   const having = (wanted: string) =>
     all.filter((line) => (wanted === 'current' ? line.isCurrent : line.status === wanted));
   const filters = ['current', ...STATUSES];
@@ -104,6 +107,8 @@ export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Pro
     ) => html`<button data-does="choose" name="status" value="${each}" aria-pressed="${String(each === chosen)}">\
 ${each} ${having(each).length}</button>`,
   );
+  const ownButton = html`<button data-does="choose" name="own" value="${String(!isOwnOnly)}" \
+aria-pressed="${String(isOwnOnly)}">Only ours to correct</button>`;
   const pageButtons =
     lines.length > ROWS_PER_PAGE
       ? [pageButton(skip - ROWS_PER_PAGE, 'Previous'), pageButton(skip + ROWS_PER_PAGE, 'Next')]
@@ -115,8 +120,8 @@ ${each} ${having(each).length}</button>`,
   const range = rangeInWords(skip, rows.length, lines.length);
   return html`<div class="search" role="search"><label>Search the ledger \
 <input id="ledger-words" type="search" name="words" value="${words}" maxlength="200" spellcheck="false" autocomplete="off"></label></div>
-<div class="actions filters">${filterButtons}</div>
-<div>${rows.length > 0 ? table('The ledger of breaks', HEADS, rows) : remark(describeNone(words, all.length))}</div>
+<div class="actions filters">${filterButtons}${ownButton}</div>
+<div>${rows.length > 0 ? table('The ledger of breaks', HEADS, rows) : remark(describeNone(words, all.length, isOwnOnly))}</div>
 <div class="actions">${pageButtons}<span class="soft">${range}</span>${exportButtons}</div>
 <div>${ledger.latest.unnamed > 0 ? remark(`Not listed, as this bank may not know their keys: ${ledger.latest.unnamed}.`) : ''}</div>
 <div>${ledger.options.masterTable ? remark('“masterTable” is set, so the breaks of deleted rows count as cleared.') : ''}</div>`;

@@ -1,0 +1,28 @@
+import { unlessRefused } from '../../../errors/error.js';
+import { isComplete, isFetched, openEpoch } from '../../../node/jobs/partitioned-result.js';
+import type { readNode } from '../../../node/jobs/read-node.js';
+import { breakOutlinesIn } from '../../../node/results/outcome-lines.js';
+import { withRows } from '../../../node/results/stored-result.js';
+import { outlineConcerns } from '../../../report/model/break-outline.js';
+
+/** A node's configuration and manifests. */
+export type ReadNode = Awaited<ReturnType<typeof readNode>>;
+
+/**
+ * Counts a bank's own breaks among those of an epoch whose keys it may not know, such as a tie on a row that
+ * it lacks. The ledger keeps only the number of all such breaks, so this reads the node's store. Returns null
+ * if that lacks the breaks, as in an auditor's copy.
+ */
+export function countOwnUnnamed(node: ReadNode, epoch: number): number | null {
+  return unlessRefused(() => {
+    const stored = openEpoch(node, epoch);
+    if (!isComplete(stored) || isFetched(stored)) return null;
+    return withRows(stored, (store) => {
+      let count = 0;
+      for (const outline of breakOutlinesIn(store.lines(stored.list.result))) {
+        if (!outline.values && outlineConcerns(outline, node.config.bank)) count++;
+      }
+      return count;
+    });
+  });
+}
