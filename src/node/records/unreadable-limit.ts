@@ -3,16 +3,19 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { MAX_UNREADABLE_ROWS } from '../../consortium/manifest/parameters.js';
 import { PROTOCOL_VERSION } from '../../consortium/manifest/protocol-version.js';
+import type { Dataset } from '../../data/records/dataset.js';
 import { proposedLimit } from '../../data/records/unreadable.js';
 import type { UnreadableRowLimit } from '../../data/records/unreadable-objects.js';
 import { counted } from '../../report/text/numbers.js';
 
-/** The parts of a manifest that decide about unreadable rows. A setup that only measures an export has a schema alone. */
-export type LimitTerms = Pick<Manifest, 'schema'> & Partial<Pick<Manifest, 'banks' | 'parameters' | 'rules'>>;
+/** The parts of a manifest that decide about unreadable rows. A setup, which only measures an export, has no banks yet. */
+export interface LimitTerms extends Pick<Manifest, 'schema'>, Partial<Pick<Manifest, 'banks' | 'rules'>> {
+  readonly parameters?: Pick<Manifest['parameters'], 'maxUnreadableRows'>;
+}
 
-/** Returns the index that a bank's placeholders carry. */
-export const placeholderIndex = ({ banks = [] }: LimitTerms, bank: string): number =>
-  banks.findIndex(({ id }) => id === bank);
+/** Returns the index that a bank's placeholders carry, which is 0 before there is a manifest. */
+export const placeholderIndex = ({ banks }: LimitTerms, bank: string): number =>
+  banks?.findIndex(({ id }) => id === bank) ?? 0;
 
 const BEFORE_FIRST_SEAL =
   'That change needs a first seal: see "The first epoch of a manifest is halted" in docs/guides/runbook.md';
@@ -36,4 +39,21 @@ export function unreadableRowLimit(terms: LimitTerms, epoch?: number): Unreadabl
     return [fact, action, ...(epoch === 0 ? [BEFORE_FIRST_SEAL] : [])].join('. ');
   };
   return { rows, adviceFor };
+}
+
+/**
+ * Warns at the setup that the terms do not allow the unreadable rows of a bank's export, because no change can
+ * follow until an epoch is sealed. Returns null if they do.
+ */
+export function setupWarning(
+  records: Dataset,
+  { maxUnreadableRows = 0 }: NonNullable<LimitTerms['parameters']>,
+): string | null {
+  const rows = records.omissions?.unreadable?.length ?? 0;
+  if (rows <= maxUnreadableRows) return null;
+  return [
+    `--data has ${counted(rows, 'row')} with an invalid value, so this bank would sit out every epoch.`,
+    'Correct the rows that `concordat node check` will list,',
+    `or create the consortium with "maxUnreadableRows": ${proposedLimit(rows)} in its terms`,
+  ].join(' ');
 }

@@ -63,6 +63,15 @@ it.each([
   expect(said.join('').includes('b stated no record length')).toBe(b === '');
 });
 
+it.each([0, 1])(
+  'node init measures an export with an unreadable row, and warns of it only beyond the limit %i',
+  async (limit) => {
+    const { said } = await initBanks({ a: 'k,x', b: 'k,x\nl,' }, { maxUnreadableRows: limit });
+    expect(said.join('')).not.toContain('stated no record length');
+    expect(said.join('').includes('"maxUnreadableRows": 20')).toBe(limit === 0);
+  },
+);
+
 it.each([
   ['none', {}],
   ['on', { statistics: 'on' }],
