@@ -22,7 +22,7 @@ const agreed = {
   attempt: 'first',
   banks,
   schema,
-  terms: { profile: 'private', delta: 1000 },
+  terms: { profile: 'private', delta: 1000, maxUnreadableRows: 20 },
   epochs: { cron: '*/10 * * * * *' },
 };
 const results = await Promise.all(
