@@ -16,6 +16,7 @@ import { ScriptedSync } from '../node/fetching/scripted-sync.js';
 import { DELTA, FetchingWorld } from '../node/fetching/world.js';
 import { attackTitled, ensure } from './attack.js';
 import { SEAL_ATTACKS } from './fetching-seals.js';
+import { INTERRUPTION_ATTACKS } from './interrupted.js';
 import { RETIRED_KEY_ATTACKS } from './retired-keys.js';
 
 const ABSTAINING = defineSchema({
@@ -313,6 +314,7 @@ export const FETCHING_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
   'a program mirrors a late certificate': mirrorLateCertificate,
   ...SEAL_ATTACKS,
   ...RETIRED_KEY_ATTACKS,
+  ...INTERRUPTION_ATTACKS,
 };
 
 export const attack = (title: string): Promise<void> => attackTitled(FETCHING_ATTACKS, title)();

@@ -16,6 +16,7 @@ import { sealTimeOf } from './epoch-notes.js';
 import type { FolderHook } from './folder-hook.js';
 import { type DayCounter, FolderWriter } from './folder-writer.js';
 import { epochFolder, folderWithSeal, hasLateSeal, sealsFolder } from './folders.js';
+import { InterruptedResults } from './interrupted-results.js';
 import { type LateResult, writeLateResult } from './late-result.js';
 import { type LateSeal, writeLateSeal } from './late-seal.js';
 import { type NodeProgress, progressCodec, progressIn } from './node-progress.js';
@@ -41,6 +42,7 @@ export class ResultWriter {
   /** The epochs that have a folder. Whatever adds or deletes a folder must tell it. */
   readonly index: ResultIndex;
   readonly pruner: ResultPruner;
+  readonly interrupted: InterruptedResults;
   readonly #folders: FolderWriter;
   readonly #pending = new Map<number, PendingResult>();
   /** The fetched results that wait to be written into a subfolder, by epoch. */
@@ -56,11 +58,12 @@ export class ResultWriter {
     this.state = new StateFile(config.directory);
     this.progress = progressIn(this.state);
     this.state.close();
+    this.interrupted = new InterruptedResults(this.state, config.directory);
     this.pruner = new ResultPruner(
       config,
       this.index,
       this.progress,
-      () => this.#pending.size + this.#late.size > 0,
+      () => this.#pending.size + this.#late.size + this.interrupted.epochs.length > 0,
     );
     this.#folders = new FolderWriter(config, this.index, vrf, hooks, countDays, () => this.pruner.sweep());
   }
@@ -80,11 +83,13 @@ export class ResultWriter {
     return sealTimeOf(this.config.results, unlessRefused(() => this.index.last()) ?? null);
   }
 
+  /** Queues a sealed epoch. One that was interrupted gets its result, and the details of its read. */
   add(result: NodeResult, info: EpochInfo | null): void {
-    const { epoch } = result.sealed;
-    if (epoch >= this.progress.published && !this.#pending.get(epoch)?.sealed.outcome) {
-      this.#pending.set(epoch, { ...result, info });
-    }
+    const { epoch, seal } = result.sealed;
+    if (epoch < this.progress.published || this.#pending.get(epoch)?.sealed.outcome) return;
+    const sealed = this.interrupted.complete(result.sealed);
+    const notes = this.interrupted.notesOf(seal);
+    this.#pending.set(epoch, { ...result, sealed, info: notes ? { ...notes.info, ...info } : info });
   }
 
   /** Returns whether it is too late to write an epoch's folder in order. */
@@ -189,10 +194,13 @@ export class ResultWriter {
   }
 
   /**
-   * Stores the progress durably.
+   * Stores the progress durably, and deletes the collected data of the epochs that are written.
    * @throws `OUTPUT_FAILED`
    */
   save(): void {
-    this.state.set('progress', progressCodec, this.progress);
+    this.state.transaction(() => {
+      this.state.set('progress', progressCodec, this.progress);
+      this.interrupted.removeBefore(this.progress.published);
+    });
   }
 }

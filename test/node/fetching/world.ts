@@ -31,6 +31,9 @@ export interface WorldOptions extends Partial<Pick<ClusterOptions['terms'], 'pro
   /** The names of the banks, one letter each. */
   readonly banks?: string;
   readonly protocol?: number;
+  /** Whether the manifest names the reconcile function. By default it does. */
+  readonly hasFunction?: boolean;
+  readonly statistics?: 'on';
   readonly config?: Partial<BankConfig>;
   /** Replaces the usual table of a bank on a day. */
   readonly rowsOf?: (bank: string, day: number) => Table;
@@ -67,7 +70,7 @@ export class FetchingWorld {
     private readonly options: WorldOptions,
     keys: ReturnType<Awaited<ReturnType<typeof loadCryptography>>>,
   ) {
-    const { protocol, config, profile = 'guarded', schema = SCHEMA } = options;
+    const { protocol, config, profile = 'guarded', schema = SCHEMA, hasFunction = true } = options;
     const terms = { name: 'prudent', version: 1, timeLimitMs: 4 * DELTA };
     this.cluster = new Cluster({
       ...keys,
@@ -79,7 +82,11 @@ export class FetchingWorld {
         schema,
         profile,
         oprf: profile === 'private' ? {} : undefined,
-        parameters: { delta: DELTA, statistics: 'none', reconcileFunction: terms },
+        parameters: {
+          delta: DELTA,
+          statistics: options.statistics ?? 'none',
+          ...(hasFunction && { reconcileFunction: terms }),
+        },
       },
       configOf: () => ({ epochs: { gatherMs: 8 * DELTA }, ...config }),
       records: (bank) => this.#read(bank),

@@ -16,7 +16,7 @@ it.each(['kill', 'close'] as const)(
     const cluster = new TableCluster({
       delta: 2000,
       onLog(bank, _, event) {
-        if (bank === 'd' && event === 'epoch sealed') isWriting = true;
+        if (bank === 'd' && ['epoch sealed', 'result recomputed'].includes(event)) isWriting = true;
         if (bank === 'd' && event === 'results written') isWriting = false;
       },
     });
@@ -73,7 +73,7 @@ it.each(['kill', 'close'] as const)(
   },
 );
 
-it('a nightly job that is killed in a pause fetches that table, and takes part in the next night', async () => {
+it('a nightly job that is killed in a pause keeps its breaks, and takes part in the next night', async () => {
   let isWriting = false;
   const cluster = new TableCluster({
     delta: 2000,
@@ -110,7 +110,10 @@ it('a nightly job that is killed in a pause fetches that table, and takes part i
   await runNight();
 
   expect(await node.outcome).toBe(true);
-  // The peers have exited with what the breaks were computed from, so only the rows come back.
-  expect(await node.handle!.result(0)).toMatchObject({ state: 'complete', isFetched: true, isClean: false });
+  const result = await node.handle!.result(0);
+  expect(result).toMatchObject({ state: 'complete', isFetched: false });
+  expect(result.breaks!.map(({ key, dissenters }) => [key, dissenters])).toEqual(
+    KEYS.map((k) => [{ k: BigInt(k) }, ['d']]),
+  );
   expect((await node.handle!.result(1)).breaks).toHaveLength(ROWS);
 });
