@@ -210,12 +210,21 @@ export class StoredResults {
 }
 
 /**
+ * Checks that a result still has its folder. Its base is pruned only after that, and a read of a pruned base
+ * fails with an error that has no code.
+ */
+function expectNotPruned({ epoch, folder }: CompleteResult): void {
+  if (!existsSync(folder)) throwUnavailable(epoch, `this bank has pruned epoch ${epoch}`);
+}
+
+/**
  * Opens the store that has the rows and breaks of a result. The caller must close it.
  * @throws `RESULT_UNAVAILABLE` if the result has been pruned since it was opened; `INPUT_UNREADABLE`,
  * `VERSION_UNSUPPORTED`
  */
-export function openRows({ epoch, manifest, folder, directory, list }: CompleteResult): StoredResults {
-  if (!existsSync(folder)) throwUnavailable(epoch, `this bank has pruned epoch ${epoch}`);
+export function openRows(result: CompleteResult): StoredResults {
+  const { manifest, directory, list } = result;
+  expectNotPruned(result);
   readStateLabel(directory);
   return new StoredResults(manifest, directory, list.tableEpoch);
 }
@@ -225,6 +234,9 @@ export function withRows<T>(result: CompleteResult, use: (store: StoredResults) 
   const store = openRows(result);
   try {
     return use(store);
+  } catch (error) {
+    expectNotPruned(result);
+    throw error;
   } finally {
     store.close();
   }
@@ -238,6 +250,9 @@ export async function withRowsInTurns<T>(
   const store = openRows(result);
   try {
     return await use(store);
+  } catch (error) {
+    expectNotPruned(result);
+    throw error;
   } finally {
     store.close();
   }
@@ -273,6 +288,9 @@ export async function* streamRows<T>(
       await nextTurn();
       pauseAt = monotonicTime() + SLICE_MS;
     }
+  } catch (error) {
+    expectNotPruned(result);
+    throw error;
   } finally {
     results.close();
   }

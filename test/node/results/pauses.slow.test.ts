@@ -117,3 +117,39 @@ it('a nightly job that is killed in a pause keeps its breaks, and takes part in 
   );
   expect((await node.handle!.result(1)).breaks).toHaveLength(ROWS);
 });
+
+it('a result that is pruned during a pause of its reading is reported as pruned', async () => {
+  const cluster = new TableCluster({ delta: 2000, config: { epochs: { gatherMs: 5000 }, keepResults: 1 } });
+  const node = cluster.node('d');
+  /** The pause that the test holds. It is `next` until the reader reaches one. */
+  let held: 'next' | (() => void) | null = null;
+  node.onBoot = (process) => {
+    const clocks = process.enter(timeSource);
+    process.substitute(timeSource, {
+      ...clocks,
+      defer(callback) {
+        if (held === 'next') held = () => clocks.defer(callback);
+        else clocks.defer(callback);
+      },
+    });
+  };
+  // The table is so large that the breaks after the first pause need pages which the reader has not cached.
+  const keys = Array.from({ length: 5 * ROWS }, (_, k) => k);
+  const seal = (value: string, ownValue = value) => {
+    const rowOf = (bank: string, k: number) =>
+      k % 5 > 0 ? `${k},same` : `${k},${bank === 'd' ? ownValue : value}`;
+    return cluster.sealRows([...BANKS].map((bank) => keys.map((k) => rowOf(bank, k)).join('\n')));
+  };
+  await seal('first');
+  await seal('first', 'wrong');
+  await cluster.scheduler.advance(1000);
+
+  held = 'next';
+  const reading = node.handle!.result(1).catch((error) => error);
+  await cluster.until('d', () => held !== 'next');
+  for (const value of ['second', 'third']) await seal(value);
+  await cluster.scheduler.advance(1000);
+  (held as unknown as () => void)();
+
+  expect(await reading).toMatchObject({ code: 'RESULT_PRUNED', detail: { epoch: 1, next: 3 } });
+});
