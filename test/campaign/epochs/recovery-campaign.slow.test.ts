@@ -149,10 +149,13 @@ describe('a successor manifest', () => {
 
 describe('the invariant checker raises no false alarm', () => {
   it('when a bank that lost its disk crashes in the step that ends its recovery', () => {
-    expect(campaign.run(drawWithoutRuns(1915))).toMatchObject({ violations: [], lost: 1 });
+    expect(campaign.run({ ...drawWithoutRuns(1915), protocol: 13 })).toMatchObject({
+      violations: [],
+      lost: 1,
+    });
   });
 
   it('when the only holder of a key is an input and then goes down', () => {
-    expect(campaign.run(drawScenario(1936)).violations).toEqual([]);
+    expect(campaign.run({ ...drawScenario(1936), protocol: 13 }).violations).toEqual([]);
   });
 });
