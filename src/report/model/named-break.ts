@@ -24,6 +24,8 @@ export interface NamedSide {
   readonly value: string | null;
   /** The side's record, if the break is about a whole record and the reader may know it. */
   readonly record?: NamedRecord;
+  /** Set if the reader knows that these banks could not read the row. */
+  readonly isUnreadable?: true;
 }
 
 /** The decided non-key fields of a record as pairs of name and text, in the schema's order. */
@@ -72,9 +74,11 @@ export interface NamedBreak extends Omit<Break, 'id' | 'entry' | 'sides' | 'agre
  */
 export function nameBreak(
   schema: Schema,
-  { id, entry, field: name, about, state, reason, cause, agreed, holders, dissenters, sides, support }: Break,
+  found: Break,
   agreedOf: (keyDigest: Uint8Array) => OutcomeRow | undefined,
 ): NamedBreak {
+  const { id, entry, field: name, about, state, reason, cause, agreed } = found;
+  const { holders, dissenters, sides, support, unreadable } = found;
   const keyText = entry === null ? null : formatKey(schema, entry.values);
   const fieldIndex = schema.fields.findIndex((each) => each.name === name);
   const field = schema.fields[fieldIndex];
@@ -91,9 +95,10 @@ export function nameBreak(
     keyText,
     agreed: field && agreed !== undefined ? formatValue(field, agreed) : null,
     difference: field ? differenceOf(field, fieldIndex, sides, agreed) : null,
-    sides: nameSides(schema, fieldIndex, sides, holders),
+    sides: nameSides(schema, fieldIndex, found),
     ...(about && { about }),
     ...(cause && { cause }),
+    ...(unreadable && { unreadable }),
     ...(row && { agreedRecord: recordOf(schema, row) }),
   };
 }
@@ -102,12 +107,7 @@ export function nameBreak(
  * Converts the sides of a break. Versions with the same value in the break's field are merged into one side.
  * @param fieldIndex the field's position in the schema, or -1 for a break about a whole record
  */
-function nameSides(
-  schema: Schema,
-  fieldIndex: number,
-  sides: Break['sides'],
-  holders: readonly string[],
-): NamedSide[] {
+function nameSides(schema: Schema, fieldIndex: number, { sides, holders, unreadable }: Break): NamedSide[] {
   const isAboutRecord = fieldIndex < 0;
   const sideByValue = new Map<string, NamedSide>();
   for (const { banks, holds, entry } of sides) {
@@ -126,6 +126,7 @@ function nameSides(
       hasRecord: banks.some((bank) => holders.includes(bank)),
       value,
       ...(isAboutRecord && entry !== null && { record: recordOf(schema, entry) }),
+      ...(unreadable?.includes(banks[0]!) && { isUnreadable: true }),
     });
   }
   return [...sideByValue.values()];

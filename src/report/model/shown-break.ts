@@ -39,10 +39,8 @@ export function shownBreak(named: NamedBreak): ShownBreak {
     agreed: named.agreed ?? null,
     agreedRecord: named.agreedRecord ?? null,
     dissenters: named.dissenters,
-    sides: named.sides.map(({ banks, holds, hasRecord, value, record }) =>
-      record && holds !== 'agreed'
-        ? { banks, holds, hasRecord, value, record }
-        : { banks, holds, hasRecord, value },
+    sides: named.sides.map(({ record, ...side }) =>
+      record && side.holds !== 'agreed' ? { ...side, record } : side,
     ),
     difference: named.difference?.text ?? null,
     isRepeat: named.isRepeat ?? false,

@@ -24,6 +24,7 @@ const MAX_VALUE = 36;
 /** The most sides that are listed for one break. */
 const MAX_SIDES = 10;
 const GAP = '   ';
+const UNREADABLE = '(unreadable)';
 
 /** A break with its texts ready for the terminal. */
 interface BreakRow {
@@ -69,7 +70,7 @@ function rowOf(each: NamedBreak, key: string, column: string): BreakRow {
   const texts = each.sides.map((side) => shown[values.indexOf(side.value ?? '')] ?? holdingOf(side, each));
   // Masked or hidden versions look alike, so a number shows which banks hold the same one.
   const numbered = (text: string, i: number): string =>
-    texts.indexOf(text) === texts.lastIndexOf(text) ? text : `#${i + 1} ${text}`;
+    text === UNREADABLE || texts.indexOf(text) === texts.lastIndexOf(text) ? text : `#${i + 1} ${text}`;
   return { key, column, sides: each.sides.map(({ banks }, i) => ({ banks, text: numbered(texts[i]!, i) })) };
 }
 
@@ -77,9 +78,11 @@ function rowOf(each: NamedBreak, key: string, column: string): BreakRow {
  * Describes a side that has no value to show. Brackets set the description apart from the values of other
  * sides.
  */
-export function holdingOf({ hasRecord, holds, value, record }: NamedSide, { about }: NamedBreak): string {
+export function holdingOf(side: NamedSide, { about }: NamedBreak): string {
+  const { hasRecord, holds, value, record, isUnreadable } = side;
   if (about === 'existence') return hasRecord ? 'present' : 'missing';
   if (!hasRecord) return '(no row)';
+  if (isUnreadable) return UNREADABLE;
   if (value === '' || holds === 'empty') return '(empty)';
   if (holds === 'agreed') return '(as agreed)';
   return record ? '(a row)' : '(hidden)';

@@ -172,6 +172,9 @@ it.each([
   const taken = await reconcile(...proposed!.split(' '), ...FOUR);
   expect(taken.code, taken.stderr).toBe(0);
   expect(taken.stdout).toContain('! agreed');
+  expect(taken.stdout).toContain('(unreadable)');
+  expect(taken.stdout).not.toMatch(/skipped|hidden/);
+  expect(folder.text('out/breaks.csv')).toContain('agreed: a;c;d | unreadable: b');
   expect(csvRows('out/reconciled.csv').slice(1)).toEqual(tableOf(30));
 });
 
