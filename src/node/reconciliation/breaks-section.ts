@@ -14,6 +14,7 @@ import {
   ROW_FILES,
   type UnreadableEpoch,
 } from '../operator/result-reader.js';
+import { unreadableRowsTable } from './unreadable-section.js';
 
 /** Returns whether an epoch went on without the records of a bank that was a member then. */
 export const isLeftOut = ({ notCompared }: PastEpoch, bank: string): boolean =>
@@ -110,6 +111,7 @@ export async function breaksSection(
   const parts = [
     html`${uncompared && html`<p class="callout">Not compared: ${uncompared}.</p>`}`,
     html`${past.readFailure ? html`<p class="cause">${withCode(describeAbsence(past))}.</p>` : ''}`,
+    unreadableRowsTable(past),
     'lack' in found ? remark(found.lack) : breakTables(found, past, bank, breakLinks?.(past.epoch)),
   ];
   const fileButtons = past.files
