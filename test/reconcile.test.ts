@@ -126,12 +126,13 @@ describe('the manifest of a result', () => {
     const result = await reconcile(options);
     const copy = copyOf(result);
     expect(Object.getOwnPropertyDescriptor(copy, 'manifest')?.value).toEqual(result.manifest);
-    expect(Object.keys(copy).slice(-5)).toEqual([
+    expect(Object.keys(copy).slice(-6)).toEqual([
       'raisedLimits',
       'manifest',
       'seal',
       'statistics',
       'traffic',
+      'uncorrected',
     ]);
   });
 
