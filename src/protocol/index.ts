@@ -62,8 +62,8 @@
  *
  * To change the members, keys or terms, make the new manifest with the commands that
  * `concordat keygen --help` lists. Agree on an epoch that no bank has begun, from which the new manifest will
- * apply. Then give each bank the input `reconfigure`, which makes it sign the change. A bank that has signed
- * takes no further part under the old manifest.
+ * apply. Once a bank has sealed the epoch before it, give it the input `reconfigure`, which makes it sign the
+ * change. A bank that has signed takes no further part under the old manifest.
  *
  * Collect the signatures of a quorum, and combine them with `assembleReconfiguration`. Add the combined
  * reconfiguration to a `ConfigurationHistory`. Create a new `Bank` from the history's `manifest` and `chain`,

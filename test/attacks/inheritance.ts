@@ -30,7 +30,13 @@ export async function inheritanceAttacks(): Promise<Attacks> {
       net.input(bank, { type: 'reconfigure', epoch: 2, successor: keeping.manifest });
       return net.output(bank, 'reconfiguration-signed')[0]!.signed;
     });
-    const reconfiguration = assembleReconfiguration(manifest, keeping.manifest, 2, signatures, suite);
+    const reconfiguration = assembleReconfiguration(
+      manifest,
+      keeping.manifest,
+      net.banks[0]!.next,
+      signatures,
+      suite,
+    );
     const document = {
       format: RECONFIGURATION_FORMAT,
       version: 1,

@@ -7,6 +7,10 @@ import { genesisConfiguration } from '../../src/node/jobs/registry.js';
 import { epochFolder } from '../../src/node/results/folders.js';
 import { latestConfiguration } from '../../src/node/service/reconfiguration.js';
 import { readSeal, sealDocument } from '../../src/protocol/model/seal/documents.js';
+import {
+  readReconfiguration,
+  reconfigurationDocument,
+} from '../../src/protocol/model/seal/reconfiguration-document.js';
 import type { Seal } from '../../src/protocol/model/seal/seal.js';
 import { defineAdversary } from '../../src/sim/adversaries/adversary.js';
 import { alterMessages, flipBit } from '../../src/sim/adversaries/toolkit/attack-steps.js';
@@ -38,10 +42,19 @@ function forgedDocument(world: FetchingWorld, epoch: number, alter: (seal: Seal)
 const hasFalseCounts = (world: FetchingWorld, epoch: number): boolean =>
   JSON.parse(world.node('d').read(sealFile(epoch)) ?? '{}').totals?.unanimous === 1000;
 
-/** Replaces the seal in the succession file of bank d. */
-function plantSeal(world: FetchingWorld, alter: (seal: Seal) => Seal): void {
+/**
+ * Replaces the seal in the succession file of bank d.
+ * @param hasIdentityKeys whether the thief can sign the reconfiguration again, as it cannot if tokens hold them
+ */
+function plantSeal(world: FetchingWorld, alter: (seal: Seal) => Seal, hasIdentityKeys = true): void {
   const file = JSON.parse(world.node('c').read(SUCCESSION_FILE)!);
-  world.node('d').write(SUCCESSION_FILE, { ...file, seal: forgedDocument(world, 3, alter) });
+  const { link } = readReconfiguration(file, world.cluster.options.suite);
+  const resigned = new KeyThief(world.cluster, ['a']).resignLink(link, alter(trueSeal(world, 3)));
+  const document = reconfigurationDocument(
+    hasIdentityKeys ? resigned : link,
+    forgedDocument(world, 3, alter),
+  );
+  world.node('d').write(SUCCESSION_FILE, document);
 }
 
 /** Makes the reconcile function fail at every bank in one epoch. */
@@ -205,6 +218,18 @@ const plantInLastFile = (alter: (seal: Seal) => Seal): Promise<void> =>
     ensure((await world.result('d', 4)).seal.inputs.includes('d'), 'termination: d has no part in the epoch');
   });
 
+/** A new member cannot ask for the seal in its file, so only the signatures of the change protect its table. */
+const plantTableWithVotingKeys = (): Promise<void> =>
+  FetchingWorld.run({ banks: 'abce' }, async (world) => {
+    await world.start();
+    await world.seal(4);
+    await world.changeManifest('abce', { rotate: ['b', 'c'], add: ['d'] });
+    plantSeal(world, (seal) => ({ ...seal, base: trueSeal(world, 0).base }), false);
+    const message = await stopOfD(world, async () => {});
+    ensure(message, 'validity: d starts from a table that only retired voting keys have named');
+    ensureNames(world, message, SUCCESSION_FILE, /another last seal/);
+  });
+
 /** A new member cannot ask for the seal in its file, and learns of the true chain from the next epoch. */
 const plantRootAtNewcomer = (): Promise<void> =>
   FetchingWorld.run({ banks: 'abce' }, async (world) => {
@@ -323,6 +348,7 @@ export const RETIRED_KEY_ATTACKS: Readonly<Record<string, () => Promise<void>>> 
   'a thief puts another root into a succession file': () =>
     plantInLastFile((seal) => ({ ...seal, root: flipBit(seal.root) })),
   'a thief gives a new bank a succession file with another root': plantRootAtNewcomer,
+  'a thief of voting keys gives a new bank another table': plantTableWithVotingKeys,
   'a thief replaces the last epoch for an absent bank': () => giveOtherChain(2, [1]),
   'a thief replaces earlier epochs for an absent bank': () => giveOtherChain(5, [2, 1]),
   'a thief continues a replaced manifest for an absent bank': () => giveOtherChain(1, [1, 2]),

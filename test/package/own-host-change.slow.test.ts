@@ -46,7 +46,7 @@ it('banks with their own hosts change to a manifest that the manual commands hav
       .output.flatMap((each) => (each.type === 'reconfiguration-signed' ? [each.signed] : [])),
   );
   const history = new ConfigurationHistory(manifest, suite);
-  history.reconfigure(assembleReconfiguration(manifest, successor, 0, signatures, suite));
+  history.reconfigure(assembleReconfiguration(manifest, successor, history.chain, signatures, suite));
   expect(history.manifest.parameters.delta).toBe(777);
   const next = { manifest: history.manifest, chain: history.chain, index: 0, secrets: secrets[0]!, suite };
   expect(() => new Bank(next)).not.toThrow();

@@ -1,6 +1,6 @@
 /**
- * Keeps a node's seals and succession files one chain. The signatures of a reconfiguration do not cover the
- * seal in its file, so retired keys can replace that seal. They can also give a bank that has missed a change
+ * Keeps a node's seals and succession files one chain. Retired keys can replace the seal in such a file, and
+ * sign its reconfiguration again if that covers the seal. They can also give a bank that has missed a change
  * a whole other chain. docs/explanation/security.md, "Retired keys", has the argument.
  */
 

@@ -10,6 +10,8 @@ import { equalBytes, fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { MAX_BACKOFF } from '../../../src/protocol/bank/barrier/epoch-gate.js';
 import { REPEAT_MS } from '../../../src/protocol/bank/barrier/start-barrier.js';
 import type { BarrierStatus } from '../../../src/protocol/bank/barrier/status.js';
+import { readSeal } from '../../../src/protocol/model/seal/documents.js';
+import { chainEndAfter } from '../../../src/protocol/model/seal/sealed-epoch.js';
 import { Cluster } from '../../../src/testing/cluster.js';
 import { Random } from '../../../src/virtual/random.js';
 import { type Verdict, violationOf } from '../campaign.js';
@@ -314,11 +316,10 @@ export class BarrierSimulation {
     this.#reconfigured.add(bank);
     const { suite } = this.cluster.options;
     const { manifest } = this.cluster.generations[0]!;
-    const { epoch, successor, signatures } = decodeReconfiguration(
-      fromHex(JSON.parse(text).succession),
-      suite,
-    );
-    const digest = reconfigurationDigest(manifest, epoch, successor.consortiumId);
+    const { succession, seal } = JSON.parse(text);
+    const { epoch, successor, signatures } = decodeReconfiguration(fromHex(succession), suite);
+    const end = chainEndAfter(manifest, readSeal(seal, manifest));
+    const digest = reconfigurationDigest(manifest, epoch, successor.consortiumId, end);
     const verified = signatures.map((each) => ({
       bank: each.bank,
       isValid: suite.identity.verify(manifest.banks[each.bank]!.identity, digest, each.signature),

@@ -7,6 +7,7 @@ import {
   type Reconfiguration,
   type ReconfigurationSignature,
   reconfigurationStatement,
+  signedEndOf,
 } from '../../../src/consortium/reconfiguration/reconfiguration.js';
 import { statementDigest } from '../../../src/consortium/signing/statement.js';
 import type { Suite } from '../../../src/consortium/signing/suite.js';
@@ -227,7 +228,8 @@ export class ReconfigurationRun {
   }
 
   #byzantineSignatures(successor: Manifest, epoch: number): ReconfigurationSignature[] {
-    const digest = statementDigest(this.#old.consortiumId, reconfigurationStatement(epoch, successor));
+    const end = signedEndOf(this.#old, this.#chainIn(epoch));
+    const digest = statementDigest(this.#old.consortiumId, reconfigurationStatement(epoch, successor, end));
     return this.scenario.byzantine.map(({ bank }) => {
       const { identity } = this.simulation.consortium.secrets[bank]!;
       return { bank, signature: this.suite.identity.sign(identity, digest) };
@@ -240,11 +242,21 @@ export class ReconfigurationRun {
     signatures: readonly ReconfigurationSignature[],
   ): Reconfiguration | null {
     try {
-      return assembleReconfiguration(this.#old, successor, epoch, signatures, this.suite);
+      return assembleReconfiguration(this.#old, successor, this.#chainIn(epoch), signatures, this.suite);
     } catch (error) {
       if (isConcordatError(error, 'RECONFIGURATION_TOO_FEW')) return null;
       throw error;
     }
+  }
+
+  /** Returns the state in which an honest bank has entered an epoch. */
+  #chainIn(epoch: number): ChainState {
+    const history = new ConfigurationHistory(this.#old, this.suite);
+    const codec = sealedEpochCodec(this.#old.size);
+    for (const sealed of this.simulation.sealedEpochs(this.#honest[0]!).slice(0, epoch)) {
+      history.addEpoch(decode(codec, sealed));
+    }
+    return history.chain;
   }
 
   /** Replays, from genesis, all epochs that the bank's host has stored. */

@@ -1,6 +1,11 @@
 /** A Byzantine member that also has every key that the manifest in force has retired. It is otherwise honest. */
 
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import {
+  type Reconfiguration,
+  reconfigurationDigest,
+  signedEndOf,
+} from '../../../src/consortium/reconfiguration/reconfiguration.js';
 import { type Statement, statementDigest } from '../../../src/consortium/signing/statement.js';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
@@ -16,6 +21,7 @@ import {
   type Seal,
   sealCodec,
 } from '../../../src/protocol/model/seal/seal.js';
+import { chainEndAfter } from '../../../src/protocol/model/seal/sealed-epoch.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { OFFER } from '../../../src/protocol/wire/result-messages.js';
 import {
@@ -68,6 +74,18 @@ export class KeyThief {
     const signed = this.#sign(seal, statement, inForce);
     const { resolution: _, ...bare } = seal;
     return signed && { ...bare, executors: signed.signers, signature: signed.signature };
+  }
+
+  /** Returns a reconfiguration that the thief has signed again with the identity keys, for another last seal. */
+  resignLink(link: Reconfiguration, seal: Seal): Reconfiguration {
+    const { manifest, secrets } = this.#generationOf(link.predecessor);
+    const { identity } = this.cluster.options.suite;
+    const digest = reconfigurationDigest(link, signedEndOf(manifest, chainEndAfter(manifest, seal)));
+    const signatures = this.#heldBanks(manifest, link.successor).map((bank) => ({
+      bank,
+      signature: identity.sign(secrets[bank]!.identity, digest),
+    }));
+    return { ...link, signatures };
   }
 
   /** Returns a certificate for the result with this root, or null if the thief cannot make one. */
@@ -129,11 +147,16 @@ export class KeyThief {
     return this.cluster.generations.find(({ manifest }) => equalBytes(manifest.consortiumId, consortiumId))!;
   }
 
-  #sign({ consortiumId }: Seal, statement: Statement, inForce: Manifest) {
-    const { manifest, keyNames } = this.#generationOf(consortiumId);
+  /** Returns the banks of a manifest whose keys the thief has. */
+  #heldBanks(manifest: Manifest, inForce: Manifest): number[] {
     const isHeld = ({ id, bls }: Manifest['banks'][number]): boolean =>
       this.banks.includes(id) || !inForce.banks.some((bank) => equalBytes(bank.bls, bls));
-    const signers = manifest.banks.flatMap((bank, index) => (isHeld(bank) ? index : []));
+    return manifest.banks.flatMap((bank, index) => (isHeld(bank) ? index : []));
+  }
+
+  #sign({ consortiumId }: Seal, statement: Statement, inForce: Manifest) {
+    const { manifest, keyNames } = this.#generationOf(consortiumId);
+    const signers = this.#heldBanks(manifest, inForce);
     if (signers.length < manifest.sealQuorum) return null;
 
     const { bls } = this.cluster.options.suite;

@@ -73,6 +73,16 @@ export const retiredKeys = [
     alarm: /^validity: d states its records/,
   },
   {
+    name: 'last-seal-not-signed',
+    fault: 'leaves the last seal out of the signatures of a reconfiguration',
+    file: 'consortium/reconfiguration/reconfiguration.ts',
+    find: 'rules.signsLastSeal ? chain : null',
+    replace: 'null',
+    campaign: 'fetching',
+    attack: 'a thief of voting keys',
+    alarm: /^validity: d starts from a table/,
+  },
+  {
     name: 'false-succession-file-kept',
     fault: 'runs on although more than f peers have another chain than its succession file',
     file: 'node/reconciliation/chain-guard.ts',

@@ -99,7 +99,7 @@ export class ConfigurationHistory {
         `it starts at epoch ${epoch}, but the next epoch is ${expected}`,
       );
     }
-    checkReconfiguration(this.#manifest, reconfiguration, this.suite);
+    checkReconfiguration(this.#manifest, this.#chain, reconfiguration, this.suite);
     const parent = recovery ? this.#parentAfter(recovery, epoch) : this.#chain.parent;
     this.#chain = successorChain({ ...this.#chain, epoch, parent }, this.#manifest, successor);
     this.#manifest = successor;

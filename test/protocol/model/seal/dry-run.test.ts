@@ -111,9 +111,18 @@ describe('the dry-run flag', () => {
 
 describe('a reconfiguration', () => {
   const signedBy = (old: Fixture, successor: Manifest): ReconfigurationSignature[] =>
-    [0, 1, 2].map((bank) => ({ bank, signature: old.sign(bank, reconfigurationStatement(0, successor)) }));
+    [0, 1, 2].map((bank) => ({
+      bank,
+      signature: old.sign(bank, reconfigurationStatement(0, successor, genesisChain(old.manifest))),
+    }));
   const succeed = (old: Fixture, successor: Manifest) =>
-    assembleReconfiguration(old.manifest, successor, 0, signedBy(old, successor), old.suite);
+    assembleReconfiguration(
+      old.manifest,
+      successor,
+      genesisChain(old.manifest),
+      signedBy(old, successor),
+      old.suite,
+    );
 
   it('works between two dry-run manifests or two real ones, but never between the two kinds', async () => {
     const named = { ...options, name: 'next' };

@@ -21,6 +21,7 @@ import {
   reconfigurationDocument,
 } from '../../../../src/protocol/model/seal/reconfiguration-document.js';
 import { checkSeal } from '../../../../src/protocol/model/seal/seal.js';
+import { chainEndAfter } from '../../../../src/protocol/model/seal/sealed-epoch.js';
 import { verifySeal } from '../../../../src/verify.js';
 import { codeOf } from '../../../code-of.js';
 import { consortium, type Fixture, Net } from '../../fixtures/network.js';
@@ -45,7 +46,11 @@ const oldSeals = seal(old, genesis.chain, 3);
 const lastSeal = { epoch: 0, next: fromHex(checkSeal(old.manifest, oldSeals[0]!.seal, suite).next) };
 const TERMS: Recovery = { lastSeal, voided: [] };
 
-function signed(changes: Partial<Reconfiguration>, signers = [0, 1, 2]): Reconfiguration {
+function signed(
+  changes: Partial<Reconfiguration>,
+  signers = [0, 1, 2],
+  last = oldSeals[0]!,
+): Reconfiguration {
   const link = {
     predecessor: old.manifest.consortiumId,
     epoch: 2,
@@ -53,7 +58,8 @@ function signed(changes: Partial<Reconfiguration>, signers = [0, 1, 2]): Reconfi
     signatures: [],
     ...changes,
   };
-  const sign = (bank: number) => old.secrets[bank]!.sign(reconfigurationDigest(link), suite.identity);
+  const digest = reconfigurationDigest(link, chainEndAfter(old.manifest, last.seal));
+  const sign = (bank: number) => old.secrets[bank]!.sign(digest, suite.identity);
   return { ...link, signatures: signers.map((bank) => ({ bank, signature: sign(bank) })) };
 }
 
@@ -192,10 +198,14 @@ describe('two links from one manifest', () => {
   it('are a fork once a seal under the void successor is shown, by itself or in a later link', async () => {
     expect(await verdict(sealUnderIt, ordinaryLink)).toBe('valid');
     expect(await verdict(sealUnderIt, ordinaryLink, voiding)).toBe(FORK);
-    const later = signed({
-      predecessor: ordinary.manifest.consortiumId,
-      successor: withBody({ name: 'later' }),
-    });
+    const later = signed(
+      {
+        predecessor: ordinary.manifest.consortiumId,
+        successor: withBody({ name: 'later' }),
+      },
+      undefined,
+      sealUnderIt,
+    );
     expect(
       await verdict(newSeal, ordinaryLink, reconfigurationDocument(later, sealUnderIt!.document), voiding),
     ).toBe(FORK);

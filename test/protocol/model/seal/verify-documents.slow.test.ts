@@ -12,6 +12,7 @@ import { Bank } from '../../../../src/protocol/bank/bank.js';
 import { sealDocument } from '../../../../src/protocol/model/seal/documents.js';
 import { followReconfiguration } from '../../../../src/protocol/model/seal/reconfiguration-document.js';
 import type { Seal } from '../../../../src/protocol/model/seal/seal.js';
+import { chainEndAfter } from '../../../../src/protocol/model/seal/sealed-epoch.js';
 import * as verify from '../../../../src/verify.js';
 import { consortium, type Fixture, Net } from '../../fixtures/network.js';
 import { issuerOf, onDemandCases, ordinaryCases } from './audit-cases.js';
@@ -71,7 +72,10 @@ function reconfigurationTo(
   const epoch = previous.chain.epoch + 1;
   const signatures = signers.map((bank) => ({
     bank,
-    signature: sign(bank, reconfigurationStatement(epoch, successor)),
+    signature: sign(
+      bank,
+      reconfigurationStatement(epoch, successor, chainEndAfter(manifest, previous.seals[0]!)),
+    ),
   }));
   const encoded = encodeReconfiguration({ predecessor: manifest.consortiumId, epoch, successor, signatures });
   return { format: RECONFIGURATION_FORMAT, version: 1, succession: toHex(encoded), seal: sealOf(previous) };
