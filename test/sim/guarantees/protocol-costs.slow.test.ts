@@ -9,10 +9,15 @@ it.each([
   { banks: 4, records: 1000, isLastEmpty: true },
   { banks: 7, records: 1000, disputed: 0.003 },
   { banks: 31, records: 1000 },
-])('protocol 13 costs honest banks no round or message, and hardly a byte: %j', (workload) => {
+])('protocols 13 and 14 each cost honest banks no round or message, and hardly a byte: %j', (workload) => {
   // Each protocol has other sketch keys. With so few errors, chance does not decide whether the leader needs more symbols.
   const datasets = datasetsOf({ ...workload, divergence: 0.003 });
-  const [older, newer] = [12, 13].map((protocol) => runEpoch(suite, datasets, protocol, 1));
-  expect([newer!.rounds, newer!.messages]).toEqual([older!.rounds, older!.messages]);
-  expect(newer!.bytes).toBeLessThan(1.03 * older!.bytes);
+  const [under12, under13, under14] = [12, 13, 14].map((protocol) => runEpoch(suite, datasets, protocol, 1));
+  const { rounds, messages } = under12!;
+  expect([under13, under14]).toMatchObject([
+    { rounds, messages },
+    { rounds, messages },
+  ]);
+  expect(under13!.bytes).toBeLessThan(1.03 * under12!.bytes);
+  expect(under14!.bytes).toBeLessThanOrEqual(1.01 * under13!.bytes);
 });

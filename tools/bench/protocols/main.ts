@@ -1,16 +1,19 @@
-// Compares honest epochs under protocols 13 and 12, which take turns on the same records.
+// Compares honest epochs under protocols 14 and 13, which take turns on the same records. Protocol 14 allows
+// unreadable rows, but no bank has one.
 //
 //   npm run bench -- protocols
 //
 // Each protocol has other sketch keys, so chance decides whether a leader asks for more symbols. Rounds and messages are therefore
-// the fewest of several seeds, and the ratios are those of the medians. The command exits with 1 if protocol 13 takes more rounds
-// or messages, over 1.03 times the bytes, or over 1.05 times the processor time.
+// the fewest of several seeds, and the ratios are those of the medians. The command exits with 1 if protocol 14 takes more rounds
+// or messages, over 1.01 times the bytes, or over 1.03 times the processor time.
 import { loadSuite } from '../../../src/consortium/manifest/load-suite.js';
 import { describeHost } from '../machine.js';
 import { datasetsOf, type EpochCost, runEpoch, type Workload } from './run.js';
 
-const MAX_BYTES = 1.03;
-const MAX_TIME = 1.05;
+const MAX_BYTES = 1.01;
+const MAX_TIME = 1.03;
+const OLDER = 13;
+const NEWER = 14;
 
 const WORKLOADS: readonly (Workload & { readonly seeds: number })[] = [
   { banks: 4, records: 1000, seeds: 41 },
@@ -35,31 +38,31 @@ function measure(workload: Workload, protocol: number, seed: number): Measured {
   return { ...cost, seconds: (user + system) / 1e6 };
 }
 
-/** Prints one line, and returns whether protocol 13 is within its limits. */
+/** Prints one line, and returns whether the newer protocol is within its limits. */
 function compare({ seeds, ...workload }: (typeof WORKLOADS)[number]): boolean {
   const runs = new Map<number, Measured[]>([
-    [12, []],
-    [13, []],
+    [OLDER, []],
+    [NEWER, []],
   ]);
-  measure(workload, 13, 0);
+  measure(workload, NEWER, 0);
   for (let seed = 1; seed <= seeds; seed++) {
-    for (const protocol of seed % 2 === 0 ? [12, 13] : [13, 12]) {
+    for (const protocol of seed % 2 === 0 ? [OLDER, NEWER] : [NEWER, OLDER]) {
       runs.get(protocol)!.push(measure(workload, protocol, seed));
     }
   }
 
   const all = (protocol: number, figure: keyof Measured) => runs.get(protocol)!.map((run) => run[figure]);
   const least = (protocol: number, figure: keyof Measured) => Math.min(...all(protocol, figure));
-  const ratio = (figure: keyof Measured) => median(all(13, figure)) / median(all(12, figure));
+  const ratio = (figure: keyof Measured) => median(all(NEWER, figure)) / median(all(OLDER, figure));
   const figures = [
-    `rounds ${least(13, 'rounds')}/${least(12, 'rounds')}`,
-    `messages ${least(13, 'messages')}/${least(12, 'messages')}`,
+    `rounds ${least(NEWER, 'rounds')}/${least(OLDER, 'rounds')}`,
+    `messages ${least(NEWER, 'messages')}/${least(OLDER, 'messages')}`,
     `bytes ${ratio('bytes').toFixed(3)}`,
     `processor time ${ratio('seconds').toFixed(3)}`,
   ];
   console.log(`${JSON.stringify(workload)}: ${figures.join(', ')}`);
   const isEqual =
-    least(13, 'rounds') <= least(12, 'rounds') && least(13, 'messages') <= least(12, 'messages');
+    least(NEWER, 'rounds') <= least(OLDER, 'rounds') && least(NEWER, 'messages') <= least(OLDER, 'messages');
   return isEqual && ratio('bytes') <= MAX_BYTES && ratio('seconds') <= MAX_TIME;
 }
 

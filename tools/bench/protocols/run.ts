@@ -1,5 +1,6 @@
 // Runs one honest epoch under a given protocol, so that two protocols can be compared on the same records.
 
+import { protocolRules } from '../../../src/consortium/manifest/protocol-version.js';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import type { Suite } from '../../../src/consortium/signing/suite.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
@@ -50,7 +51,7 @@ export function datasetsOf({
   return isLastEmpty ? datasets.with(-1, datasets.at(-1)!.subset(new Uint32Array(0))) : datasets;
 }
 
-/** Runs an epoch under `guarded`, in which the first bank leads. */
+/** Runs an epoch under `guarded`, in which the first bank leads. It allows unreadable rows if the protocol can. */
 export function runEpoch(
   suite: Suite,
   datasets: readonly Dataset[],
@@ -64,6 +65,7 @@ export function runEpoch(
     banks: datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
     faults: maxFaults(banks),
     profile: 'guarded',
+    parameters: protocolRules(protocol).allowsPlaceholders ? { maxUnreadableRows: 20 } : {},
     adversaries: new Map(),
     firstLeaders: [0],
     network: { ...networkPreset('synchronous', { banks }), latencyMs: { min: 20, max: 20 }, jitterMs: 0 },
