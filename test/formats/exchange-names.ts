@@ -39,6 +39,7 @@ const CHANGES: readonly RecordedChange[] = [
   { manifest: 'shared', change: { settings: { name: 'Zürich', faults: 0, statistics: 'none' } } },
   { manifest: 'shared', change: { settings: { maxDifferences: 5000, disclosureRateLimit: 100 } } },
   { manifest: 'shared', change: { settings: { reconcileFunction: 'round@1', functionTimeLimit: 5000 } } },
+  { manifest: 'shared', change: { settings: { protocol: 14, maxUnreadableRows: 20 } } },
   { manifest: 'shared', change: { schema: SECOND_SCHEMA } },
   { manifest: 'private', change: { settings: { oprfAllowances: { north: 2000 } } } },
   { manifest: 'private', change: { add: { centre: FINGERPRINT } } },

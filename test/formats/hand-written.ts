@@ -1,11 +1,15 @@
 // The encodings on the wire that have no codec or that random samples miss, each applied to fixed inputs. Released hashes depend on these inputs.
 
 import type { Manifest } from '../../src/consortium/manifest/manifest.js';
+import { parametersCodec } from '../../src/consortium/manifest/parameters.js';
+import { reconfigurationStatement } from '../../src/consortium/reconfiguration/reconfiguration.js';
 import { positionDigest } from '../../src/consortium/reconfiguration/recovery.js';
 import { STATEMENT_TYPES, statementDigest } from '../../src/consortium/signing/statement.js';
 import { compareBytes, concatBytes } from '../../src/crypto/encoding/bytes.js';
+import { encode } from '../../src/crypto/encoding/encoding.js';
 import { HASH_DOMAINS, hash } from '../../src/crypto/hashes/hash.js';
 import { parseSchema } from '../../src/data/definition/schema-json.js';
+import { placeholderOf } from '../../src/data/schema/placeholder.js';
 import { frameEngineMessage, frameLogMessage } from '../../src/extensions/replication/core/log/messages.js';
 import { CHANNELS, encodeFrame } from '../../src/host/transport/channels.js';
 import { frameHeader } from '../../src/host/transport/frames.js';
@@ -44,6 +48,28 @@ function paddedLengths(): number[] {
   );
 }
 
+/** Returns a placeholder with every kind of filler. */
+function placeholder(): Uint8Array {
+  const fields = {
+    id: { type: 'integer' },
+    note: { type: 'string', optional: true },
+    name: { type: 'string' },
+    isOpen: { type: 'boolean' },
+    kind: { type: 'enum', values: ['current', 'savings'] },
+    count: { type: 'integer', min: 3, max: 9 },
+    debt: { type: 'integer', max: -3 },
+    amount: { type: 'decimal', scale: 2 },
+    day: { type: 'date' },
+    changed: { type: 'timestamp' },
+  };
+  const schema = parseSchema({ name: 'fillers', version: 1, absence: 'vote', key: ['id'], fields });
+  return placeholderOf(
+    schema,
+    schema.fields.map(() => 300n),
+    2,
+  );
+}
+
 /** Returns a status that has every optional member. */
 const fullStatus = (): Uint8Array =>
   encodeBarrierStatus(
@@ -62,7 +88,7 @@ const fullStatus = (): Uint8Array =>
     5000,
   );
 
-/** The encoders, by the kind of version that governs them. */
+/** The encoders, by the kind of version that governs them, or by the one version that has them. */
 export const HAND_WRITTEN: Readonly<Record<string, Readonly<Record<string, () => unknown>>>> = {
   link: {
     frames: () =>
@@ -89,5 +115,21 @@ export const HAND_WRITTEN: Readonly<Record<string, Readonly<Record<string, () =>
       positionDigest(digestOf(0), 300, 'change', { lastSeal: null, voided: [] }),
     'log.frames': () => [frameEngineMessage(Uint8Array.of(7)), frameLogMessage({ type: 'ping', asks: true })],
     'hash-domains': () => [...HASH_DOMAINS].sort().map((domain) => hash(domain, digestOf(0))),
+  },
+  'protocol 14': {
+    'epochs.placeholder': placeholder,
+    'manifest.unreadable-rows': () =>
+      encode(parametersCodec, {
+        delta: 300,
+        statistics: 'on',
+        maxDifferences: 300,
+        disclosureRateLimit: null,
+        maxUnreadableRows: 300,
+      }),
+    'succession.statement': () =>
+      [null, { root: digestOf(2), leaves: 300, rows: 200 }].map(
+        (base) =>
+          reconfigurationStatement(300, { consortiumId: digestOf(0) }, { parent: digestOf(1), base }).body,
+      ),
   },
 };
