@@ -1,7 +1,6 @@
 // The option `--max-unreadable-rows` of `reconcile`, and the advice to give it.
 
 import { MAX_UNREADABLE_ROWS } from '../consortium/manifest/parameters.js';
-import { PROTOCOL_VERSION, protocolRules } from '../consortium/manifest/protocol-version.js';
 import { proposedLimit } from '../data/records/unreadable.js';
 import type { UnreadableRowLimit } from '../data/records/unreadable-objects.js';
 import { counted } from '../report/text/numbers.js';
@@ -9,7 +8,6 @@ import { counted } from '../report/text/numbers.js';
 /** The options that decide whether a dry run takes unreadable rows. */
 export interface UnreadableRowFlags {
   readonly maxUnreadableRows?: number;
-  readonly protocol?: number;
   readonly skipBadRows?: boolean;
 }
 
@@ -18,23 +16,17 @@ const joined = (options: readonly (string | false | undefined)[]): string =>
 
 /** Returns the limit that these options give a dry run. */
 export function limitOfFlags(flags: UnreadableRowFlags): UnreadableRowLimit {
-  const { maxUnreadableRows: rows = 0, protocol = PROTOCOL_VERSION, skipBadRows } = flags;
+  const { maxUnreadableRows: rows = 0, skipBadRows } = flags;
   const adviceFor = (needed: number): string => {
     const fact = `The term "maxUnreadableRows" allows ${counted(rows, 'row')} with an invalid value in a file`;
     if (needed > MAX_UNREADABLE_ROWS) return `${fact}, and cannot allow all of them`;
 
-    const isOutdated = !protocolRules(protocol).allowsPlaceholders;
-    const options = [
-      isOutdated && `--protocol ${PROTOCOL_VERSION}`,
-      `--max-unreadable-rows ${proposedLimit(needed)}`,
-    ];
     const replaced = [
-      isOutdated && `--protocol ${protocol}`,
       flags.maxUnreadableRows !== undefined && `--max-unreadable-rows ${rows}`,
       skipBadRows && '--skip-bad-rows',
     ];
     const instead = replaced.some(Boolean) ? ` instead of ${joined(replaced)}` : '';
-    return `${fact}. To compare the other rows meanwhile, give \`concordat reconcile\` ${joined(options)}${instead}`;
+    return `${fact}. To compare the other rows meanwhile, give \`concordat reconcile\` --max-unreadable-rows ${proposedLimit(needed)}${instead}`;
   };
   return { rows, adviceFor };
 }

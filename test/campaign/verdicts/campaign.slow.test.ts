@@ -62,7 +62,6 @@ describe.each<[string, Scenario]>([
     { ...PLAIN, rule: 'median', tolerance: 1, days: [dayOf('none', 'none', 'rounding')] },
   ],
   ['one of five files tips two votes', TIPPED],
-  ['one of five files tips two votes under protocol 12', { ...TIPPED, protocol: 12 }],
   ['a median would come from another currency', { ...TIPPED, rule: 'median' }],
   ['the files are drawn from a seed', drawDryRun(10)],
 ])('if %s', (_, scenario) => {

@@ -55,7 +55,7 @@ function* judgeDryRun(scenario: Scenario, files: Files, told: Told): Generator<s
 
 /** Reconciles twice, with another seed and the files in reverse order. Both runs must give the oracle's result. */
 export async function throughLibrary(scenario: Scenario): Promise<string[]> {
-  const { faults, profile, protocol, rateLimit, seed } = scenario;
+  const { faults, profile, rateLimit, seed } = scenario;
   const files = filesOf(scenario, 0);
   const schema = defineSchema(schemaOf(scenario) as never);
   const loss = lossOf(scenario, files);
@@ -69,7 +69,6 @@ export async function throughLibrary(scenario: Scenario): Promise<string[]> {
     schema,
     faults,
     profile,
-    ...(protocol && { protocol }),
     ...(rateLimit && { disclosureRateLimit: rateLimit }),
   };
   const violations: string[] = [];
@@ -105,9 +104,6 @@ async function judgeRenaming(folder: Folder, bank: string, run: () => ReturnType
   return isTold ? [] : [`gates: the currencies of ${bank} were not read, and the exit code is ${code}`];
 }
 
-const protocolFlags = ({ protocol }: Scenario): string[] =>
-  protocol ? ['--protocol', String(protocol)] : [];
-
 /** Runs the command with its default gate, and with one other gate each for its JSON and for its summary. */
 export async function throughCommand(scenario: Scenario, run = spawnCommand): Promise<string[]> {
   const { faults, profile, rateLimit, seed, renamingBank } = scenario;
@@ -121,7 +117,6 @@ export async function throughCommand(scenario: Scenario, run = spawnCommand): Pr
     const args = [
       ...`reconcile --schema schema.json -f ${faults} --profile ${profile} --seed ${seed}${limit}`.split(' '),
       ...(loss ? ['--skip-bad-rows'] : []),
-      ...protocolFlags(scenario),
       ...paths,
     ];
     const ungated = await run(folder.path, ...args);
@@ -171,7 +166,7 @@ export async function throughCommand(scenario: Scenario, run = spawnCommand): Pr
 
 /**
  * Runs `schema infer`, accepts its proposals, and reconciles the files. The breaks must then be the differences that a plain
- * diff finds. Of the scenario's own terms, only the protocol applies.
+ * diff finds. The scenario's own terms do not apply.
  */
 export async function throughInference(scenario: Scenario, run = spawnCommand): Promise<string[]> {
   const files = filesOf(scenario, 0);
@@ -185,13 +180,7 @@ export async function throughInference(scenario: Scenario, run = spawnCommand): 
     const key = proposal.key.length > 0 ? proposal.key : ['id'];
     folder.write('schema.json', { ...proposal, key, questions: [] });
     const options = ['--schema', 'schema.json', '--seed', String(scenario.seed), '--max-breaks', '0'];
-    const { code, stdout, stderr } = await run(
-      folder.path,
-      'reconcile',
-      ...options,
-      ...protocolFlags(scenario),
-      ...paths,
-    );
+    const { code, stdout, stderr } = await run(folder.path, 'reconcile', ...options, ...paths);
     if (!stdout) return [`command: ${stderr}`];
     return [...judgeByDiff(files, recordsOf(folder.text('out/breaks.csv')), code), ...judgeProposals(stdout)];
   } finally {

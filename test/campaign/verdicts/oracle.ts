@@ -15,8 +15,8 @@ export const RULES = ['majority', 'median', 'trimmed-mean', 'latest', 'authority
 export const AUTHORITY = 'bank-0';
 
 export interface Terms {
-  /** The protocol version; 13 by default. */
-  readonly protocol?: 12 | 13;
+  /** The protocol version of nodes. The default is the newest, which dry runs always have. */
+  readonly protocol?: 12 | 13 | 14;
   readonly faults: number;
   readonly absence: 'vote' | 'abstain';
   readonly profile: 'shared' | 'guarded' | 'private';

@@ -120,14 +120,15 @@ export function drawDryRun(seed: number, sizes = [2, 3, 3, 3, 4, 4, 5, 6, 6, 7, 
   const composing = new Random(`composed rows ${seed}`);
   return {
     ...scenario,
-    protocol: composing.chance(0.25) ? 12 : 13,
     ...(banks > 2 && composing.chance(0.3) && { days: [{ faults: drawCurrencyFaults(composing, banks) }] }),
   };
 }
 
 /** Draws several epochs of nodes. Faults often last, and on the last day all files are right. */
 export function drawNodes(seed: number): Scenario {
-  const scenario = drawDryRun(seed, [2, 3, 3, 4, 4, 4, 5, 6]);
+  // Only nodes still run older protocols.
+  const protocol = new Random(`protocol ${seed}`).pick([12, 13, 14, 14] as const);
+  const scenario = { ...drawDryRun(seed, [2, 3, 3, 4, 4, 4, 5, 6]), protocol };
   const random = new Random(`days ${seed}`);
   let { faults } = scenario.days[0]!;
   const banks = faults.length;

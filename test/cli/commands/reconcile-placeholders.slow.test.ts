@@ -154,7 +154,6 @@ it('shows neither the cell nor the key of a bad row if they are sensitive', asyn
 
 it.each([
   { bad: 1, given: [] },
-  { bad: 1, given: ['--protocol', '13'] },
   { bad: 1, given: ['--skip-bad-rows'] },
   { bad: 23, given: ['--max-unreadable-rows', '2'] },
 ])('takes $bad bad rows with the options that its refusal under $given proposes', async ({ bad, given }) => {

@@ -73,13 +73,8 @@ describe('a payment that one of five banks would compose', () => {
       expect(read(file)).toContain('the row would mix different');
   });
 
-  it.each([[[]], [['--baseline']]])('is sealed under --protocol 12, with the flags %j', async (flags) => {
-    await reconcile(fields, 'amount,currency', rows, '--protocol', '12', ...flags);
-    expect(read('reconciled.csv')).toContain('L1,15000,USD');
-  });
-
-  it('is refused under a protocol that this release does not run', async () => {
-    const { code, stderr } = await reconcile(fields, 'amount,currency', rows, '--protocol', '11');
-    expect([code, stderr]).toEqual([2, expect.stringMatching(/--protocol .*12.*13/)]);
+  it('cannot be sealed by asking for an older protocol', async () => {
+    const { code, stderr } = await reconcile(fields, 'amount,currency', rows, '--protocol', '12');
+    expect([code, stderr]).toEqual([2, expect.stringMatching(/unknown option.*--protocol/)]);
   });
 });
