@@ -6,22 +6,20 @@ import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import type { LinkLayer } from '../host/transport/simulated-network.js';
 import { costOf, HOUR, linkedPair, MINUTE, pass, SECOND } from '../host/transport/simulated-pair.isolated.js';
-import { freeAddresses, until } from '../node/service/world.js';
+import { until } from '../node/service/world.js';
 import { CANDIDATE, usePreviousRelease } from './previous-release.js';
 import {
   awaitEvent,
   bundled,
+  createHourlyConsortium,
   firstHour,
-  folder,
   HOUR_MS,
   logged,
   NEW,
   nodes,
-  outputOf,
   replaceText,
   sealOf,
   setClock,
-  start,
   startNode,
   stopNode,
   useStory,
@@ -30,13 +28,6 @@ import {
 const OLD = bundled(CANDIDATE);
 /** Two banks tolerate no fault, so every seal needs both releases. */
 const PAIR = ['north', 'south'];
-const SCHEMA = {
-  name: 'accounts',
-  version: 1,
-  absence: 'vote',
-  key: ['account'],
-  fields: { account: { type: 'integer' }, balance: { type: 'integer' } },
-};
 
 describe('a node of the last candidate and one of this release', { tags: 'long', timeout: 300_000 }, () => {
   useStory(CANDIDATE);
@@ -56,21 +47,7 @@ describe('a node of the last candidate and one of this release', { tags: 'long',
   }
 
   it('seal in a consortium that the candidate has created', async () => {
-    const addresses = await freeAddresses(PAIR.length);
-    const keys = PAIR.map((bank) => outputOf(start(OLD, 'node keygen --bank $BANK --kdf-cost 10', bank)));
-    const fingerprints = (await Promise.all(keys)).map((output) => /\b[0-9a-f]{32,}\b/.exec(output)![0]);
-    const byBank = (values: readonly string[]) =>
-      Object.fromEntries(PAIR.map((bank, i) => [bank, values[i]]));
-    folder.write('schema.json', SCHEMA);
-    folder.write('consortium.json', {
-      schema: 'schema.json',
-      profile: 'shared',
-      banks: byBank(addresses),
-      fingerprints: byBank(fingerprints),
-      epochs: { cron: '0 * * * *' },
-    });
-    const init = 'node init consortium.json --bank $BANK --data export.csv';
-    await Promise.all(PAIR.map((bank) => outputOf(start(OLD, init, bank))));
+    await createHourlyConsortium(OLD, PAIR, { profile: 'shared' });
     await Promise.all([startNode(OLD, 'north'), startNode(NEW, 'south')]);
     await expectSeal(0);
   });

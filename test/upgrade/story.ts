@@ -12,7 +12,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
 import { epochFolder } from '../../src/node/results/folders.js';
 import type { SealDocument } from '../../src/protocol/model/seal/documents.js';
 import { Folder } from '../cli/folder.js';
-import { PASSWORD, until } from '../node/service/world.js';
+import { freeAddresses, PASSWORD, until } from '../node/service/world.js';
 import { blocksOf, textOf } from '../package/documents.js';
 import { PACKAGE } from '../package/installed.js';
 import { BUNDLED_CLI, bundle } from '../runner/bundled-cli.js';
@@ -115,6 +115,40 @@ export async function stopNode(bank: string): Promise<void> {
   nodes.delete(bank);
   node.child.kill('SIGTERM');
   await outputOf(node);
+}
+
+const SCHEMA = {
+  name: 'accounts',
+  version: 1,
+  absence: 'vote',
+  key: ['account'],
+  fields: { account: { type: 'integer' }, balance: { type: 'integer' } },
+};
+
+/**
+ * Creates a consortium with an epoch in every hour, whose banks all read `export.csv`.
+ * @param options further options of `node init`
+ */
+export async function createHourlyConsortium(
+  release: Release,
+  banks: readonly string[],
+  terms: object,
+  ...options: string[]
+): Promise<void> {
+  const addresses = await freeAddresses(banks.length);
+  const keys = banks.map((bank) => outputOf(start(release, 'node keygen --bank $BANK --kdf-cost 10', bank)));
+  const fingerprints = (await Promise.all(keys)).map((output) => /\b[0-9a-f]{32,}\b/.exec(output)![0]);
+  const byBank = (values: readonly string[]) => Object.fromEntries(banks.map((bank, i) => [bank, values[i]]));
+  folder.write('schema.json', SCHEMA);
+  folder.write('consortium.json', {
+    schema: 'schema.json',
+    ...terms,
+    banks: byBank(addresses),
+    fingerprints: byBank(fingerprints),
+    epochs: { cron: '0 * * * *' },
+  });
+  const init = ['node init consortium.json --bank $BANK --data export.csv', ...options].join(' ');
+  await Promise.all(banks.map((bank) => outputOf(start(release, init, bank))));
 }
 
 /** @param time the file's time of modification, by the clock of the nodes */
