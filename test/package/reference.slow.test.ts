@@ -232,6 +232,16 @@ describe('the check of anchors', () => {
       'a/c.html: b.html#There: no such anchor',
     ]);
   });
+
+  it('finds links to a directory and to raw Markdown', async () => {
+    write('site/a/notes.md', '');
+    write('site/a/c.html', page([], ['', '../', '../a', 'notes.md']));
+    expect(await broken()).toEqual([
+      'a/c.html: ../: it opens a directory',
+      'a/c.html: ../a: it opens a directory',
+      expect.stringContaining('notes.md: it opens raw Markdown'),
+    ]);
+  });
 });
 
 describe('the summary beside a name', () => {

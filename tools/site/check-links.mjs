@@ -1,6 +1,6 @@
-// A TypeDoc plugin that checks that every link in the generated site leads to an existing page and anchor.
-// TypeDoc itself checks only the links between declarations.
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+// A TypeDoc plugin that checks that every link in the generated site leads to an existing file and anchor, and not
+// to a directory or to raw Markdown. TypeDoc itself checks only the links between declarations.
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Renderer } from 'typedoc';
 
@@ -11,7 +11,7 @@ export function load(app) {
   });
 }
 
-/** Returns a message for each link in a folder's pages whose file or anchor does not exist. */
+/** Returns a message for each link in a folder's pages that a reader cannot follow. */
 export function brokenLinks(folder) {
   const pages = new Map(
     readdirSync(folder, { recursive: true })
@@ -33,8 +33,10 @@ function parsePage(html) {
 function linkProblem(folder, pages, name, link) {
   if (/^[a-z]+:/.test(link)) return null;
   const { pathname, hash } = new URL(link, `file:///${name}`);
-  const target = pathname === '/' ? 'index.html' : decodeURIComponent(pathname.slice(1));
+  const target = decodeURIComponent(pathname.slice(1));
   if (!existsSync(join(folder, target))) return `${name}: ${link}: there is no ${target}`;
+  if (statSync(join(folder, target)).isDirectory()) return `${name}: ${link}: it opens a directory`;
+  if (target.endsWith('.md')) return `${name}: ${link}: it opens raw Markdown; add that file to the contents`;
   const anchor = decodeURIComponent(hash.slice(1));
   if (anchor === '' || !pages.has(target) || pages.get(target).ids.has(anchor)) return null;
   return `${name}: ${link}: no such anchor`;

@@ -1,8 +1,10 @@
 // Opens a built site in Chromium, and checks its navigation, search, examples and style as a reader sees them.
 // Usage, after `npm run docs`: node tools/site/check-pages.mjs [FOLDER]
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { once } from 'node:events';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { extname, resolve } from 'node:path';
 import { after, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { launchChromium } from '../chromium.mjs';
@@ -12,6 +14,12 @@ import { QUESTIONS } from './questions.mjs';
 
 const { STYLE } = await importTypeScript(resolve(import.meta.dirname, '../../src/report/html/style.ts'));
 const PHONE_WIDTH = 360;
+const MEDIA_TYPES = {
+  '.html': 'text/html',
+  '.css': 'text/css',
+  '.js': 'text/javascript',
+  '.svg': 'image/svg+xml',
+};
 const browser = await launchChromium();
 after(() => browser.close());
 const page = await browser.newPage();
@@ -137,9 +145,16 @@ test('the search finds technologies and names of the API, also while they are ty
   for (const name of ['verifySeal', 'verifySe']) assert.match((await search(name))[0], /\.verifySeal\.html/);
 });
 
-test('the first result for "getting started" is the first tutorial', async () => {
+test('the first result for "getting started", "tutorial" and "quick start" is the first tutorial', async () => {
   await openSearch();
-  for (const query of ['getting started', 'Getting Started', 'get started']) {
+  for (const query of [
+    'getting started',
+    'Getting Started',
+    'get started',
+    'tutorial',
+    'quick start',
+    'Quickstart',
+  ]) {
     assert.equal((await search(query))[0], 'documents/docs_tutorials_getting-started.html', query);
   }
 });
@@ -177,6 +192,76 @@ test('the keyboard opens the section that a result names, also on the open page'
   await page.keyboard.press('Enter');
   await page.waitForURL(/docs_guides_runbook\.html#a-disk-is-lost$/);
   await page.waitForSelector('#tsd-search', { state: 'hidden' });
+});
+
+test('Enter opens the first result, also before the results are shown, and nothing if there is none', async () => {
+  await openSearch();
+  await search('qqqq');
+  await page.keyboard.press('Enter');
+  assert.ok(await page.isVisible('#tsd-search'));
+
+  await openSearch();
+  await page.keyboard.type('quick start\n');
+  await page.waitForURL(/docs_tutorials_getting-started\.html$/);
+});
+
+test('Enter opens the result that the arrow keys have chosen, and not the first', async () => {
+  await openSearch();
+  const [, second] = await search('backup');
+  for (const key of ['ArrowDown', 'ArrowDown', 'Enter']) await page.keyboard.press(key);
+  await page.waitForURL((url) => pageOf(url.href) === second);
+});
+
+test('the first stop of the keyboard is a link that skips to the content', async () => {
+  for (const path of ['index.html', 'documents/docs_guides_runbook.html', 'modules.html']) {
+    await open(path);
+    await page.waitForSelector('.col-content');
+    const link = page.getByRole('link', { name: 'Skip to the content' });
+    assert.ok((await link.boundingBox()).y < 0, path);
+    await page.keyboard.press('Tab');
+    assert.equal((await link.boundingBox()).y, 0, path);
+    for (const key of ['Enter', 'Tab']) await page.keyboard.press(key);
+    assert.equal(await page.locator('.col-content :focus').count(), 1, path);
+  }
+});
+
+test('links to the README and to the notes of the tests open pages of the site', async () => {
+  for (const [from, target, heading] of [
+    ['CHANGELOG', '../index.html', 'Concordat'],
+    ['docs_explanation_testing', 'test_vectors_README.html', 'Test vectors'],
+    ['docs_explanation_testing', 'test_mutation_README.html', 'Mutation tests'],
+  ]) {
+    await open(`documents/${from}.html`);
+    await page.locator(`.tsd-typography a[href="${target}"]`).first().click();
+    await page.locator('.tsd-typography h1', { hasText: heading }).waitFor();
+  }
+});
+
+test('every diagram is drawn over HTTP, also if the page is still hidden when the library arrives', async (t) => {
+  const server = createServer((request, response) => {
+    const file = resolve(SITE, `.${new URL(request.url, 'http://site').pathname}`);
+    // TypeDoc hides the body until this script has run, or a timer has fired.
+    if (file.endsWith('navigation.js') || !existsSync(file)) return response.writeHead(404).end();
+    response
+      .writeHead(200, { 'content-type': MEDIA_TYPES[extname(file)] ?? 'text/plain' })
+      .end(readFileSync(file));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const visit = await browser.newPage();
+  t.after(() => visit.close().then(() => server.close()));
+  await visit.clock.install({ time: 0 });
+  await visit.clock.pauseAt(60_000);
+
+  const diagramsIn = (path) => readFileSync(resolve(SITE, path), 'utf8').split('class="mermaid"').length - 1;
+  const paths = readdirSync(resolve(SITE, 'documents'))
+    .map((name) => `documents/${name}`)
+    .filter(diagramsIn);
+  assert.ok(paths.length > 0);
+  for (const path of paths) {
+    await visit.goto(`http://127.0.0.1:${server.address().port}/${path}`);
+    await visit.waitForSelector('code.mermaid', { state: 'detached' });
+    assert.equal(await visit.locator('.diagram > svg:visible').count(), diagramsIn(path), path);
+  }
 });
 
 test('no example is clipped on a wide or a narrow screen', async () => {

@@ -5,6 +5,8 @@
   const script = document.createElement('script');
   script.src = new URL('mermaid.js', document.currentScript.src);
   script.onload = async () => {
+    // Mermaid measures its texts, which fails while TypeDoc hides the body until the navigation has loaded.
+    window.app.showPage();
     window.mermaid.initialize({ startOnLoad: false, theme: 'neutral', sequence: { wrap: true, width: 160 } });
     for (const [i, block] of blocks.entries()) {
       for (const end of block.querySelectorAll('br')) end.replaceWith('\n');

@@ -45,6 +45,12 @@ function connectDialog() {
   };
   status.textContent = '';
   input.addEventListener('input', showResults);
+  // TypeDoc opens only a result that the arrow keys have chosen.
+  input.addEventListener('keydown', async ({ key, isComposing }) => {
+    if (key !== 'Enter' || isComposing || input.getAttribute('aria-activedescendant')) return;
+    await showResults();
+    list.querySelector('a')?.click();
+  });
   if (input.value !== '') showResults();
 }
 

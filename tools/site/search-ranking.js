@@ -13,7 +13,7 @@ const SECOND_SECTION_WEIGHT = 0.3;
 /**
  * Returns a function that finds the best pages for a query, and gives the best entry of each. A query is plain text, in
  * which no character is an operator. The section that explains an error code comes first if the query is that code, and
- * then any page whose title is the query.
+ * then any page whose title, or a synonym of it, is the query.
  */
 export function createSearch({ entries, index: serialised }) {
   const index = lunr.Index.load(serialised);
@@ -21,8 +21,8 @@ export function createSearch({ entries, index: serialised }) {
     const typed = lettersOf(query);
     if (typed === '') return [];
     const pages = entries.filter(({ url }) => !url.includes('#'));
-    const titled = ['title', 'alias'].flatMap((name) =>
-      pages.filter((page) => lettersOf(page[name] ?? '') === typed),
+    const titled = ['title', 'alias', 'synonyms'].flatMap((name) =>
+      pages.filter((page) => [page[name] ?? []].flat().map(lettersOf).includes(typed)),
     );
     const explaining = entries.filter(({ codes }) => codes?.some((code) => lettersOf(code) === typed));
     const exact = [...new Set([...explaining, ...titled])];

@@ -11,11 +11,14 @@ import { readContents } from './contents.mjs';
 import { commentsOf } from './modules.mjs';
 import { termsOf } from './search-terms.js';
 
-const FIELD_WEIGHTS = { title: 2, alias: 2, heading: 2, text: 1 };
+const FIELD_WEIGHTS = { title: 2, alias: 2, synonyms: 2, heading: 2, text: 1 };
 
 /** Guides answer most questions. Generated tables, and the many members of types, have their words by chance. */
 const ENTRY_WEIGHTS = { guide: 1, background: 0.7, declaration: 0.6, member: 0.3 };
 const BACKGROUND = /^(docs\/generated\/|CHANGELOG|CONTRIBUTING)/;
+
+/** The names by which readers look for a page, although it does not use them. */
+const SYNONYMS = { 'docs/tutorials/getting-started': ['tutorial', 'tutorials', 'quick start'] };
 
 const ERRORS_PAGE = 'docs/generated/errors';
 
@@ -47,7 +50,7 @@ export function load({ renderer }) {
 export function buildIndex(entries) {
   const builder = new lunr.Builder();
   for (const [field, boost] of Object.entries(FIELD_WEIGHTS))
-    builder.field(field, { boost, extractor: (entry) => termsOf(entry[field] ?? '') });
+    builder.field(field, { boost, extractor: (entry) => termsOf([entry[field] ?? []].flat().join(' ')) });
   for (const [id, entry] of entries.entries()) builder.add({ ...entry, id }, { boost: entry.weight });
   return {
     entries: entries.map(({ text, weight, ...shown }) => shown),
@@ -69,7 +72,7 @@ export function documentEntries(readArticle) {
       url: level > 1 ? `${url}#${anchor}` : url,
       title,
       // A page's own heading may differ from its title in the contents.
-      ...(level === 1 ? { alias: heading } : { heading }),
+      ...(level === 1 ? { alias: heading, synonyms: SYNONYMS[name] } : { heading }),
       place,
       text,
       ...(name === ERRORS_PAGE && { codes: codesIn(html) }),
