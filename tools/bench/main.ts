@@ -2,7 +2,6 @@
 //
 //   npm run bench [-- SUBJECT…]         the cryptography, compared with other packages
 //   npm run bench -- primitives         a short table of the subjects bls and shamir
-//   npm run bench -- operations [PART…] the replication engines: etcd (set ETCD to its program), heap
 //   npm run bench -- nodes [PART…]      whole epochs of real nodes, and `reconcile`; see nodes --help
 //   npm run bench -- partitions         a large table on Temporal, beside one node; see partitions --help
 //   npm run bench -- kept-epochs        the disk and start-up of a node that keeps 10,000 epochs
@@ -17,8 +16,7 @@
 // `npm run bench -- infer [TABLE…]` compares the processor time and memory of `schema infer` with those of `reconcile`.
 // `npm run bench -- readers` compares reading JSON with `JSON.parse`, and workbooks with exceljs, which it installs.
 const hasOptions = process.argv.slice(2).some((word) => word.startsWith('-'));
-if (process.argv[2] === 'operations') await import('./operations/main.js');
-else if (process.argv[2] === 'truth') await import('./truth/main.js');
+if (process.argv[2] === 'truth') await import('./truth/main.js');
 else if (process.argv[2] === 'sweep') await import('./sweep/main.js');
 else if (process.argv[2] === 'sweep-estimate') await import('./sweep/estimate.js');
 else if (process.argv[2] === 'protocols') await import('./protocols/main.js');

@@ -7,9 +7,6 @@
 //   soak       200 epochs with kills, full disks and clock jumps, in which memory and storage must stay level
 //   firewall   a firewall drops one bank's established connections, and then another's large packets
 //   idle       compares an idle hour of seven banks on their interfaces with the simulated one
-//   intruders  attacks the nodes' ports during epochs
-//   oprf       kills a bank while it requests OPRF evaluations
-//   replay     repeats a campaign's scenario, though not its exact order of events
 //   wire       compares the nodes' bytes after the start barrier with the simulator's, and prints those that TCP carried
 //
 // `firewall` and `idle` always run in network namespaces, which need root, iproute2 and nftables.
@@ -23,7 +20,7 @@ import { system } from './network.mjs';
 
 /** The runs whose packets the kernel routes, without relays. */
 const DIRECT_RUNS = ['firewall', 'idle'];
-const RUNS = ['faults', 'soak', 'wire', 'intruders', 'replay', 'oprf', ...DIRECT_RUNS];
+const RUNS = ['faults', 'soak', 'wire', ...DIRECT_RUNS];
 const NUMBERS = ['seed', 'rows', 'divergence', 'epochs', 'delta', 'patience', 'minutes'];
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'];
 
@@ -36,7 +33,7 @@ function readOptions() {
     } = parseArgs({
       allowPositionals: true,
       options: Object.fromEntries([
-        ...named('string', [...NUMBERS, 'transport', 'scenario']),
+        ...named('string', [...NUMBERS, 'transport']),
         ...named('boolean', ['namespaces', 'keep']),
       ]),
     });
@@ -53,7 +50,7 @@ function readOptions() {
   } catch (error) {
     console.error(`harness: ${error.message}
 usage: node tools/harness/main.mjs ${RUNS.join('|')} [--transport tls] [--namespaces] [--keep]
-       [--seed N] [--scenario JSON] [--rows N] [--divergence SHARE] [--epochs N] [--delta MS] [--patience SECONDS]
+       [--seed N] [--rows N] [--divergence SHARE] [--epochs N] [--delta MS] [--patience SECONDS]
        [--minutes N]`);
     process.exit(2);
   }

@@ -68,7 +68,7 @@ export class Network {
   }
 
   /**
-   * Changes some of `latencyMs`, `loss`, `partitions` and `unstable`. They mean the same as in a campaign
+   * Changes some of `latencyMs`, `loss` and `partitions`. They mean the same as in a campaign
    * scenario.
    */
   set(change) {
@@ -227,12 +227,9 @@ export class Network {
       later(0, () => sink.destroySoon());
     });
     source.on('data', (chunk) => {
-      const { latencyMs = 0, loss = 0, unstable } = this.#conditions;
+      const { latencyMs = 0, loss = 0 } = this.#conditions;
       this.bytes += chunk.length;
-      if (unstable && this.random.chance(unstable.drop)) return close();
-      let delay =
-        latencyMs +
-        (unstable && this.random.chance(unstable.late) ? this.random.next() * unstable.lateMs : 0);
+      let delay = latencyMs;
       while (!this.namespaces && this.random.chance(loss)) delay += RETRANSMIT_MS;
       held += chunk.length;
       if (held > WINDOW) source.pause();

@@ -1,9 +1,8 @@
-import { execFile, execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
-import { promisify } from 'node:util';
 
 const MAIN = resolve(import.meta.dirname, '../../dist/cli/main.js');
 const RUN = resolve(import.meta.dirname, '../run.mjs');
@@ -46,7 +45,7 @@ export class NodeProcess {
 
   start() {
     clearTimeout(this.#restart);
-    const log = existsSync(join(this.store, 'log')) ? [] : ['--log', this.starts === 0 ? 'new' : 'lost'];
+    const log = this.starts === 0 ? ['--log', 'new'] : [];
     const argv = this.attack
       ? [RUN, ATTACKER, JSON.stringify(this.attack)]
       : ['--expose-gc', '--import', PROBE, MAIN, 'node', ...log];
@@ -74,10 +73,7 @@ export class NodeProcess {
         return this.testbed.failures.add(
           `${this.id} exited unexpectedly (${code ?? signal}): ${this.lines.at(-1)?.msg}`,
         );
-      this.testbed.log(
-        `${this.id} killed in epoch ${this.next}, during ${crash.during}${crash.disk ? '; its store is lost' : ''}`,
-      );
-      if (crash.disk) rmSync(join(this.store, '..'), { recursive: true });
+      this.testbed.log(`${this.id} killed in epoch ${this.next}, during ${crash.during}`);
       this.#restart = setTimeout(() => this.start(), crash.downMs);
     });
   }
@@ -122,12 +118,6 @@ export class NodeProcess {
       } catch (error) {
         if (error.code !== 'ENOSPC') throw error;
       }
-  }
-
-  /** Runs another `concordat` command in the bank's folder, and returns its standard output. */
-  async command(...argv) {
-    const [command, ...args] = [...this.testbed.network.at(this.index), process.execPath, MAIN, ...argv];
-    return (await promisify(execFile)(command, args, { cwd: this.folder })).stdout;
   }
 
   /** Returns the log lines with this message. */

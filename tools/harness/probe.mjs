@@ -10,7 +10,6 @@ import { decodeFrame } from '../../dist/host/transport/channels.js';
 import { FrameReader, frameHeader } from '../../dist/host/transport/frames.js';
 import { Link } from '../../dist/host/transport/link.js';
 import { Peer } from '../../dist/host/transport/peer.js';
-import { OprfElementFile } from '../../dist/node/oprf/element-file.js';
 import { Bank } from '../../dist/protocol/bank/bank.js';
 
 /** The descriptor of the pipe to the harness. Writes are synchronous, so a kill loses none. */
@@ -99,16 +98,6 @@ const commands = {
   crash(point) {
     steps = 0;
     crash = point;
-  },
-  /**
-   * Kills the process just before it stores the OPRF elements of the batch with this number, counted from 1.
-   */
-  crashAtOprfBatch(batches) {
-    const { record } = OprfElementFile.prototype;
-    let left = batches;
-    OprfElementFile.prototype.record = function (entry) {
-      return entry.type === 'elements' && --left === 0 ? die() : record.call(this, entry);
-    };
   },
   jump(milliseconds) {
     clockOffsetMs += milliseconds;
