@@ -1,6 +1,6 @@
 // `npm run build`: compiles src/ into dist/ with esbuild, deletes output whose source is gone, and bundles the playground
-// and the reports' scripts. It does not check types. `npm ci` and an install from a git URL run it as the script
-// `postprepare`, because npm would warn everyone who installs the packed package about a script named `prepare`.
+// and the reports' scripts. It does not check types. `npm ci`, `npm pack` and an install from a git URL run it as
+// the script `prepare`.
 //
 // It then emits the declaration files with the native TypeScript compiler. The option --no-types leaves them out, for
 // the scripts that only run the JavaScript.
