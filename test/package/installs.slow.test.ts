@@ -48,6 +48,6 @@ it('a strict program compiles against an install from the archive', { timeout: 6
 
 it.skipIf(!existsSync(join(ROOT, '.git')))(
   'a strict program compiles against an install from a git URL',
-  { tags: 'long', timeout: 600_000 },
+  { timeout: 600_000 },
   () => expectStrictProgramCompiles(`git+${pathToFileURL(ROOT).href}`),
 );
