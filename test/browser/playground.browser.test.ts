@@ -119,8 +119,8 @@ describe('the playground, in one visit by keyboard', () => {
     await page.goto(page.url().split('#')[0]!);
     await shows('#title', 'Equivocation: 4 banks, 1 Byzantine bank');
     await shows('#play', 'Play');
-    await shows('#who', /Bank 4.*proof against Bank 4/);
-    await shows('#bytes', /Honest banks sent .*× less than in naive broadcast .*Bank 4 sent/);
+    await shows('#who', /(Bank \d).*proof against \1/);
+    await shows('#bytes', /Honest banks sent .*× less than in naive broadcast .*Bank \d sent/);
     for (const width of [1280, 360]) {
       await page.setViewportSize({ width, height: 660 });
       const bottom = `document.querySelector('#play').getBoundingClientRect().bottom + scrollY`;

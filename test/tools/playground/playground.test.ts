@@ -136,6 +136,13 @@ describe('whether an attack happened', () => {
     expect(active).toHaveLength(1);
   });
 
+  it.each(['wrong-rank', 'false-abridgement'])('names only the bank that %s deceives, if any', (strategy) => {
+    const departuresWith = (errors: number) =>
+      runOf(read(`byzantine=1&strategy=${strategy}&records=50&errors=${errors}`)).attacks![0]!.departures;
+    expect(departuresWith(10)[0]!.text).toMatch(/altered “draft” message to Bank \d\.$/);
+    expect(departuresWith(0)).toEqual([]);
+  });
+
   it.each(['silent', 'collude', 'slow-leader'])('is found for every bank that attacks: %s', (strategy) => {
     const trace = runOf(read(`banks=7&byzantine=2&strategy=${strategy}&records=10`));
     const { departures } = trace.attacks![0]!;
