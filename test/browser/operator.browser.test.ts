@@ -150,7 +150,7 @@ describe('the operator’s page, in one visit by keyboard', () => {
     await shows('[role=alert]', 'does not answer');
     bank.node.status = { linked: [], halt: 'Epoch 13 is halted.' };
     await page.context().setOffline(false);
-    await shows('.callout:visible', 'a quorum takes 2');
+    await shows('.callout:visible', 'needs 2 to form a quorum of 3');
     expect(await page.locator('.callout').first().textContent()).toBe('Epoch 13 is halted.');
     expect((await page.locator('[role=alert]').allTextContents()).join('')).toBe('');
   });

@@ -132,7 +132,7 @@ it('the ledger has the same search and words, and each break of the node’s pag
   expect(await page.inputValue('#ledger-words')).toBe('missing row');
   expect(await cells('Field')).toEqual(['whole record', 'whole record']);
   expect(await cells('State')).toEqual(['outvoted', 'outvoted']);
-  expect(await cells('Agreed')).toEqual(['no record', 'the record in the table']);
+  expect(await cells('Agreed')).toEqual(['no record', 'a record']);
   await screenshots(page, 'ledger-search', '#ledger');
 
   for (const key of [IBAN, 'lost', 'tie', 'spread']) {
@@ -140,8 +140,8 @@ it('the ledger has the same search and words, and each break of the node’s pag
     await row.getByRole('button', { name: /^Ledger: open/ }).click();
     await shows('#work-title', key);
     const agreed = await row.locator('[data-title=Agreed]').textContent();
-    if (key !== 'lost') expect(await page.textContent('#work-agreed'), key).toBe(agreed);
-    else expect(await page.innerText('#working .sides')).toMatch(/a record.*no record: b/s);
+    expect(await page.textContent('#work-agreed'), key).toBe(agreed);
+    if (key === 'lost') expect(await page.innerText('#working .sides')).toMatch(/a record.*no record: b/s);
     await page.click('#done');
   }
   await screenshots(page, 'ledger-links', '#own-breaks');

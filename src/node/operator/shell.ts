@@ -26,6 +26,8 @@ button[aria-disabled="true"] { background: none; border-color: var(--line); colo
 .steps li { border: 0 solid var(--line); border-top-width: .35rem; padding-top: .5rem; color: var(--soft); font-size: .85rem; }
 .steps b { display: block; font-size: .95rem; } .steps .done { border-color: var(--green); } .steps .done b { color: var(--ink); }
 .steps [aria-current] { border-color: var(--blue); } .steps [aria-current] b { color: var(--blue); }
+.steps .held { border-color: var(--red); } .steps .held b { color: var(--red); }
+#ledger th { white-space: normal; } #ledger :is([data-title="State"], [data-title="Difference"]) { overflow-wrap: normal; }
 section div > p.soft { margin: .9rem 0 0; font-size: .9rem; }
 section > p.soft:nth-child(2) { margin: 0; } td, td:first-child { min-width: 4rem; vertical-align: baseline; }
 time { white-space: nowrap; font-variant-numeric: tabular-nums; }

@@ -12,8 +12,9 @@ import { partitionLines } from '../../report/text/partition.js';
 import { printable } from '../../report/text/printable.js';
 import { systemReason } from '../../system/errors.js';
 import { SOFTWARE_VERSION } from '../../system/software.js';
-import { badge, remark, table, time, withCode } from './components.js';
+import { badge, type PageRow, remark, table, time, withCode } from './components.js';
 import type { Monitor, NodeStatus } from './monitor.js';
+import { isState, type OperatorNotice } from './notices.js';
 import type { Panels } from './panel.js';
 import type { ResultReader } from './result-reader.js';
 
@@ -64,10 +65,12 @@ export async function operatorView(
     await Promise.all(panels.map((panel) => panel.resultSections?.(query) ?? []))
   ).flat();
   const breakLinks = panels.find((panel) => panel.breakLinks)?.breakLinks;
-  const content = await panels[0].render({ results, all, first, resultSections, breakLinks }, query);
   const otherSections = await Promise.all(panels.map((panel) => panel.sections?.() ?? []));
+  // The main panel reads the node's state last, so it is the same as below.
+  const content = await panels[0].render({ results, all, first, resultSections, breakLinks }, query);
 
-  const { bank, notReadyReasons } = monitor;
+  const { bank, state } = monitor;
+  const { verdict, halt, obstacles } = state;
   const status = monitor.status();
   const { manifest, linked } = status;
   const sections = [
@@ -76,11 +79,9 @@ export async function operatorView(
     { id: 'setup', title: 'This node', content: nodeSection(status) },
     { id: 'notices', title: 'Notices', content: noticesSection(monitor) },
   ];
-  const verdict = status.failure ? 'Failed' : notReadyReasons.length > 0 ? 'Not ready' : 'Ready';
   callouts.push(...(content.callouts ?? []));
   if (status.pendingChange) callouts.unshift(status.pendingChange);
-  const clauses = notReadyReasons.filter((reason) => reason !== status.halt);
-  if (clauses.length > 0) callouts.unshift(`${verdict}: ${clauses.join('; ')}`);
+  if (obstacles.length > 0) callouts.unshift(`${verdict}: ${obstacles.join('; ')}`);
   const peers = `${linked.length} of ${manifest.size - 1}`;
   const warnings = monitor.notices.filter(({ level, endedAt }) => level !== 'info' && !endedAt).length;
   const tiles = [
@@ -89,13 +90,13 @@ export async function operatorView(
     tile(warnings, warnings === 1 ? 'notice to look at' : 'notices to look at', warnings > 0 && 'odd'),
   ];
   const { markup } =
-    html`<div class="title"><h1>${bank}</h1><span class="verdict ${notReadyReasons.length > 0 ? 'bad' : 'good'}">${verdict}</span>\
+    html`<div class="title"><h1>${bank}</h1><span class="verdict ${verdict === 'Ready' ? 'good' : 'bad'}">${verdict}</span>\
 ${content.finding ? html`<span class="verdict odd">${content.finding}</span>` : ''}</div>
 <p class="soft">${manifest.body.name}${manifest.dryRun ? ' (a dry run)' : ''} · \
 ${toleranceInWords(manifest.size, manifest.faults)} · ${content.kind} · \
 manifest <code>${toHex(manifest.consortiumId).slice(0, 16)}</code> · times in UTC</p>
 <div>${partitionLines(manifest.schema.partition).map(remark)}</div>
-<div>${status.halt ? html`<p class="callout">${withCode(status.halt)}</p>` : ''}${callouts.map((text) => html`<p class="callout">${withCode(text)}.</p>`)}</div>
+<div>${halt ? html`<p class="callout">${withCode(halt)}</p>` : ''}${callouts.map((text) => html`<p class="callout">${withCode(text)}.</p>`)}</div>
 <dl class="tiles">${tiles}</dl>
 <nav aria-label="Sections"><ul>${sections.map(({ id, title }) => html`<li><a href="#${id}">${title}</a></li>`)}</ul></nav>
 ${sections.map(section)}`;
@@ -169,20 +170,21 @@ function describeManifest({ manifest, predecessor }: NodeStatus): string {
 
 const LEVELS = { info: badge('soft', 'note'), warn: badge('odd', 'warning'), error: badge('bad', 'error') };
 
-/** Renders the notices, newest first. */
+function noticeCells(notice: OperatorNotice): PageRow['cells'] {
+  const { level, text, at, count, endedAt } = notice;
+  if (!endedAt) return [LEVELS[level], time(at), withCode(text), grouped(count)];
+  const end = isState(notice) ? html`Over since ${time(endedAt)}: ` : '';
+  const what = html`<span class="soft">${end}${withCode(text)}</span>`;
+  return [badge('soft', isState(notice) ? 'over' : 'past'), time(at), what, grouped(count)];
+}
+
+/** Renders the notices that last, and then those that have ended. */
 function noticesSection({ notices }: Monitor): Html {
   if (notices.length === 0) return remark('No notices since the node started.');
-  const rows = notices.map(({ level, text, at, count, endedAt }) => ({
-    cells: [
-      endedAt ? badge('soft', 'over') : LEVELS[level],
-      time(at),
-      endedAt
-        ? html`<span class="soft">Over since ${time(endedAt)}: ${withCode(text)}</span>`
-        : withCode(text),
-      grouped(count),
-    ],
-  }));
-  return html`${table('Notices, newest first', ['Level', 'Last at', 'What', ['Times']], rows)}\
+  const rows = notices
+    .toSorted((a, b) => Number(a.endedAt !== null) - Number(b.endedAt !== null))
+    .map((notice) => ({ cells: noticeCells(notice) }));
+  return html`${table('Notices, lasting ones first', ['Level', 'Last at', 'What', ['Times']], rows)}\
 ${remark('The latest since the node started. Earlier ones are in its log.')}`;
 }
 

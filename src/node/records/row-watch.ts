@@ -167,6 +167,14 @@ export class RowWatch {
   }
 
   /**
+   * Checks the number of rows like {@link accept}, but neither reports nor remembers it.
+   * @throws `RECORDS_TOO_FEW`
+   */
+  expectEnough(count: RowCount): void {
+    expectEnoughRows(count, this.#last.rows, minRowsInForce()(this.minRows));
+  }
+
+  /**
    * Takes the number of rows of a read. A collapse is refused, unless the operator has set `minRows`: a daily
    * table shrinks so on a holiday. It is reported in either case.
    * @throws `RECORDS_TOO_FEW`, and the read then does not count as the previous one
@@ -195,7 +203,8 @@ export class RowWatch {
     const previous = this.#last.rows;
     const collapse = { rows, previous, at: Math.floor(wallTime()) };
     this.collapse = collapse;
-    this.log.alert('warn', 'export collapsed', { epoch, rows, previous });
+    const reason = `it has ${counted(rows, 'row')} in epoch ${epoch}, after ${grouped(previous)} before`;
+    this.log.alert('warn', 'export collapsed', { epoch, rows, previous, reason });
     this.#save(() => this.state.set('export-collapse', collapseCodec, collapse));
   }
 

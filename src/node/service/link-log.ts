@@ -3,6 +3,7 @@
 import { LINK_REFUSALS, type LinkEvent } from '../../host/transport/types.js';
 import { monotonicTime } from '../../system/time.js';
 import type { Monitor } from '../operator/monitor.js';
+import type { NoticeRule } from '../operator/notices.js';
 import type { NodeLog } from './logger.js';
 
 /** The most times in ten seconds that a link is logged as going up, and likewise as going down. */
@@ -14,6 +15,8 @@ type Refusal = Extract<LinkEvent, { type: 'refused' }>;
 
 /** Returns the topic of the notices that end when the link to a bank works again. */
 const topicOf = (peer: string | null): string => `no link with ${peer}`;
+
+const LINK_STATE: NoticeRule = { kind: 'session-state' };
 
 /** Writes a log line for each event of a link, and keeps the notices about that link true. */
 export class LinkLog {
@@ -35,12 +38,12 @@ export class LinkLog {
         break;
       case 'down':
         log.throttled('warn', 'link down', { peer, code: event.reason }, MAX_LOGGED_FLAPS);
-        monitor.notice('info', `The link to ${peer} went down (${event.reason}).`, topicOf(peer));
+        monitor.notice('info', `The link to ${peer} went down (${event.reason}).`, topicOf(peer), LINK_STATE);
         break;
       case 'silent': {
         const reason = `${peer} does not answer, so its node or the path to it is down or overloaded`;
         log.throttled('warn', 'link silent', { peer, reason });
-        monitor.notice('warn', `${reason}.`, topicOf(peer));
+        monitor.notice('warn', `${reason}.`, topicOf(peer), LINK_STATE);
         break;
       }
       case 'restored':
@@ -67,7 +70,11 @@ export class LinkLog {
     } else if (isPast) {
       log.write('info', 'link refused', { ...fields, reason: `before the link came up: ${reason}` });
     } else {
-      monitor.notice(code === 'unreachable' ? 'info' : 'warn', describeRefusal(refusal), topicOf(peer));
+      // Only a missing link to a member ends when that link comes up. Any other refusal is a mere event.
+      const { manifest, linked } = monitor.status();
+      const isMissing = peer !== null && manifest.indexOf(peer) >= 0 && !linked.includes(peer);
+      const level = code === 'unreachable' ? 'info' : 'warn';
+      monitor.notice(level, describeRefusal(refusal), topicOf(peer), isMissing ? LINK_STATE : undefined);
       log.write('warn', 'link refused', fields);
     }
   }

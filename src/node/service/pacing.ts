@@ -1,3 +1,4 @@
+import { duration } from '../../report/text/numbers.js';
 import { monotonicTime, sleep, startTimer, wallTime } from '../../system/time.js';
 import type { Monitor } from '../operator/monitor.js';
 import { errorFields, type NodeLog } from './logger.js';
@@ -61,7 +62,9 @@ export class Pacer {
   detectClockJump(): void {
     const byMs = Math.round(wallTime() - monotonicTime() - this.#clockOffset);
     this.#clockOffset += byMs;
-    if (Math.abs(byMs) > CLOCK_JUMP_MS) this.log.alert('warn', 'clock jumped', { byMs });
+    if (Math.abs(byMs) <= CLOCK_JUMP_MS) return;
+    const reason = `this machine’s clock was set ${byMs > 0 ? 'forward' : 'back'} by ${duration(Math.abs(byMs))}`;
+    this.log.alert('warn', 'clock jumped', { byMs, reason });
   }
 
   /** Ends the present sleep, or else the next one. */

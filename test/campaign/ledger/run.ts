@@ -7,6 +7,7 @@ import { Cluster, type SimulatedNode } from '../../../src/testing/cluster.js';
 import { Random } from '../../../src/virtual/random.js';
 import { type Campaign, type Verdict, violationOf } from '../campaign.js';
 import { type Cryptography, loadCryptography } from '../nodes/cryptography.js';
+import { isAboutLastRead } from '../nodes/problems.js';
 import { judgeMissedEpochs, KeyOracle, UNRESOLVED } from './oracle.js';
 import { drawScenario, MISSING, type Scenario, smallerScenarios } from './scenario.js';
 
@@ -66,7 +67,7 @@ class Run {
     const backups = new Map(restored.map((node) => [node, node.backUp()]));
     const statuses = () => running.map(({ handle }) => handle!.status());
     const isReady = ({ bank, problems }: BankStatus) =>
-      problems.length === 0 || this.#cell(outages, epoch, bank) === 'a';
+      problems.every(isAboutLastRead) || this.#cell(outages, epoch, bank) === 'a';
     await this.#until(() => statuses().every((each) => each.epoch === epoch && isReady(each)));
     for (const { handle } of running) await handle!.requestEpoch();
     await this.#until(() =>

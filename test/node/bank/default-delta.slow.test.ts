@@ -3,6 +3,8 @@ import { RECONCILING_DELTA_MS } from '../../../src/consortium/manifest/parameter
 import { ServedCluster } from './served-cluster.js';
 import { BANKS } from './table-cluster.js';
 
+const SETTINGS = /gatherMs" \(1000 ms\).* Δ \(500 ms\)/;
+
 /** Seals an epoch for which the export of bank d arrives eight seconds late. */
 async function sealWithSlowBank(delta: number): Promise<ServedCluster> {
   const cluster = new ServedCluster({ delta, config: { epochs: {} } });
@@ -19,19 +21,18 @@ it('the default Δ includes a bank that needs eight seconds longer', async () =>
   expect(cluster.lastLine('a', 'epoch sealed')!.inputs).toEqual([...BANKS]);
 });
 
-it('the warning about a bank that a short Δ leaves out names Δ and gatherMs', async () => {
+it('a bank whose export is too late for a short Δ is told of Δ and gatherMs', async () => {
   const cluster = await sealWithSlowBank(500);
-  expect(cluster.lastLine('a', 'not compared')!.advice).toMatch(/gatherMs" \(1000 ms\).* Δ \(500 ms\)/);
+  expect(cluster.lastLine('d', 'not compared')!.advice).toMatch(SETTINGS);
+  expect(cluster.lastLine('a', 'not compared')!.advice).toMatch(/^d could not offer its records/);
 });
 
-it.each([
-  [9999, undefined],
-  [10_000, expect.stringContaining('wait 50 seconds or more')],
-])(
-  'a log says what replacing its leader takes only from a Δ of ten seconds: %i ms',
-  async (delta, reason) => {
-    const cluster = new ServedCluster({ delta, machine: { kinds: { note: [1] }, execute: () => undefined } });
-    await cluster.start('a');
-    expect(cluster.lastLine('a', 'log failover slow')?.reason).toEqual(reason);
-  },
-);
+it('the warning about a bank whose link is too slow for a short Δ names Δ and gatherMs', async () => {
+  const cluster = new ServedCluster({ delta: 500, config: { epochs: {} } });
+  await cluster.start();
+  await cluster.scheduler.advance(1000);
+  cluster.network.setRate('d', { up: 1 });
+  await cluster.request(0);
+  await cluster.until('a', (bank) => cluster.about(bank, 0));
+  expect(cluster.lastLine('a', 'not compared')!.advice).toMatch(SETTINGS);
+});

@@ -104,7 +104,7 @@ it.each(KINDS)('%s is refused while it lacks more than half of its rows, with th
       expect.stringContaining('set "minRows"'),
     ]);
   }
-  expect(bank.alerts[0]).toBe('export collapsed: epoch 0 rows 20 previous 41');
+  expect(bank.alerts[0]).toBe('export collapsed: it has 20 rows in epoch 0, after 41 before');
   await bank.read(21);
 });
 
@@ -118,7 +118,7 @@ it.each(KINDS)('%s may halve down to its last row, but not lose that', async (ki
 it.each(KINDS)('%s with a minRows of 0 is offered after a collapse, which is reported once', async (kind) => {
   const bank = bankWith(kind, 0);
   for (const rows of [40, 19, 19, 10, 40, 20]) await bank.read(rows);
-  expect(bank.alerts).toEqual(['export collapsed: epoch 0 rows 19 previous 40']);
+  expect(bank.alerts).toEqual(['export collapsed: it has 19 rows in epoch 0, after 40 before']);
 });
 
 it.each(KINDS)('%s is refused below minRows, with the remedy, until it is complete', async (kind) => {
@@ -151,7 +151,7 @@ it('a bank that has lost its state compares its export with the last one in its 
   }
   await bank.restart();
   await expect(bank.read(19)).rejects.toMatchObject({ code: 'RECORDS_TOO_FEW' });
-  expect(bank.alerts).toEqual(['export collapsed: epoch 0 rows 19 previous 40']);
+  expect(bank.alerts).toEqual(['export collapsed: it has 19 rows in epoch 0, after 40 before']);
 });
 
 it('a count that cannot be saved neither fails the read nor hides a collapse', async () => {

@@ -122,7 +122,7 @@ aria-pressed="${String(isOwnOnly)}">Only ours to correct</button>`;
 <input id="ledger-words" type="search" name="words" value="${words}" maxlength="200" spellcheck="false" autocomplete="off"></label></div>
 <div class="actions filters">${filterButtons}${ownButton}</div>
 <div>${rows.length > 0 ? table('The ledger of breaks', HEADS, rows) : remark(describeNone(words, all.length, isOwnOnly))}</div>
-<div class="actions">${pageButtons}<span class="soft">${range}</span>${exportButtons}</div>
+<div class="actions">${pageButtons}${range && html`<span class="soft">${range}</span>`}${exportButtons}</div>
 <div>${ledger.latest.unnamed > 0 ? remark(`Not listed, as this bank may not know their keys: ${ledger.latest.unnamed}.`) : ''}</div>
 <div>${ledger.options.masterTable ? remark('“masterTable” is set, so the breaks of deleted rows count as cleared.') : ''}</div>`;
 }

@@ -40,7 +40,7 @@ export function shownEntry(schema: Schema, line: BreakRow): ShownBreak {
     state: line.class,
     reason: '',
     agreed,
-    agreedRecord: about === 'record' && isDecided ? [] : null,
+    agreedRecord: about && isDecided && !isAgreedAbsent ? [] : null,
     dissenters: isDecided ? differing.flatMap(({ banks }) => banks) : [],
     sides,
     difference: field ? differenceOf(field, sides, agreed) : null,

@@ -290,7 +290,9 @@ export class NodeReplication {
     } else if (event.type === 'restored') {
       log.write('info', 'log restored', { index: event.checkpoint.index });
     } else if (event.type === 'proven') {
-      log.alert('error', 'log evidence', { peer: this.#name(event.replica), code: event.fault });
+      const peer = this.#name(event.replica);
+      const reason = `${peer} is proven faulty in the replicated log (${event.fault})`;
+      log.alert('error', 'log evidence', { peer, code: event.fault, reason });
     } else if (event.type === 'refused') {
       log.throttled('info', 'log message refused', { peer: this.#name(event.from), code: event.code });
     }
@@ -307,7 +309,8 @@ export class NodeReplication {
         reason: 'another manifest has certified the opposite outcome: ask the other banks before you act',
       });
     } else if (event.type === 'faulty') {
-      log.alert('error', 'vote changed', { id, peer: this.#name(event.bank) });
+      const peer = this.#name(event.bank);
+      log.alert('error', 'vote changed', { id, peer, reason: `${peer} has changed its vote on ${id}` });
     } else if (event.type === 'refused') {
       log.throttled('info', 'vote refused', { peer: this.#name(event.from), reason: event.reason });
     }

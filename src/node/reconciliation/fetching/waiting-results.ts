@@ -55,6 +55,6 @@ export class WaitingResults {
     monitor.end(EVENT);
     if (!reason) return;
     log.write('warn', EVENT, { results, reason });
-    monitor.notice('warn', reason, EVENT);
+    monitor.notice('warn', reason, EVENT, { kind: 'session-state' });
   }
 }

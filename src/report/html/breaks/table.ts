@@ -271,7 +271,7 @@ function holdingInWords(side: NamedSide, { sides, agreedRecord }: ShownBreak): s
   if (value === '') return 'empty';
   if (!side.hasRecord) return holds === 'agreed' ? 'no record, as agreed' : 'no record';
   if (holds === 'agreed') return 'the agreed record';
-  if (record) return agreedRecord ? 'another record' : 'a record';
+  if (record) return agreedRecord && holds === 'other' ? 'another record' : 'a record';
   if (holds === 'hidden') return 'hidden';
   const records = sides.filter(({ hasRecord }) => hasRecord);
   const isOther = records.some(({ holds }) => holds === 'agreed') || records[0] !== side;

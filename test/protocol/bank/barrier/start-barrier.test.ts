@@ -134,6 +134,16 @@ it('the text of a stall blames neither a bank that is ahead, nor one of the bank
   );
 });
 
+it('the text of a stall does not blame clocks that are equal', () => {
+  const banks = [null, -40].map((clockOffsetMs, i) => ({
+    isPresent: true,
+    status: statusOf({ wish: NOON + 1000 * i }),
+    clockOffsetMs,
+  }));
+  const [cause] = describeStall({ epoch: EPOCH, waitedMs: 0, isUnderWay: false, banks }, String).split('. ');
+  expect(cause).toMatch(/yet to agree on a start time/);
+});
+
 it('a bank that announces its wish as its run is said to read only once that run is named', () => {
   const bank = new Driver().at(NOON);
   const textFor = (run: number) =>
