@@ -42,7 +42,7 @@ export const placeholders = [
   {
     name: 'placeholder-votes',
     fault: 'takes a placeholder for a record with empty fields',
-    file: 'protocol/steps/resolve/finalizer.ts',
+    file: 'protocol/model/outcome/collected-data.ts',
     find: '(entry?.isPlaceholder ? null : entry)',
     replace: 'entry',
     campaign: 'placeholders',
@@ -82,7 +82,7 @@ export const placeholders = [
   {
     name: 'placeholder-penalised',
     fault: 'charges a bank for a placeholder as if it had not opened its version',
-    file: 'protocol/steps/resolve/finalizer.ts',
+    file: 'protocol/model/outcome/collected-data.ts',
     find: 'unopenedBy(decoded, opened)',
     replace: 'unopenedBy(decoded, versions)',
     campaign: 'placeholders',
@@ -94,7 +94,8 @@ export const placeholders = [
     fault: "takes a placeholder for an unopened row when it checks a bank's proof",
     file: 'protocol/steps/resolve/finalizer.ts',
     find: 'proofStatuses(manifest, decoded, opened,',
-    replace: 'proofStatuses(manifest, decoded, versions,',
+    replace:
+      'proofStatuses(manifest, decoded, new Map([...opened].map(([row, all]) => [row, all.map((one) => (one?.isPlaceholder ? null : one))])),',
     campaign: 'placeholders',
     attack: 'a bank proves an opened placeholder',
     alarm: /^the totals are left out$/,
