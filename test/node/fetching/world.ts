@@ -33,7 +33,8 @@ export interface WorldOptions extends Partial<Pick<ClusterOptions['terms'], 'pro
   readonly protocol?: number;
   /** Whether the manifest names the reconcile function. By default it does. */
   readonly hasFunction?: boolean;
-  readonly statistics?: 'on';
+  /** Further parameters of the manifest. */
+  readonly parameters?: ClusterOptions['terms']['parameters'];
   readonly config?: Partial<BankConfig>;
   /** Replaces the usual table of a bank on a day. */
   readonly rowsOf?: (bank: string, day: number) => Table;
@@ -84,7 +85,8 @@ export class FetchingWorld {
         oprf: profile === 'private' ? {} : undefined,
         parameters: {
           delta: DELTA,
-          statistics: options.statistics ?? 'none',
+          statistics: 'none',
+          ...options.parameters,
           ...(hasFunction && { reconcileFunction: terms }),
         },
       },

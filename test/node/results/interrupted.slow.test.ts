@@ -82,7 +82,7 @@ describe('a nightly job loses nothing, although its peers have left,', () => {
   });
 
   it.each<[string, WorldOptions]>([
-    ['under the shared profile, with totals', { profile: 'shared', statistics: 'on' }],
+    ['under the shared profile, with totals', { profile: 'shared', parameters: { statistics: 'on' } }],
     ['under the private profile', { profile: 'private' }],
     ['in a partition under protocol 12', { protocol: 12, schema: partition(SCHEMA, 2, ['1000'])[0]! }],
   ])('in an epoch with a base, %s', async (_, options) => {
@@ -92,6 +92,25 @@ describe('a nightly job loses nothing, although its peers have left,', () => {
       for (let night = 0; night < 3; night++) await world.night();
       expect(crash.hasCrashed).toBe(true);
       await ensureNothingLost(world, 1, expected);
+    });
+  });
+
+  it('if it and another bank cannot read a row', async () => {
+    const withBadRow = (bank: string, day: number) => [
+      ...rowsOf(bank, day),
+      { k: 300, v: 'ad'.includes(bank) ? Number.NaN : 1 },
+    ];
+    const options = { rowsOf: withBadRow, parameters: { maxUnreadableRows: 1 } };
+    const expected = await undisturbed(options);
+    expect(expected.details.notCompared).toContainEqual(
+      expect.objectContaining({ bank: 'a', cause: 'unreadable' }),
+    );
+    await inWorld(options, async (world) => {
+      crashAt(world, whileWriting(world, 0));
+      await world.night();
+      expect(world.hasFile('d', 0)).toBe(false);
+      await world.start('d');
+      await ensureNothingLost(world, 0, expected);
     });
   });
 
