@@ -60,10 +60,10 @@
  *
  * ## Change the manifest
  *
- * To change the members, keys or terms, make the new manifest with the commands that
- * `concordat keygen --help` lists. Agree on an epoch that no bank has begun, from which the new manifest will
- * apply. Once a bank has sealed the epoch before it, give it the input `reconfigure`, which makes it sign the
- * change. A bank that has signed takes no further part under the old manifest.
+ * To change the members, keys or terms, make the new manifest with `createConsortium` or `node init`, in a new
+ * folder with a copy of the keystore. Agree on an epoch that no bank has begun, from which it will apply. Once
+ * a bank has sealed the epoch before it, give it the input `reconfigure`, which makes it sign the change. A
+ * bank that has signed takes no further part under the old manifest.
  *
  * Collect the signatures of a quorum, and combine them with `assembleReconfiguration`. Add the combined
  * reconfiguration to a `ConfigurationHistory`. Create a new `Bank` from the history's `manifest` and `chain`,

@@ -19,10 +19,8 @@ export async function addFingerprints(file: string, password: string, prefix = '
   writeFileSync(file, JSON.stringify({ ...terms, fingerprints }));
 }
 
-/** Returns the options with which `concordat reveal` accepts the keys of these public-key files in a folder. */
-export function fingerprintOptions(folder: string, files: readonly string[]): string[] {
-  return files.flatMap((file) => {
-    const { keys } = readSetupFile(join(folder, file), ['keys']);
-    return ['--fingerprint', fingerprintOf(keys.id, keys)];
-  });
+/** Returns the `fingerprints` of a consortium.json for banks whose public-key files are in a folder. */
+export function fingerprintsIn(folder: string, banks: readonly string[]): Record<string, string> {
+  const keysOf = (bank: string) => readSetupFile(join(folder, `${bank}.pub.json`), 'keys').keys;
+  return Object.fromEntries(banks.map((bank) => [bank, fingerprintOf(bank, keysOf(bank))]));
 }

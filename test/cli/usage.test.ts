@@ -66,7 +66,9 @@ describe('an option that is given twice', () => {
 });
 
 it.each(['é=1,é=2', 'é=1, e\u0301=2'])('--oprf-allowances refuses the repeated bank in %s', async (list) => {
-  expect(refusal(await concordat(cwd, 'manifest', '--oprf-allowances', list), 2)).toContain('names é twice');
+  expect(refusal(await concordat(cwd, 'node', 'change', '--oprf-allowances', list), 2)).toContain(
+    'names é twice',
+  );
 });
 
 it('verify refuses every pair of document kinds, because it would check only one', async () => {

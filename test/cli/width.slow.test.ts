@@ -1,7 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { concordat, type Run } from './built.js';
-import { fingerprintOptions } from './fingerprints.js';
 import { Folder } from './folder.js';
 import { writeConsortium } from './small-consortium.js';
 
@@ -14,8 +13,7 @@ beforeAll(() => {
 afterAll(() => folder.remove());
 afterEach(() => vi.unstubAllEnvs());
 
-const BANKS = ['a', 'b', 'c', 'd'];
-const each = (kind: string): string[] => BANKS.map((bank) => `${bank}.${kind}.json`);
+const ALONE = { schema: 'schema.json', profile: 'shared', banks: { b: '127.0.0.1:1' } };
 const reconcile = ['reconcile', '--schema', 'schema.json'];
 
 /** Every command as a consortium would give them, each on what the ones before it left. */
@@ -24,20 +22,8 @@ const commands = (): [string, string[]][] => [
   ['simulate', ['simulate', '--banks', '4', '--records', '30', '--disputed', '0.1', '--statistics', 'on']],
   ['simulate naive', ['simulate', '--protocol', 'naive', '--banks', '4', '--records', '30']],
   ['verify', ['verify', '--manifest', 'out/manifest.json', 'out/seal.json']],
-  ...BANKS.map((id): [string, string[]] => ['keygen', ['keygen', '--id', id, '--kdf-cost', '10']]),
-  [
-    'manifest, proposed',
-    ['manifest', '--schema', 'schema.json', '--profile', 'private', '--out', 'm.json', ...each('pub')],
-  ],
-  ...BANKS.map((id): [string, string[]] => [
-    'reveal',
-    ['reveal', '--keystore', `${id}.keystore.json`, 'm.proposal.json'],
-  ]),
-  ...BANKS.map((id): [string, string[]] => [
-    'sign',
-    ['sign', '--keystore', `${id}.keystore.json`, 'm.proposal.json', ...each('reveal')],
-  ]),
-  ['manifest', ['manifest', '--out', 'm.json', 'm.proposal.json', ...each('reveal'), ...each('signature')]],
+  ['keygen', ['keygen', '--id', 'a', '--kdf-cost', '10']],
+  ['node init', ['node', 'init', folder.write('consortium.json', ALONE), '--bank', 'b', '--kdf-cost', '10']],
 ];
 
 /** Columns of the widest line, as a terminal counts them. */
@@ -53,11 +39,10 @@ describe('every command', () => {
     vi.stubEnv('CONCORDAT_PASSWORD', 'correct horse battery');
     for (const [name, args] of commands()) {
       // Colour is drawn in turn: each command is run once, since some refuse to be run again.
-      const isColoured = !['keygen', 'sign'].includes(name);
+      const isColoured = name !== 'keygen';
       vi.stubEnv('FORCE_COLOR', isColoured ? '1' : '');
       vi.stubEnv('NO_COLOR', isColoured ? '' : '1');
-      const known = name === 'reveal' ? fingerprintOptions(folder.path, each('pub')) : [];
-      const ran = await concordat(folder.path, ...args, ...known);
+      const ran = await concordat(folder.path, ...args);
       expect([name, ran.code]).toEqual([name, 0]);
       // What is told on standard error is one line, for programs as much as for people.
       expect(width({ ...ran, stderr: '' }), `${name}:\n${ran.stdout}`).toBeLessThanOrEqual(80);

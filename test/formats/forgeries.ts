@@ -24,7 +24,7 @@ export function signDealing(
   suite: Suite,
 ): string {
   const body = fromHex(dealing).subarray(0, -SIGNATURE_LENGTH);
-  const generation = dkgOf(readSetupFile(proposalFile, ['proposal']).proposal)!;
+  const generation = dkgOf(readSetupFile(proposalFile, 'proposal').proposal)!;
   return (
     toHex(body) + toHex(suite.identity.sign(dealer.identity, generation.dealingDigest(dealer.index, body)))
   );

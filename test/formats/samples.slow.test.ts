@@ -9,11 +9,14 @@ import { loadSuite } from '../../src/consortium/manifest/load-suite.js';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { DOCUMENT_VERSIONS } from '../../src/crypto/encoding/versions.js';
 import { readCeremonyState } from '../../src/extensions/zk/ceremony/folder.js';
+import { readSetupFile } from '../../src/node/setup/bank-files.js';
 import { readInvitation } from '../../src/node/setup/invitation.js';
 import { readLostLogs } from '../../src/node/storage/lost-logs.js';
 import { build, concordat, ROOT } from '../cli/built.js';
+import { fingerprintsIn } from '../cli/fingerprints.js';
 import { Folder } from '../cli/folder.js';
 import { hasSoftHsm, MODULE } from '../host/pkcs11/softhsm.js';
+import { SetupSteps } from '../node/setup/setup-steps.js';
 import { textOf } from '../package/documents.js';
 import { PAIR, PASSWORD, TOKEN_PIN, unpackFolders } from './banks.js';
 import { filesOf, RELEASES } from './releases.js';
@@ -79,9 +82,20 @@ describe.each(WITH_SAMPLES)('release $version', ({ folder: release }) => {
 
   it('has a setup that can be finished, and a ceremony whose transcript is signed', async () => {
     const { folder, run } = unpack('setup.zip', 'steps');
-    const reveals = PAIR.map((bank) => `${bank}.reveal.json`).join(' ');
-    await run(`sign --keystore north.keystore.json manifest.proposal.json ${reveals}`);
-    expect(folder.json('steps/north.signature.json').format).toBe('concordat-signature');
+    const { proposal } = readSetupFile(folder.at('steps/manifest.proposal.json'), 'proposal');
+    const { protocol, parameters } = proposal;
+    folder.write('steps/consortium.json', {
+      schema: 'schema.json',
+      profile: 'shared',
+      banks: { north: 'north:7400', south: 'south:7400' },
+      fingerprints: fingerprintsIn(folder.at('steps'), PAIR),
+      protocol,
+      statistics: parameters.statistics,
+    });
+    await new SetupSteps(folder.at('steps'), PASSWORD).sign('south');
+    await run('node init consortium.json --bank north --out . --exchange .');
+    const { consortiumId } = folder.json('steps/south.signature.json');
+    expect(folder.json('steps/manifest.json').consortiumId).toBe(consortiumId);
 
     const { head, open } = readCeremonyState(folder.at('steps/ceremony'));
     expect([toHex(head), open]).toEqual([folder.json('steps/verified.json').head, null]);

@@ -8,8 +8,9 @@ import { statementDigest } from '../../src/consortium/signing/statement.js';
 import { RunningBank } from '../../src/node/bank/running-bank.js';
 import { createKeys } from '../../src/node/index.js';
 import { writeEvidenceFile } from '../../src/node/storage/evidence-file.js';
-import { addFingerprints, fingerprintOptions } from '../cli/fingerprints.js';
+import { addFingerprints } from '../cli/fingerprints.js';
 import { basic, bytesOf, suite } from '../conformance/signing.js';
+import { SetupSteps } from '../node/setup/setup-steps.js';
 import { reservePort } from '../ports.js';
 import { PAIR, PASSWORD, TOKEN_PIN } from './banks.js';
 import { appendNote, ENGINES } from './replicas.js';
@@ -89,15 +90,15 @@ async function recordPartitionedBanks(): Promise<void> {
   keepArchive('partitions.zip', [...PAIR, 'exported'], 'parted');
 }
 
-/** A setup step by step that lacks only its signatures, and a finished practice ceremony of the same banks. */
+/** A setup that lacks only its signatures, with its proposal, and a finished practice ceremony of the same banks. */
 async function recordSetupAndCeremony(): Promise<void> {
   const run = (line: string) => concordat(line, 'steps');
   const publicFiles = PAIR.map((bank) => `${bank}.pub.json`);
   write('steps/schema.json', TABLE_SCHEMA);
   await atBoth((bank) => run(`keygen --id ${bank} --profile shared --kdf-cost 10`));
-  await run(`manifest --schema schema.json --profile shared ${publicFiles.join(' ')}`);
-  const known = fingerprintOptions(at('steps'), publicFiles).join(' ');
-  await atBoth((bank) => run(`reveal --keystore ${bank}.keystore.json ${known} manifest.proposal.json`));
+  const steps = new SetupSteps(at('steps'), PASSWORD);
+  steps.propose(PAIR, { profile: 'shared' });
+  await atBoth((bank) => steps.reveal(bank));
 
   await run(`ceremony start ceremony ${publicFiles.join(' ')} --practice --beacon-source tests`);
   for (const [phase, bank] of PAIR.entries()) {

@@ -26,9 +26,8 @@ describe('the promise about the command line', () => {
     expect(marked.map((command) => command.name()).sort()).toEqual(listed('Experimental commands').sort());
   });
 
-  it('promises keygen, but none of the steps that follow it', () => {
+  it('promises keygen', () => {
     expect(listed('Stable commands')).toContain('keygen');
-    expect(listed('Experimental commands')).toEqual(expect.arrayContaining(['manifest', 'reveal', 'sign']));
   });
 
   it('promises no option of a stable command that serves proofs or the replicated log', async () => {

@@ -106,61 +106,54 @@ async function createConsortium(folder, step) {
     key: ['id'],
     fields: { id: { type: 'string' }, balance: { type: 'integer', min: '0', max: '1000000' } },
   });
-  const keystoreFile = (id) => ['--keystore', `${id}.keystore.json`];
+  const fingerprints = {};
   for (const id of BANKS) {
-    copyFileSync(join(folder, '..', `${id}.keystore.json`), join(folder, `${id}.keystore.json`));
-    await step(`public keys of ${id}`, 'keygen', ...keystoreFile(id), '--profile', 'shared');
+    mkdirSync(join(folder, id), { recursive: true });
+    copyFileSync(join(folder, '..', `${id}.keystore.json`), join(folder, id, `${id}.keystore.json`));
+    fingerprints[id] = fingerprintOf(id, readSetupFile(join(folder, '..', `${id}.pub.json`), 'keys').keys);
   }
-  const ceremony = ['--ceremony', '../setup'];
-  const terms = ['--schema', 'schema.json', '--profile', 'shared', '--proofs', 'required', ...ceremony];
-  // Four nodes and their provers share one machine, so both waits are generous.
-  const waits = ['--delta', '10000', '--proving-time', '600000'];
-  await step('propose', 'manifest', ...terms, ...waits, ...filesOfAll('pub'));
-  const proposal = 'manifest.proposal.json';
-  const fingerprints = filesOfAll('pub').flatMap((file) => {
-    const { keys } = readSetupFile(join(folder, file), ['keys']);
-    return ['--fingerprint', fingerprintOf(keys.id, keys)];
+  writeJson(join(folder, 'consortium.json'), {
+    schema: 'schema.json',
+    profile: 'shared',
+    banks: Object.fromEntries(BANKS.map((id, bank) => [id, `127.0.0.1:${FIRST_PORT + bank}`])),
+    fingerprints,
+    statistics: 'on',
+    proofs: 'required',
+    ceremony: '../setup',
+    // Four nodes and their provers share one machine, so both waits are generous.
+    delta: 10_000,
+    provingTime: 600_000,
   });
-  for (const id of BANKS)
-    await step(`${id} reveals`, 'reveal', ...keystoreFile(id), ...fingerprints, proposal);
-  for (const id of BANKS)
-    await step(`${id} signs`, 'sign', ...keystoreFile(id), ...ceremony, proposal, ...filesOfAll('reveal'));
-  await step('manifest', 'manifest', proposal, ...filesOfAll('reveal'), ...filesOfAll('signature'));
+  const init = (id) =>
+    step(`setup of ${id}`, 'node', 'init', 'consortium.json', '--bank', id, '--data', `${id}.csv`);
+  await Promise.all(BANKS.map(init));
 }
 
 /** Each bank has one balance that differs from the others', so every bank has four rows to prove. */
 const balancesOf = (bank) => Array.from({ length: RECORDS }, (_, i) => 10 * i + (i === bank ? 7 : 0));
 
 async function sealEpoch(folder, step) {
-  const peers = Object.fromEntries(BANKS.map((id, bank) => [id, `127.0.0.1:${FIRST_PORT + bank}`]));
   const runs = BANKS.map((id, bank) => {
     const rows = balancesOf(bank).map((balance, i) => `account-${i},${balance}\n`);
     writeFileSync(join(folder, `${id}.csv`), `id,balance\n${rows.join('')}`);
-    writeJson(join(folder, `${id}.node.json`), {
-      bank: id,
-      keys: { keystore: `${id}.keystore.json` },
-      directory: `${id}/state`,
-      results: `${id}/results`,
-      ledger: `${id}/ledger`,
-      successors: `${id}/successors`,
-      listen: peers[id],
-      peers,
-      data: { source: `${id}.csv` },
-      proofKeys: '../setup/proving.zkey',
-    });
-    const log = existsSync(join(folder, id, 'state', 'from-0')) ? [] : ['--log', 'new'];
-    return step(`node of ${id}`, 'node', 'run', '--config', `${id}.node.json`, '--once', ...log);
+    return step(`node of ${id}`, 'node', 'run', '--config', `${id}/node.json`, '--once');
   });
   await Promise.all(runs);
   for (const id of BANKS)
-    await step(`export of ${id}`, 'export', '--config', `${id}.node.json`, '--out', `${id}/out`);
-  await step('verify the seal', 'verify', '--manifest', 'manifest.json', 'bank-a/results/000000/seal.json');
+    await step(`export of ${id}`, 'export', '--config', `${id}/node.json`, '--out', `${id}/out`);
+  await step(
+    'verify the seal',
+    'verify',
+    '--manifest',
+    'bank-a/manifest.json',
+    'bank-a/results/000000/seal.json',
+  );
 }
 
 /** The manifest must have the ceremony's key, and every node the totals of all four banks, which count only with a proof. */
 function checkResult(folder) {
   const setup = join(folder, '..', 'setup');
-  const { proofs } = readJson(join(folder, 'manifest.json'));
+  const { proofs } = readJson(join(folder, 'bank-a', 'manifest.json'));
   deepStrictEqual(
     [proofs.keys, proofs.key],
     ['ceremony', readJson(join(setup, 'verification-key.json')).digest],

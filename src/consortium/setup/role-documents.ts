@@ -38,10 +38,6 @@ export const rolesShape = v.pipe(
 /** The names of a consortium's banks, in the order of their indices. */
 type Named = readonly { readonly id: string }[];
 
-/** Returns the JSON form of roles in a consortium of these banks. */
-export const rolesDocument = (roles: readonly Role[], banks: Named): object[] =>
-  roles.map((role) => ({ ...role, banks: role.banks.map((bank) => banks[bank]!.id) }));
-
 /**
  * Parses roles from JSON, and sorts them as a manifest requires.
  * @param json parsed JSON of any shape

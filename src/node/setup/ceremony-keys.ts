@@ -1,10 +1,6 @@
 import type { ProofTerms } from '../../consortium/manifest/proof-terms.js';
-import {
-  type ManifestProposal,
-  type ProposedBank,
-  proposalDigest,
-} from '../../consortium/setup/manifest-proposal.js';
-import { equalBytes, fromHex } from '../../crypto/encoding/bytes.js';
+import type { ProposedBank } from '../../consortium/setup/manifest-proposal.js';
+import { fromHex } from '../../crypto/encoding/bytes.js';
 import { throwUsageError } from '../../system/errors.js';
 import { proofSystem } from '../extensions.js';
 
@@ -43,32 +39,4 @@ export async function ceremonyKeys(
   }
   const contributors = phases.map((phase) => [...phase.contributors].sort());
   return { circuit: fromHex(circuit), key: key.bytes, transcript: fromHex(head), contributors };
-}
-
-/**
- * Checks a proposal's proof keys and contributors against the ceremony itself, since the proposer could have
- * made them up.
- * @throws `USAGE_INVALID`
- */
-export async function expectCeremony(
-  proposal: ManifestProposal,
-  folder: string | undefined,
-  progress?: CeremonyProgress,
-): Promise<void> {
-  const { proofs, banks } = proposal;
-  if (!proofs) {
-    if (folder !== undefined) {
-      throwUsageError('--ceremony: the proposal requires no proofs. Leave the option out');
-    }
-    return;
-  }
-  if (folder === undefined) {
-    throwUsageError('the proposal requires proofs. Give --ceremony, so that their keys can be checked');
-  }
-  const shown = { ...proposal, proofs: { ...proofs, ...(await ceremonyKeys(folder, banks, progress)) } };
-  if (!equalBytes(proposalDigest(shown), proposalDigest(proposal))) {
-    throwUsageError(
-      `--ceremony: the proposal has other keys or contributors than ${folder}. Compare the ceremony with the proposing bank before you sign`,
-    );
-  }
 }

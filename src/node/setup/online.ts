@@ -15,14 +15,14 @@ import { wordingOf } from './wording.js';
 type Reporter = Pick<Exchange, 'courier' | 'onStatus'>;
 type Member = Reporter & Pick<NodeSetup, 'config' | 'consortium' | 'suite'>;
 
-/** Returns the other banks of a successor. A bank that gets new keys is known only by those. */
+/** Returns the banks of a successor. A bank that gets new keys is known only by those. */
 export function partnersOf(
   inForce: Manifest,
   { add, rotate }: Pick<ManifestChange, 'add' | 'rotate'>,
-  others: readonly string[],
+  ids: readonly string[],
   addresses: Readonly<Record<string, string>>,
 ): Partner[] {
-  return others.map((bank) => ({
+  return ids.map((bank) => ({
     bank,
     fingerprint: bank === rotate?.bank ? rotate.fingerprint : (fingerprintIn(inForce, bank) ?? add[bank]!),
     address: addresses[bank],
@@ -60,9 +60,8 @@ export async function offerSignatures(member: Member, secrets: BankSecrets, exch
     const file = join(exchange, `${config.bank}.${kind}.json`);
     if (existsSync(file)) await courier?.send(file);
   }
-  const others = manifest.banks.map(({ id }) => id).filter((id) => id !== config.bank);
-  const partners = partnersOf(manifest, { add: {} }, others, config.peers);
-  await linkMember(member, secrets, previous?.manifest, partners);
+  const ids = manifest.banks.map(({ id }) => id);
+  await linkMember(member, secrets, previous?.manifest, partnersOf(manifest, { add: {} }, ids, config.peers));
 }
 
 /** Waits for a setup or a change, and then closes its links, if it has any. */

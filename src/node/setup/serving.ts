@@ -20,22 +20,15 @@ export async function awaitServing(
   node: Pick<NodeSetup, 'config' | 'consortium'> & Pick<Exchange, 'onStatus' | 'courier'>,
 ): Promise<void> {
   const { previous, chain } = node.consortium;
-  const isOpen = (firstEpoch: number) => isLocked(storeFolder(node.config.directory, firstEpoch));
+  const isOpen = (firstEpoch: number): Promise<boolean> =>
+    FileLock.expectFree(nodeFileSystem, join(storeFolder(node.config.directory, firstEpoch), 'lock'))
+      .then(() => false)
+      .catch((error) => isConcordatError(error, 'LOG_LOCKED') || Promise.reject(error));
   if (!previous || !(await isOpen(previous.chain.epoch))) return;
 
   node.onStatus('the change is in force; waiting for the node to switch', 'consented');
   for (let end = Infinity; monotonicTime() < end && !(await isOpen(chain.epoch)); await sleep(POLL_MS)) {
     node.courier?.signal?.throwIfAborted();
     if (!(await isOpen(previous.chain.epoch))) end = Math.min(end, monotonicTime() + REOPEN_MS);
-  }
-}
-
-async function isLocked(store: string): Promise<boolean> {
-  try {
-    await FileLock.expectFree(nodeFileSystem, join(store, 'lock'));
-    return false;
-  } catch (error) {
-    if (!isConcordatError(error, 'LOG_LOCKED')) throw error;
-    return true;
   }
 }

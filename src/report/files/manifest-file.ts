@@ -21,16 +21,6 @@ export function expectNoRealManifest(directory: string): void {
 }
 
 /**
- * Refuses to write the manifest `text` over any file other than itself or the manifest of a dry run.
- * @throws `OUTPUT_FAILED`
- */
-export function expectNoOtherManifest(path: string, text: string): void {
-  if (existsSync(path) && readFileSync(path, 'utf8') !== text && !isDryRunManifest(path)) {
-    throwOutputError(path, 'it differs from this manifest, and is not overwritten; choose another --out');
-  }
-}
-
-/**
  * Returns whether a file claims to be the manifest of a dry run. Nothing is verified: this guards against a
  * mistake, not against tampering.
  */

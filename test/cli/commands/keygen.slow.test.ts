@@ -193,13 +193,10 @@ describe('keygen', () => {
     expect(ran).toMatchObject({ code: 2, stderr: expect.stringContaining('its directory does not exist') });
   });
 
-  it('explains the steps to a manifest', async () => {
+  it('names the commands that create a consortium', async () => {
     const { code, stdout } = await concordat('keygen', '--help');
     expect(code).toBe(0);
-    for (const step of ['keygen', 'manifest', 'reveal', 'sign'])
-      expect(stdout).toContain(`concordat ${step} `);
     expect(stdout).toContain('`concordat node keygen` and `node init`');
-    expect(stdout).toContain('experimental');
   });
 });
 

@@ -1,35 +1,29 @@
 import { chmodSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { openKeystore } from '../../../src/cli/keystore.js';
+import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
+import { privacyNotice } from '../../../src/consortium/manifest/profile.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { eraseShare, readShare, shareFile, writeShare } from '../../../src/node/oprf/share-file.js';
+import type { Settings } from '../../../src/node/service/consortium-rules.js';
 import { readManifestFile } from '../../../src/node/service/reconfiguration.js';
 import { alterShare, signDealing } from '../../formats/forgeries.js';
+import { SetupSteps } from '../../node/setup/setup-steps.js';
 import { textOf } from '../../package/documents.js';
 import { expectMode, LACKS_MODES } from '../../platform.js';
 import { concordat, refusal } from '../built.js';
-import { fingerprintOptions } from '../fingerprints.js';
 import { Folder } from '../folder.js';
 import { banks, password, schema } from './setup-fixture.js';
 
 const suite = defaultSuite(await loadBls());
 const guide = textOf('docs/guides/privacy.md#operate-under-the-private-profile');
-/** The steps of `concordat keygen --help`, under the private profile. */
-const SETUP = [
-  'keygen --id $BANK --profile private',
-  'manifest --schema schema.json --profile private *.pub.json',
-  'reveal --keystore $BANK.keystore.json manifest.proposal.json',
-  'sign --keystore $BANK.keystore.json manifest.proposal.json *.reveal.json',
-  'manifest --out manifest.json manifest.proposal.json *.reveal.json *.signature.json',
-];
 const VERIFY = guide.match(/(?<=^concordat )verify .*/gm)!;
 const created = new Folder();
 const folders = [created];
 let folder = created;
 let revealed: Folder;
-let shown = '';
 
 function copyOf(source: Folder): Folder {
   folders.push(source.copy());
@@ -38,40 +32,29 @@ function copyOf(source: Folder): Folder {
 const named = (ending: string, at = '.') =>
   readdirSync(folder.at(at)).filter((name) => name.endsWith(ending));
 
-function run(line: string | undefined, bank = 'bank-a') {
-  const words = line!
-    .replaceAll('$BANK', bank)
-    .replace('keygen --id', 'keygen --kdf-cost 10 --id')
-    .split(' ');
-  if (words[0] === 'reveal') words.push(...fingerprintOptions(folder.path, named('.pub.json')));
-  return concordat(folder.path, ...words.flatMap((word) => (word[0] === '*' ? named(word.slice(1)) : word)));
-}
+const run = (line: string) => concordat(folder.path, ...line.split(' '));
+const steps = () => new SetupSteps(folder.path, password);
+const propose = (settings: Settings = {}) => steps().propose(banks, { profile: 'private', ...settings });
 
-/** Runs a command at each of these banks, and returns the last bank's output on one line. */
-async function all(line: string | undefined, among = banks): Promise<string> {
-  let told = '';
-  for (const bank of /^manifest/.test(line!) ? among.slice(0, 1) : among) {
-    const { code, stdout, stderr } = await run(line, bank);
-    expect(code, `${line}: ${stderr}`).toBe(0);
-    told = stdout;
-  }
-  return told.replaceAll(/\s+/g, ' ');
+/** Runs a command that must succeed, and returns its output on one line. */
+async function must(line: string): Promise<string> {
+  const { code, stdout, stderr } = await run(line);
+  expect(code, `${line}: ${stderr}`).toBe(0);
+  return stdout.replaceAll(/\s+/g, ' ');
 }
 
 const secretsOf = (bank: string) => openKeystore(folder.at(`${bank}.keystore.json`), { password }, suite.bls);
 const manifestAt = () => readManifestFile(folder.at('manifest.json'), suite);
 
-function moveAway(): void {
-  for (const kind of ['pub', 'reveal', 'signature'])
-    for (const name of named(`.${kind}.json`)) rmSync(folder.at(name));
-}
-
 beforeAll(async () => {
   vi.stubEnv('CONCORDAT_PASSWORD', password);
   folder.write('schema.json', schema);
-  for (const line of SETUP.slice(0, 3)) shown = await all(line);
+  for (const bank of banks) await must(`keygen --id ${bank} --profile private --kdf-cost 10`);
+  propose();
+  for (const bank of banks) await steps().reveal(bank);
   revealed = copyOf(folder);
-  for (const line of SETUP.slice(3)) await all(line);
+  for (const bank of banks) await steps().sign(bank);
+  folder.write('manifest.json', manifestDocument(steps().assemble()));
 }, 240_000);
 beforeEach(() => {
   folder = copyOf(created);
@@ -81,16 +64,16 @@ afterAll(() => {
   vi.unstubAllEnvs();
 });
 
-describe('the setup step by step', () => {
+describe('the setup of the private profile', () => {
   it('tells a bank how many guesses Byzantine banks can test before it signs', () =>
-    expect(shown).toContain('1 Byzantine bank can test 51,000 guesses in 30 days'));
+    expect(privacyNotice(propose()).join()).toContain('1 Byzantine bank can test 51,000 guesses in 30 days'));
 
   it('stores each bank’s share encrypted and for its owner only, and allows signing again', async () => {
     const [manifest, own, other] = [manifestAt(), await secretsOf('bank-a'), await secretsOf('bank-b')];
     const [shares, terms] = [folder.at('shares'), manifest.oprf!];
     const read = (secrets = own) => readShare(shares, manifest, 'bank-a', secrets);
     const file = shareFile(shares, terms, 'bank-a');
-    await all(SETUP[3], ['bank-a']);
+    await steps().sign('bank-a');
     expect(named('', 'shares')).toHaveLength(4);
     expect(readFileSync(file, 'utf8')).not.toContain(toHex(read()));
     expect(() => read(other)).toThrow('another keystore');
@@ -104,57 +87,33 @@ describe('the setup step by step', () => {
     expect(read).toThrow('not the share of bank-a');
   });
 
-  it.each([
-    ['manifest --schema schema.json --profile shared *.pub.json', 'bank-d made keys for private'],
-    [
-      'manifest --schema schema.json --profile shared --oprf-allowances bank-a=5 *.pub.json',
-      'require the private profile',
-    ],
-    ['manifest --oprf-allowances bank-a=5 manifest.proposal.json', 'fixed in the proposal'],
-    [SETUP[2], 'signed already'],
-  ])('refuses %s', async (line, reason) => expect(refusal(await run(line), 2)).toContain(reason));
+  it('deals no more once the bank has signed', () =>
+    expect(steps().reveal('bank-a')).rejects.toThrow('signed already'));
 
-  it('opens no statistics unless asked, and then warns whoever reveals or signs', async () => {
+  it('opens no statistics unless asked, and then warns', () => {
     expect(manifestAt().parameters.statistics).toBe('none');
-    moveAway();
     folder.write('schema.json', { ...schema, fields: { ...schema.fields, sum: { type: 'integer' } } });
-    await all('keygen --keystore $BANK.keystore.json');
-    expect(await all(SETUP[1])).toContain('Totals no statistics are opened');
+    expect(privacyNotice(propose()).join()).toContain('Totals: no statistics are opened');
     const warning = 'A series of totals reveals a single changed balance exactly';
-    expect(await all(`${SETUP[1]} --statistics on`)).toContain(warning);
-    expect(await all(`${SETUP[2]} --json`)).toContain(warning);
-    expect(await run(`${SETUP[3]} --json`)).toMatchObject({
-      code: 0,
-      stderr: expect.stringContaining(warning),
-    });
+    expect(privacyNotice(propose({ statistics: 'on' })).join()).toContain(warning);
   });
 
-  it('refuses hash partitions as bad usage, before a proposal is written', async () => {
-    folder = copyOf(revealed);
+  it('refuses hash partitions', () => {
     folder.write('schema.json', { ...schema, partition: { index: 0, count: 8, bounds: [] } });
-    rmSync(folder.at('manifest.proposal.json'));
-    expect(await run(SETUP[1])).toMatchObject({
-      code: 2,
-      stderr: expect.stringContaining('the private profile cannot have hash partitions'),
-    });
-    expect(() => folder.json('manifest.proposal.json')).toThrow('ENOENT');
+    expect(propose).toThrow('the private profile cannot have hash partitions');
   });
 
-  it('tells how many guesses Byzantine banks can test in all partitions, which have one key', async () => {
-    folder = copyOf(revealed);
+  it('tells how many guesses Byzantine banks can test in all partitions, which have one key', () => {
     folder.write('schema.json', { ...schema, partition: { index: 0, count: 8, bounds: [...'1234567'] } });
-    rmSync(folder.at('manifest.proposal.json'));
-    expect(await all(SETUP[1])).toContain('1 Byzantine bank can test 408,000 guesses in 30 days');
+    expect(privacyNotice(propose()).join()).toContain('1 Byzantine bank can test 408,000 guesses in 30 days');
   });
 
   it('gets no second dealing after the last bank has changed its offer', async () => {
     folder = copyOf(revealed);
-    for (const name of ['bank-a.reveal', 'bank-d.pub', 'manifest.proposal'])
-      rmSync(folder.at(`${name}.json`));
-    await all('keygen --keystore $BANK.keystore.json', ['bank-d']);
-    await all(SETUP[1]);
-    expect(refusal(await run(SETUP[2]), 2)).toContain('has dealt for other');
-    expect(named('bank-a.reveal.json')).toEqual([]);
+    for (const name of ['bank-a.reveal', 'bank-d.pub']) rmSync(folder.at(`${name}.json`));
+    await must('keygen --keystore bank-d.keystore.json');
+    propose();
+    await expect(steps().reveal('bank-a')).rejects.toThrow('has dealt for other');
   });
 
   it('stops with evidence at a signed invalid dealing, and without evidence at a damaged one', async () => {
@@ -162,19 +121,22 @@ describe('the setup step by step', () => {
     const [reveal, complaint] = ['bank-d.reveal.json', 'against-bank-d.complaint.json'];
     const altered = alterShare(folder.json(reveal).dealing!, 0);
     folder.alter(reveal, { dealing: altered });
-    expect(refusal(await run(SETUP[3]), 1)).toContain('no dealing that bank-d signed');
+    await expect(steps().sign('bank-a')).rejects.toThrow('no dealing that bank-d signed');
     expect(named('complaint.json')).toEqual([]);
 
     const { identity } = await secretsOf('bank-d');
     const dealing = signDealing(altered, folder.at('manifest.proposal.json'), { index: 3, identity }, suite);
     folder.alter(reveal, { dealing });
-    expect(refusal(await run(SETUP[3]), 1)).toContain(complaint);
+    await expect(steps().sign('bank-a')).rejects.toThrow(complaint);
     expect([...named('signature.json'), ...named('share.json', 'shares')]).toEqual([]);
-    expect(await all(VERIFY[0], ['auditor'])).toContain('bank-d dealt a share that does not fit');
-    const verifyWith = (file: string) => VERIFY[0]!.replace('manifest.proposal.json', file);
-    await all(verifyWith('bank-d.pub.json'), ['auditor']);
+    const verifyWith = (file: string) => VERIFY[0]!.replace(/(?<=--manifest )\S+/, file);
+    for (const file of ['manifest.proposal.json', 'bank-d.pub.json']) {
+      expect(await must(verifyWith(file))).toContain('bank-d dealt a share that does not fit');
+    }
     expect(refusal(await run(verifyWith('bank-c.pub.json')), 1)).toContain('proves no fault');
-    expect(refusal(await run(VERIFY[0]!.replace('--complaint ', '')), 2)).toContain('not a seal');
+    expect(refusal(await run(verifyWith('manifest.proposal.json').replace('--complaint ', '')), 2)).toContain(
+      'not a seal',
+    );
   });
 });
 

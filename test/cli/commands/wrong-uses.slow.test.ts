@@ -74,6 +74,8 @@ const withSchema = (schema: string): string[] => [
   'd.csv',
 ];
 
+const JOIN = `node join --bank a --consortium-id ${'0'.repeat(64)} --genesis-id ${'0'.repeat(64)}`.split(' ');
+
 /** Arguments, and what the one line on stderr must say of them. */
 const WRONG: readonly (readonly [string[], string])[] = [
   [['recon'], "unknown command 'recon'; see `concordat --help`"],
@@ -210,20 +212,18 @@ const WRONG: readonly (readonly [string[], string])[] = [
   [['verify', '--manifest', 's.json', 'a', 'b'], 'too many arguments'],
   [['verify', '--manifest', 'absent.json', 'no-seal.json'], 'absent.json: no such file or directory'],
   [['verify', '--manifest', 's.json', 'cut.json'], 'cut.json:1:15: not JSON'],
-  [['manifest'], "missing required argument 'file'"],
-  [['manifest', 'absent.pub.json'], 'absent.pub.json: no such file or directory'],
-  [['manifest', 's.json'], '"format" is none of concordat-public-keys'],
-  [['manifest', '--max-differences', '7', 's.json'], 'a whole number from 32'],
-  [['manifest', '--out', 'folder', 's.json'], 'folder: it is a directory'],
+  [['manifest'], "unknown command 'manifest'"],
+  [['node', 'change', '--max-differences', '7'], 'a whole number from 32'],
+  [['node', 'change', '--delta', '7', '--listen', 'a:1'], '--listen requires --online'],
+  [[...JOIN, '--online'], 'give --inviter FINGERPRINT@HOST:PORT'],
+  [[...JOIN, '--inviter', 'north:7400'], 'give --inviter FINGERPRINT@HOST:PORT'],
+  [[...JOIN, '--inviter', 'north@north:7400'], '--inviter'],
   [['keygen', '--words', '24', '--id', 'a'], "unknown option '--words'"],
   [['keygen', '--id', 'a/b'], 'the name of a bank has a slash'],
   [['keygen', '--kdf-cost', '99', '--id', 'a'], 'a whole number from'],
   [['keygen', '--mnemonic-file', 'a.csv', '--id', 'a'], 'a mnemonic is 24 English words'],
-  [['reveal'], "required option '--keystore"],
-  [['reveal', '--keystore', 'absent.json', 's.json'], 'absent.json: no such file or directory'],
-  [['reveal', '--keystore', 's.json', 'no-seal.json'], 's.json: it is not a keystore'],
-  [['sign'], "required option '--keystore"],
-  [['sign', '--keystore', 's.json', 'no-seal.json'], 's.json: it is not a keystore'],
+  [['reveal'], "unknown command 'reveal'"],
+  [['sign'], "unknown command 'sign'"],
 ];
 
 let cwd: string;

@@ -9,7 +9,7 @@ import {
   setupKeys,
   signManifest,
 } from '../../../src/consortium/setup/setup.js';
-import { proposalDocument, readSetupDocument } from '../../../src/consortium/setup/setup-documents.js';
+import { readSetupDocument } from '../../../src/consortium/setup/setup-documents.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
@@ -17,6 +17,7 @@ import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.j
 import { NO_TABLE, optionalSchemaCodec } from '../../../src/data/schema/schema.js';
 import { proposedTerms } from '../../../src/node/setup/terms.js';
 import { Random } from '../../../src/virtual/random.js';
+import { proposalDocument } from '../../formats/proposal-document.js';
 
 const suite = defaultSuite(await loadBls());
 const random = new Random('no table');

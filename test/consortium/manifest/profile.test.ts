@@ -11,7 +11,7 @@ import {
   revealShare,
   setupKeys,
 } from '../../../src/consortium/setup/setup.js';
-import { proposalDocument, readSetupDocument } from '../../../src/consortium/setup/setup-documents.js';
+import { readSetupDocument } from '../../../src/consortium/setup/setup-documents.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
@@ -20,6 +20,7 @@ import { oprfCost } from '../../../src/protocol/bank/oprf/messages.js';
 import { createConsortium } from '../../../src/virtual/consortium.js';
 import { Random } from '../../../src/virtual/random.js';
 import { dryRunSecrets } from '../../../src/virtual/secrets.js';
+import { proposalDocument } from '../../formats/proposal-document.js';
 
 const suite = defaultSuite(await loadBls());
 const fields = { account: { type: 'integer' }, balance: { type: 'integer' } } as const;

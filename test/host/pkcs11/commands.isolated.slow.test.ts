@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { build, concordat, refusal } from '../../cli/built.js';
-import { addFingerprints, fingerprintOptions } from '../../cli/fingerprints.js';
+import { addFingerprints, fingerprintsIn } from '../../cli/fingerprints.js';
 import { freeAddresses, PASSWORD, World } from '../../node/service/world.js';
 import { blocksOf, textOf } from '../../package/documents.js';
 import { expectMode } from '../../platform.js';
@@ -121,7 +121,7 @@ it.skipIf(!hasSoftHsm)('a script that repeats an enrolment tries a wrong PIN onl
     expect(refusal(await concordat(world.path, ...words), 2)).toContain(reason);
 });
 
-it.skipIf(!hasSoftHsm)('the steps of a setup take a token keystore', async () => {
+it.skipIf(!hasSoftHsm)('keygen takes a token keystore, and node init the files of keygen', async () => {
   mkdirSync(world.at('steps'));
   const step = (line: string, bank = '') => must(line, bank, 'steps');
   const unlock = '--keystore $BANK.keystore.json --pin-file ../pin';
@@ -130,12 +130,14 @@ it.skipIf(!hasSoftHsm)('the steps of a setup take a token keystore', async () =>
   );
   await step(`keygen --profile shared ${unlock}`, 'a');
   await step('keygen --profile shared --id b --kdf-cost 10');
-  await step('manifest --profile shared --schema ../schema.json a.pub.json b.pub.json');
-  const reveals = 'manifest.proposal.json a.reveal.json b.reveal.json';
-  const known = fingerprintOptions(world.at('steps'), ['a.pub.json', 'b.pub.json']).join(' ');
-  for (const bank of 'ab') await step(`reveal ${unlock} ${known} manifest.proposal.json`, bank);
-  for (const bank of 'ab') await step(`sign ${unlock} ${reveals}`, bank);
-  await step(`manifest ${reveals} a.signature.json b.signature.json`);
+  const fingerprints = fingerprintsIn(world.at('steps'), ['a', 'b']);
+  const banks = { a: 'a:7400', b: 'b:7400' };
+  world.write('steps.json', { schema: 'schema.json', profile: 'shared', banks, fingerprints });
+  mkdirSync(world.at('steps-b'));
+  for (const name of ['b.keystore.json', 'b.pub.json'])
+    renameSync(world.at(`steps/${name}`), world.at(`steps-b/${name}`));
+  const init = 'node init steps.json --bank $BANK --exchange steps-exchange';
+  await expectDone([start(`${init} --out steps --pin-file pin`, 'a'), start(`${init} --out steps-b`, 'b')]);
   expect(world.json('steps/manifest.json').banks).toHaveLength(2);
 });
 

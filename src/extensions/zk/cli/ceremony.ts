@@ -21,7 +21,7 @@ import {
 import type { CeremonyOptions } from '../ceremony/options.js';
 import { cacheDevelopmentZkey } from '../prover/development-zkey.js';
 
-const banksOf = (files: readonly string[]) => files.map((file) => readSetupFile(file, ['keys']).keys);
+const banksOf = (files: readonly string[]) => files.map((file) => readSetupFile(file, 'keys').keys);
 
 /**
  * `concordat ceremony`: the trusted setup in which the banks, one after another, generate the keys for proofs
