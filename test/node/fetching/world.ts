@@ -78,7 +78,7 @@ export class FetchingWorld {
       banks: [...this.banks],
       random: new Random(1),
       startTime: Date.UTC(2030, 0, 1),
-      deal: (dealt) => createConsortium({ ...dealt, protocol }),
+      deal: (dealt) => createConsortium({ protocol, ...dealt }),
       terms: {
         schema,
         profile,
