@@ -57,7 +57,7 @@ describe('four nodes of the last candidate', { tags: 'long', timeout: 300_000 },
   useStory(CANDIDATE);
 
   it('seal a table under protocol 13', async () => {
-    await createHourlyConsortium(OLD, BANKS, { profile: 'private' }, '--rows 100');
+    await createHourlyConsortium(OLD, BANKS, { profile: 'private', delta: 4000 }, '--rows 100');
     await Promise.all(BANKS.map((bank) => startNode(OLD, bank)));
     await beginHour(1, ['10', '20', '30']);
     await awaitEvent('results written', 0);
@@ -78,6 +78,10 @@ describe('four nodes of the last candidate', { tags: 'long', timeout: 300_000 },
   it('seal the other rows of that epoch after one change, which keeps the table and the OPRF key', async () => {
     await Promise.all(BANKS.map((bank) => outputOf(start(NEW, CURE, bank))));
     await expectResult(1, false, ['changed,1,11', 'undecided,2,20']);
+    const { unreadableRows } = folder.json(`${resultOf('north', 1)}/epoch.json`);
+    expect(unreadableRows).toMatchObject([
+      { key: '2', column: 'balance', place: expect.stringMatching(/export\.csv:3$/) },
+    ]);
     expect(folder.text(`${resultOf('north', 1)}/rejects.csv`)).toContain('2O');
 
     const { oprf } = folder.json('north/manifest.json');
