@@ -60,10 +60,18 @@ export class NodeLog {
     }
   }
 
-  /** Logs a throttled event that needs the operator's attention, and passes it to {@link onAlert}. */
-  alert(level: 'warn' | 'error', event: string, fields: LogFields, times = 1): void {
+  /**
+   * Logs a throttled event that needs the operator's attention, and passes it to {@link onAlert}. The page
+   * shows only the event and its `reason`. `operator/notices.ts` says when that notice ends.
+   */
+  alert(
+    level: 'warn' | 'error',
+    event: string,
+    fields: LogFields & { readonly reason: string },
+    times = 1,
+  ): void {
     this.throttled(level, event, fields, times);
-    this.onAlert(level, `${event}: ${fields.reason ?? Object.entries(fields).flat().join(' ')}`, event);
+    this.onAlert(level, `${event}: ${fields.reason}`, event);
   }
 
   /**
