@@ -14,18 +14,19 @@ export function entryIndexOf(ledger: Ledger): EntryIndex {
   return indexes.get(ledger)!.index;
 }
 
-const nameOf = (key: string | null, field: string): string => `${field}\n${key}`;
-
 /** The entries of a ledger in the order of its page, and the ways to find one. */
 class EntryIndex {
   /** The entries, beginning with those for which this bank owes a correction. */
   readonly #lines: readonly BreakRow[];
-  /** The latest entry with each key and field. */
+  /** The latest entry with each name. */
   readonly #lineByName = new Map<string, BreakRow>();
+  readonly #hasRedactedKeys: boolean;
   #search: BreakSearch | undefined;
   #lastFound: { readonly words: string; readonly lines: readonly BreakRow[] };
 
   constructor(private readonly ledger: Ledger) {
+    const { fields, keyIndexes } = ledger.manifest.schema;
+    this.#hasRedactedKeys = keyIndexes.some((i) => fields[i]!.sensitive);
     const lines = ledger.breaks();
     this.#lines = [
       ...lines.filter(({ id }) => ledger.isOwn(id)),
@@ -33,7 +34,7 @@ class EntryIndex {
     ];
     this.#lastFound = { words: '', lines: this.#lines };
     for (const line of lines) {
-      const name = nameOf(line.key, line.field);
+      const name = this.#nameOf(line.last, line.key, line.field);
       if (line.last > (this.#lineByName.get(name)?.last ?? -1)) this.#lineByName.set(name, line);
     }
   }
@@ -63,10 +64,12 @@ class EntryIndex {
 
   /** Returns the entry for a break of an epoch, or null if the ledger has none. */
   entryOf(epoch: number, { key, field, about }: ShownBreak): BreakRow | null {
-    const line = key === null ? undefined : this.#lineByName.get(nameOf(key, field ?? `(${about})`));
-    const { fields, keyIndexes } = this.ledger.manifest.schema;
-    // Redacted keys are numbered anew in each epoch.
-    const isNumbered = keyIndexes.some((i) => fields[i]!.sensitive);
-    return line && (!isNumbered || line.last === epoch) ? line : null;
+    if (key === null) return null;
+    return this.#lineByName.get(this.#nameOf(epoch, key, field ?? `(${about})`)) ?? null;
+  }
+
+  /** Returns the name that a break shares with its entry. Redacted keys are numbered anew in each epoch. */
+  #nameOf(epoch: number, key: string, field: string): string {
+    return `${this.#hasRedactedKeys ? epoch : ''}\n${field}\n${key}`;
   }
 }
