@@ -270,6 +270,7 @@ function holdingInWords(side: NamedSide, { sides, agreedRecord }: ShownBreak): s
   if (holds === 'empty') return 'empty, which is no claim';
   if (value === '') return 'empty';
   if (!side.hasRecord) return holds === 'agreed' ? 'no record, as agreed' : 'no record';
+  if (side.isUnreadable) return 'unreadable';
   if (holds === 'agreed') return 'the agreed record';
   if (record) return agreedRecord && holds === 'other' ? 'another record' : 'a record';
   if (holds === 'hidden') return 'hidden';
@@ -303,7 +304,8 @@ function bankHolding(shown: ShownBreak, texts: BreakTexts, bank: string): Html |
   const textOf = (each: NamedSide): Html => html`${holdingOf(each, shown, texts)}${toleranceNote(each)}`;
   const own = textOf(side);
   // Hidden or masked versions can look alike, so a number shows which banks hold the same one.
-  const isAmbiguous = sides.some((other) => other !== side && textOf(other).markup === own.markup);
+  const isAmbiguous =
+    !side.isUnreadable && sides.some((other) => other !== side && textOf(other).markup === own.markup);
   return marked(isAmbiguous ? html`${own} (version ${sides.indexOf(side) + 1})` : own, side, shown);
 }
 
