@@ -50,7 +50,7 @@ function offeredIn(claims: Claims): Record<string, string> {
 
 function serviceOf(manifest: Manifest, dialect: object = {}) {
   folder.write('b.dialect.json', dialect);
-  const reader = new ExportReader(manifest, { folder: folder.path });
+  const reader = new ExportReader(manifest, { folder: folder.path, memoryBytes: 2 ** 16 });
   onTestFinished(() => reader.close());
   const bases = memoryBases({ schema: manifest.schema, oprf: null });
   const service = {
@@ -135,6 +135,13 @@ it('parses only the standing bad rows of a large export, and follows them to the
   expect(told.at(-1)).toMatchObject({ key: '2999', place: `${source}:3002` });
   expect(parsed).toBe(2 * 10 + 1);
 });
+
+it('adds placeholders to a table that is too large to be copied from its pages', async () => {
+  const service = serviceOf(manifestOf(1));
+  const { offered } = await service.read(fileOf(rowsOf(66_000).with(7, '7,x,O')));
+  expect(Object.keys(offered)).toHaveLength(66_000);
+  expect([offered[6], offered[7], offered[8]]).toEqual(['6', 'placeholder 1', '8']);
+}, 30_000);
 
 it.each([
   { terms: { banks: [{ id: 'b' }, { id: 'c' }] }, outcome: { 0: '0', 1: 'placeholder 0' } },
