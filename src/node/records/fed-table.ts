@@ -14,7 +14,7 @@ import {
   rebase,
 } from '../../data/base/claims.js';
 import { getOrInsert } from '../../data/maps.js';
-import type { UnreadableRecord } from '../../data/records/unreadable.js';
+import type { UnreadableRecord } from '../../data/records/unreadable-record.js';
 import { rangeOf } from '../../data/schema/key-range.js';
 import { placeholderOf } from '../../data/schema/placeholder.js';
 import { encodeRecord, keyDigest } from '../../data/schema/record.js';

@@ -7,7 +7,7 @@
  * tell a quiet feed from a dead one.
  */
 
-import type { UnreadableRecord } from '../../data/records/unreadable.js';
+import type { UnreadableRecord } from '../../data/records/unreadable-record.js';
 import type { Value } from '../../data/schema/value.js';
 
 /** One change that a feed delivers. */

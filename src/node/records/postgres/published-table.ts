@@ -5,7 +5,7 @@
  */
 
 import type { Client, FieldDef } from 'pg';
-import type { UnreadableRecord } from '../../../data/records/unreadable.js';
+import type { UnreadableRecord } from '../../../data/records/unreadable-record.js';
 import type { Schema } from '../../../data/schema/schema.js';
 import type { Value } from '../../../data/schema/value.js';
 import type { Dialect } from '../../../sources/dialects/dialect.js';
