@@ -72,6 +72,8 @@ export async function served(...others: Panel[]) {
       render(epoch: number): AsyncIterable<string> {
         throw bankError({ code: 'RESULT_UNAVAILABLE', epoch }, 'the epoch has no folder');
       },
+      renderCorrections: (epoch: number) =>
+        Promise.reject(bankError({ code: 'RESULT_UNAVAILABLE', epoch }, 'the epoch has no folder')),
       breakExcerpt: () => excerptOf(manifest, 'bank-3', sealed.outcome!),
     },
     requestEpoch,
