@@ -18,11 +18,15 @@ export const PAIR = ['north', 'south'];
 /** The PIN of the fixtures' hardware token. */
 export const TOKEN_PIN = '123456';
 
-/** Opens the banks whose folders are in `folder`, with links in memory. Without `rowsOf`, they read the `data` of `node.json`. */
+/**
+ * Opens the banks whose folders are in `folder`, with links in memory. Without `rowsOf`, they read the `data` of `node.json`.
+ * @param expectedCode the code of the one error that the banks may report
+ */
 export function openBanks(
   folder: string,
   names: readonly string[],
   rowsOf?: (bank: string) => Record<string, string>[],
+  expectedCode?: string,
 ): Promise<BankHandle[]> {
   const transportOf = memoryTransports();
   const open = (bank: string) =>
@@ -32,7 +36,9 @@ export function openBanks(
       transport: transportOf(bank),
       records: rowsOf && (() => rowsOf(bank)),
       // A rejection that nobody handles ends the run. Otherwise it would wait for ever for the node's result.
-      onError: (error) => void Promise.reject(error),
+      onError: (error) => {
+        if (error.code !== expectedCode) void Promise.reject(error);
+      },
     });
   return Promise.all(names.map(open));
 }
