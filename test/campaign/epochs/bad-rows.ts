@@ -31,18 +31,17 @@ export function withBadRows(scenario: Scenario): Scenario {
   const random = new Random(scenario.seed).fork('bad rows');
   const drawShare = (isAllowed: boolean): number =>
     isAllowed && random.chance(BAD_ROWS_SHARE) ? random.pick([0.15, 0.3, 0.6]) : 0;
-  const { protocol, reconfiguration: plan, outages } = scenario;
+  const { protocol, reconfiguration: plan, outages, outlier } = scenario;
   const badRows = drawShare(protocol === undefined);
   const nextBadRows = drawShare(protocol === undefined || plan?.raisesProtocol === true);
 
-  // While an honest bank is down, an extra Byzantine bank must not withhold anything.
-  const attacks = !outages?.length && random.chance(badRows > 0 ? ATTACK_SHARE : FORBIDDEN_ATTACK_SHARE);
-  const byzantine = scenario.byzantine.map((member) => {
-    if (!attacks) return member;
-    // It comes last, because the other strategies alter the values of records. They may also silence the bank.
-    const others = random.chance(0.5) ? member.strategies : [];
-    return { ...member, strategies: [...others, FALSE_PLACEHOLDERS] };
-  });
+  // While an honest bank is down or differs too much, the epochs need the Byzantine banks as inputs.
+  const mayAttack = !outages?.length && outlier === undefined;
+  const attacks = mayAttack && random.chance(badRows > 0 ? ATTACK_SHARE : FORBIDDEN_ATTACK_SHARE);
+  // The strategy comes last, because the others alter the values of records.
+  const byzantine = scenario.byzantine.map((member) =>
+    attacks ? { ...member, strategies: [...member.strategies, FALSE_PLACEHOLDERS] } : member,
+  );
   return {
     ...scenario,
     badRows,
