@@ -26,6 +26,7 @@ async function crashBeforeVote(): Promise<void> {
     await world.night();
     return holdingsOf(world, 0);
   });
+  ensure(expected.corrections.length > 0, 'the epoch has no corrections to lose');
   await inWorld({}, async (world) => {
     await crashInFirstNight(world);
     await world.night();
