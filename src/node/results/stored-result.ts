@@ -8,7 +8,7 @@ import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import type { Base } from '../../data/base/base.js';
 import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
-import { finish, type Steps } from '../../data/steps.js';
+import { finish, pauseIfLong, type Steps } from '../../data/steps.js';
 import { ConcordatError } from '../../errors/error.js';
 import { openBaseStore, type StoredBases } from '../../host/storage/base-store.js';
 import type { Outcome } from '../../protocol/model/outcome/outcome.js';
@@ -91,6 +91,14 @@ export class StoredResults {
     };
   }
 
+  /**
+   * Returns whether the store has the base and the breaks of a result.
+   * @throws `INPUT_UNREADABLE`
+   */
+  has(reference: ResultReference): boolean {
+    return this.#linesOf(reference) !== null;
+  }
+
   /** Returns the base of a result, which is readable until `close`, or null if the store lacks it. */
   findBase(reference: ResultReference): Base | null {
     return this.#bases?.get(fromHex(reference.base)) ?? null;
@@ -157,8 +165,10 @@ export class StoredResults {
   }
 
   /** Reads {@link outcome} with pauses. */
-  outcomeInSteps(reference: ResultReference): Steps<ReportedOutcome> {
-    return reportedOutcomeOf(this.get(reference), this.lines(reference));
+  *outcomeInSteps(reference: ResultReference): Steps<ReportedOutcome> {
+    const stored = this.lines(reference);
+    yield* pauseIfLong(stored.lines);
+    return yield* reportedOutcomeOf(this.get(reference), stored);
   }
 
   /**
