@@ -10,6 +10,11 @@ it.each(Object.entries(await placeholderAttacks()))('the rules hold if %s', (_, 
   expect(attack()).toEqual([]);
 });
 
+it.each([12, 13])('protocol %i allows no unreadable rows', async (protocol) => {
+  const run = await createPlaceholderRunner();
+  expect(() => run({ fields: {}, protocol }, [[[], []]])).toThrow('needs protocol 14');
+});
+
 const INTEGER = { type: 'integer' };
 const ABSTAINS = { optional: true, empty: 'abstain' };
 const TRUSTED = { authority: ['bank-0', 'bank-1'] };

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import { defineSchema, perKey, reconcile } from '../../src/index.js';
 import { adversaries } from '../../src/sim/adversaries/adversaries.js';
-import { planOnDatasets } from '../../src/sim/simulate/datasets-plan.js';
+import { datasetsOutcome, planOnDatasets } from '../../src/sim/simulate/datasets-plan.js';
 import { MeasuredConsortium } from '../../src/sim/simulate/measured-consortium.js';
 import { createTestConsortium } from '../../src/testing/index.js';
 import { verifyReceipt, verifyTable } from '../../src/verify.js';
-import { UNREADABLE_ROW_ATTACKS } from './unreadable-rows.js';
+import { attack, UNREADABLE_ROW_ATTACKS } from './unreadable-rows.js';
 
-it.each(Object.entries(UNREADABLE_ROW_ATTACKS))('no placeholder does harm if %s', (_, attack) => attack());
+it.each(Object.keys(UNREADABLE_ROW_ATTACKS))('no placeholder does harm if %s', (title) => attack(title));
 
 const schema = defineSchema({
   name: 'rows',
@@ -99,4 +99,26 @@ it('a key that a placeholder settles is undecided in every table and receipt, al
     expect((await verifyReceipt(result.manifest, receipt)).claim.state).toBe('undecided');
   }
   expect(await consortium.banks.c!.result(0)).toMatchObject({ isFetched: true });
+});
+
+it("under proofs, the reported bounds on a bank's unchecked rows allow for a placeholder", async () => {
+  const bounded = defineSchema({
+    name: 'rows',
+    version: 1,
+    absence: 'vote',
+    key: ['k'],
+    fields: { k: { type: 'integer' }, v: { type: 'integer', min: '100', max: '999' } },
+  });
+  const good = [{ k: 1, v: 500 }];
+  const { report } = await datasetsOutcome({
+    schema: bounded,
+    datasets: { a: [{ k: 1, v: 'x' }], b: good, c: good, d: good },
+    seed: 1,
+    maxUnreadableRows: 1,
+    statistics: 'on',
+    proofs: 'required',
+    prover: 'stand-in',
+  });
+  expect(report.statistics).toMatchObject({ basis: 'proven', fields: [{ sum: '1500' }] });
+  expect(report.proofs![0]!.uncheckedSums).toEqual([{ field: 'v', least: '0', most: '999' }]);
 });
