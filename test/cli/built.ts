@@ -88,7 +88,7 @@ export async function concordat(cwd: string, ...args: readonly string[]): Promis
 }
 
 /** Removes from standard error the privacy notice that commands print before a bank signs. */
-export const withoutNotice = (stderr: string): string =>
+const withoutNotice = (stderr: string): string =>
   stderr.replace(/^concordat: before you sign, .*\n(?: {2}.*\n){5}(?: {2}To compare the profiles.*\n)?/, '');
 
 /**
