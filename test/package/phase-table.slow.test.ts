@@ -11,7 +11,7 @@ const PHASES: readonly (readonly [step: string, part: string, types: readonly st
   ['(before)', 'agreeing to start', ['start-barrier']],
   ['Compare', "the leader's VRF proofs", ['new-view']],
   ['Compare', 'commitments and sketches', ['commitment']],
-  ['Compare', 'the list of differences', ['draft']],
+  ['Compare', 'the conflict table', ['draft']],
   ['Escrow', 'slices', ['slices']],
   ['Agree', 'votes', ['vote']],
   ['Agree', 'certificates, passed on', ['certificate']],
