@@ -11,7 +11,7 @@ import type { ReplicaNode } from '../log/replica-node.js';
 const ACCOUNTS = 100;
 
 /** Returns small payments among a hundred accounts. They depend only on the batch number and size. */
-export function paymentsOf(batch: number, size: number): Operation[] {
+function paymentsOf(batch: number, size: number): Operation[] {
   const next = xoshiro128(
     Uint32Array.of(0x9e3779b9, batch + 1, 0x85ebca6b, Math.imul(batch + 1, 0xc2b2ae35)),
   );
