@@ -120,6 +120,7 @@ export function acceptSlices(
  * Returns whether a header or a share of the statistics has longer lists than this consortium can need. Such
  * messages are dropped and are not evidence, because their sender could make the evidence arbitrarily large
  * and have every bank forward it.
+ * @internal
  */
 export function isOverlong(
   { faults, schema, proofs }: Pick<Manifest, 'faults' | 'schema' | 'proofs'>,
