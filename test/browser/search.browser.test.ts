@@ -155,3 +155,37 @@ it('the ledger has the same search and words, and each break of the node’s pag
   await cluster.during(report.reload());
   await cluster.during(report.locator('#breaks-found', { hasText: /^1 of/ }).waitFor());
 });
+
+it('the ledger calls an unreadable side so, and a record that decided is not called another one', async () => {
+  const fields = { k: { type: 'integer' }, v: { type: 'integer' } } as const;
+  const schema = defineSchema({ name: 'amounts', version: 1, absence: 'vote', key: ['k'], fields });
+  const cluster = new ServedCluster({ schema, parameters: { maxUnreadableRows: 3 } });
+  const exports = {
+    a: '1,5\n2,5\n3,5\n4,5',
+    b: '1,5\n2,5\n3,6\n4,5',
+    c: '1,5\n3,5\n4,5',
+    d: '1,x\n2,x\n3,x\n4,6',
+  };
+  await cluster.start();
+  for (const [bank, rows] of Object.entries(exports)) cluster.node(bank).write('data.csv', `k,v\n${rows}\n`);
+  for (const node of cluster.nodes.values()) await node.handle!.requestEpoch();
+  await cluster.until('d', (bank) => cluster.about(bank, 0));
+
+  const page = await visit(browser, cluster, 'd');
+  await page.getByLabel('Search the ledger').fill('unreadable rows');
+  await cluster.during(page.locator('#ledger-words[value="unreadable rows"]').waitFor());
+  const entries = page.locator('#ledger td[data-title=Key] button');
+  expect((await entries.allInnerTexts()).sort()).toEqual(['1', '2', '2', '3']);
+  expect(await page.innerText('#breaks')).not.toContain('another record');
+
+  for (const entry of await entries.all()) {
+    await entry.click();
+    await cluster.during(page.locator('#working[open]').waitFor());
+    const sides = await page.innerText('#working .sides');
+    expect(sides).toContain('unreadable (mine): d');
+    expect(sides).not.toContain('another record');
+    await page.click('#done');
+  }
+  const exported = await cluster.during(cluster.get('d', '/ledger.csv'));
+  expect(exported.body.match(/unreadable: d/g)).toHaveLength(4);
+});

@@ -88,6 +88,8 @@ export interface LedgerSide {
   readonly holds: string;
   /** The value, or null if there is none or this bank may not know it. */
   readonly value: string | null;
+  /** True if this bank knows that those banks could not read their row. Otherwise it is omitted. */
+  readonly isUnreadable?: true;
 }
 
 /**

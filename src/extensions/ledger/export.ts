@@ -38,7 +38,8 @@ export function sideTexts(
   quote: (value: string) => string = JSON.stringify,
 ): string[] {
   const isMissingRow = field === '(existence)' && sides.some(({ holds }) => holds === 'none');
-  return sides.map(({ banks, holds, value }) => {
+  return sides.map(({ banks, holds, value, isUnreadable }) => {
+    if (isUnreadable) return `unreadable: ${joinedNames(banks)}`;
     const word = isMissingRow && holds === 'agreed' ? 'present' : holds;
     return `${value === null ? word : quote(value)}: ${joinedNames(banks)}`;
   });

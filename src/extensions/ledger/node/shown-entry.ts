@@ -22,14 +22,16 @@ export function shownEntry(schema: Schema, line: BreakRow): ShownBreak {
   const isMissingRow = about === 'existence' && line.sides.some(({ holds }) => holds === 'none');
   const isAgreedAbsent = about === 'existence' && isDecided && !isMissingRow;
 
-  const sides = line.sides.map(({ banks, holds, value }): NamedSide => {
-    const side = { banks, holds: holds as NamedSide['holds'], value };
+  const sides = line.sides.map(({ holds, ...rest }): NamedSide => {
+    const side = { ...rest, holds: holds as NamedSide['holds'] };
     if (holds === 'none' || (holds === 'agreed' && isAgreedAbsent)) return { ...side, hasRecord: false };
     // The holders of a missing row agree only that it exists, and their records may be wrong.
     if (isMissingRow) return { ...side, holds: 'hidden', hasRecord: true, record: [] };
     return { ...side, hasRecord: true, ...(about && holds === 'other' && { record: [] }) };
   });
-  const differing = line.sides.filter(({ holds }) => holds === 'other' || (about && holds === 'none'));
+  const differing = line.sides.filter(({ holds }) => holds === 'other' || (isMissingRow && holds === 'none'));
+  // Such a break only says that a version was left out. The record was decided from the other sides.
+  const isOmission = about === 'record' && line.sides.some(({ holds }) => holds === 'hidden');
   const agreed = line.agreed ?? line.sides.find(({ holds }) => holds === 'agreed')?.value ?? null;
   const field = schema.fields.find(({ name }) => name === line.field);
   return {
@@ -41,7 +43,7 @@ export function shownEntry(schema: Schema, line: BreakRow): ShownBreak {
     reason: '',
     agreed,
     agreedRecord: about && isDecided && !isAgreedAbsent ? [] : null,
-    dissenters: isDecided ? differing.flatMap(({ banks }) => banks) : [],
+    dissenters: isDecided && !isOmission ? differing.flatMap(({ banks }) => banks) : [],
     sides,
     difference: field ? differenceOf(field, sides, agreed) : null,
     isRepeat: false,

@@ -5,7 +5,7 @@
 
 import { countOccurrences } from '../../../data/maps.js';
 import { subjectOf } from '../../model/break-tally.js';
-import { wholeOf } from '../../model/differences.js';
+import { WHOLE_RECORD, wholeOf } from '../../model/differences.js';
 import { concerns, type ShownBreak } from '../../model/shown-break.js';
 import { visibleText } from '../../text/excerpts.js';
 import { COUNT_WORDS, countsByState } from '../../text/findings.js';
@@ -105,10 +105,12 @@ function templateText(template: ShownBreak): string {
   const fields = records.flatMap((record) => record?.map(([name]) => name) ?? []);
   const banks = state === 'divergent' ? dissenters : sides.flatMap((side) => side.banks);
   const holders = sides.flatMap((side) => (side.hasRecord ? side.banks : []));
+  const unreadable = sides.flatMap((side) => (side.isUnreadable ? side.banks : []));
   const texts = [
     field ?? 'whole record',
     subjectOf(template),
-    ...(field === null ? dissenters.map((bank) => wholeOf({ ...template, holders }, bank)) : []),
+    ...(field === null ? dissenters.map((bank) => wholeOf({ ...template, holders, unreadable }, bank)) : []),
+    unreadable.length > 0 ? WHOLE_RECORD.unreadable : '',
     state,
     STATE_NAMES[state],
     COUNT_WORDS[state],

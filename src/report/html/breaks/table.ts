@@ -265,14 +265,16 @@ export function sideWords(side: NamedSide, shown: ShownBreak): string {
 }
 
 /** Describes what a side holds, if it has no value to quote. */
-function holdingInWords(side: NamedSide, { sides, agreedRecord }: ShownBreak): string {
+function holdingInWords(side: NamedSide, { sides, agreedRecord, dissenters }: ShownBreak): string {
   const { holds, value, record } = side;
   if (holds === 'empty') return 'empty, which is no claim';
   if (value === '') return 'empty';
   if (!side.hasRecord) return holds === 'agreed' ? 'no record, as agreed' : 'no record';
   if (side.isUnreadable) return 'unreadable';
   if (holds === 'agreed') return 'the agreed record';
-  if (record) return agreedRecord && holds === 'other' ? 'another record' : 'a record';
+  // Such a break only says that a version was left out, so a known record may be the agreed one.
+  const isOmission = dissenters.length === 0 && sides.some((each) => each.holds === 'hidden');
+  if (record) return agreedRecord && holds === 'other' && !isOmission ? 'another record' : 'a record';
   if (holds === 'hidden') return 'hidden';
   const records = sides.filter(({ hasRecord }) => hasRecord);
   const isOther = records.some(({ holds }) => holds === 'agreed') || records[0] !== side;
