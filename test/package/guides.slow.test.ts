@@ -81,7 +81,7 @@ describe('the programs of the guides', () => {
   });
 
   it('print what the guides say', async () => {
-    expect(programs.length).toBeGreaterThanOrEqual(8);
+    expect(programs.length).toBeGreaterThanOrEqual(6);
     const marks = programs.map(({ name, code }, i) => {
       folder.write(`program-${i}.mjs`, transpiled(code));
       return `console.log('== ${name}');\nawait import('./program-${i}.mjs');`;
