@@ -1,4 +1,5 @@
 import type { Field } from '../../data/schema/field.js';
+import { parseCondition } from './condition.js';
 import type { Dialect } from './dialect.js';
 
 /** The names of fields, by the setting of a dialect that changes their values. */
@@ -26,4 +27,14 @@ export function conversionsOf(dialect: Dialect, fields: readonly Field[]): Conve
     dateFromTime: cutDates,
   } satisfies Conversions;
   return Object.fromEntries(Object.entries(conversions).filter(([, names]) => names.length > 0));
+}
+
+/**
+ * Returns the columns outside the key by which a dialect selects rows. The other banks may hold a row that was
+ * voted out, with another value in such a column.
+ */
+export function filtersOf({ where }: Dialect, key: readonly string[]): Conversions {
+  const names = new Set(where.map((text) => parseCondition(text)!.name));
+  const outsideKey = [...names].filter((name) => !key.includes(name));
+  return outsideKey.length > 0 ? { where: outsideKey } : {};
 }
