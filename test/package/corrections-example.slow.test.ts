@@ -73,6 +73,11 @@ describe('reconcile --corrections', () => {
     expect(existsSync(folder.at('out/corrections.jsonl'))).toBe(false);
   });
 
+  it('counts a repeated row as a break without a correction', async () => {
+    const { stdout } = await reconcile([...AGREED, SHARED[0]!], {}, '--for west --corrections');
+    expect(stdout).toContain('0 corrections for west; none for 1 of its breaks: 1 undecided');
+  });
+
   it('needs a bank', async () => {
     expect(await reconcile(OWN, {}, '--corrections')).toMatchObject({
       code: 2,
@@ -187,6 +192,13 @@ describe.runIf(POSTGRES_BIN)('the example for PostgreSQL', () => {
     );
     expect(await correct('negated/corrections.jsonl')).toMatchObject({ code: 0, unfit: [] });
     expect(await books()).toEqual(sorted(negated(AGREED)));
+  });
+
+  it('deletes no row that a filter may have hidden at the other banks', async () => {
+    await reconcile(OWN, {}, '--for west --corrections --out filtered --where balance>0');
+    const refused = await correct('filtered/corrections.jsonl');
+    expect(refused).toMatchObject({ code: 3, stderr: expect.stringContaining('{"where": ["balance"]}') });
+    expect(await books()).toEqual(sorted(OWN));
   });
 
   const insert = (agreed: { account: string }) =>
