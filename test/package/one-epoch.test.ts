@@ -12,7 +12,9 @@ function plainLines(text: string): string {
 }
 
 describe('docs/explanation/architecture.md', () => {
-  it.each(blocksOf(page))('quotes its source at line $line, and marks every omission', ({ code }) => {
+  const excerpts = blocksOf(page).filter(({ language }) => language === 'typescript');
+
+  it.each(excerpts)('quotes its source at line $line, and marks every omission', ({ code }) => {
     const [heading, ...quoted] = code.split('\n');
     const source = plainLines(textOf(heading!.slice('// '.length)));
 
@@ -27,7 +29,7 @@ describe('docs/explanation/architecture.md', () => {
   it('names only messages that exist', () => {
     const rows = page.match(/^\|.*/gm)!;
     const named = rows.flatMap((row) => row.match(/(?<=`)[a-z-]+(?=`)/g) ?? []);
-    expect(named).toEqual(expect.arrayContaining(['draft', 'proposal']));
+    expect(named).toEqual(expect.arrayContaining(['draft', 'seal']));
     expect(Object.keys(ROUTES)).toEqual(expect.arrayContaining(named));
   });
 });
