@@ -22,9 +22,9 @@ const BEFORE_FIRST_SEAL =
 
 /**
  * Returns the limit of a manifest. Its advice quotes nothing of a row, so it may be logged.
- * @param epoch the epoch for which the rows are read, if that is known
+ * @param isFirstEpoch whether the manifest has yet to seal an epoch, and so cannot be changed
  */
-export function unreadableRowLimit(terms: LimitTerms, epoch?: number): UnreadableRowLimit {
+export function unreadableRowLimit(terms: LimitTerms, isFirstEpoch = false): UnreadableRowLimit {
   const { schema, banks = [], parameters, rules } = terms;
   const rows = parameters?.maxUnreadableRows ?? 0;
   const adviceFor = (needed: number): string => {
@@ -36,7 +36,7 @@ export function unreadableRowLimit(terms: LimitTerms, epoch?: number): Unreadabl
     const protocol = rules?.allowsPlaceholders ? '' : ` --protocol ${PROTOCOL_VERSION}`;
     const command = `concordat node change${protocol} --max-unreadable-rows ${proposedLimit(needed)}`;
     const action = `To compare the other rows meanwhile, all banks run \`${command}\`${config}`;
-    return [fact, action, ...(epoch === 0 ? [BEFORE_FIRST_SEAL] : [])].join('. ');
+    return [fact, action, ...(isFirstEpoch ? [BEFORE_FIRST_SEAL] : [])].join('. ');
   };
   return { rows, adviceFor };
 }

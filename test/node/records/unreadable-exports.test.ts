@@ -11,6 +11,7 @@ import { reportOfRow, toRejectedRow } from '../../../src/data/records/unreadable
 import { decodeClaimed } from '../../../src/data/schema/placeholder.js';
 import { ExportReader } from '../../../src/node/records/export-reader.js';
 import { describeReadFailure } from '../../../src/node/records/read-failure.js';
+import { RecordReader } from '../../../src/node/records/record-reader.js';
 import { RowLoader } from '../../../src/sources/table/row-loader.js';
 import { Folder } from '../../cli/folder.js';
 import { recordsOf, sealed } from './tables.js';
@@ -230,5 +231,20 @@ describe.each([
   it('says in the first epoch that the change needs a seal', async () => {
     const { logged } = await refusalOf(fileOf(['1,x,O']), manifestOf(0), 0);
     expect(logged).toContain('The first epoch of a manifest is halted');
+  });
+
+  it.each([
+    ['an export', undefined],
+    ['a program', { read: () => [{ k: 1, note: 'x', n: 'O' }] }],
+  ])('says so of %s in the first epoch of a later manifest, and not after it', async (_, records) => {
+    folder.write('b.csv', fileOf(['1,x,O']));
+    folder.write('b.dialect.json', {});
+    const config = { bank: 'b', directory: folder.path, data: { source } };
+    const dependencies = { config, records, results: { lastSealTime: () => 0 } };
+    const reader = new RecordReader(manifestOf(0), dependencies as never, {} as never, 6);
+    onTestFinished(() => reader.close());
+    const base = memoryBases({ schema, oprf: null }).empty;
+    await expect(reader.read(6, 0, base)).rejects.toThrow(/rows 20`\. That change needs a first seal/);
+    await expect(reader.read(7, 0, base)).rejects.toThrow(/rows 20`$/);
   });
 });
