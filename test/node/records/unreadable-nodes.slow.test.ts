@@ -40,6 +40,9 @@ it('each bank sees its own unreadable rows in its files, page, metrics and check
   expect(await world.pageOf('b')).not.toContain('raw-a');
   expect(JSON.stringify(world.lines)).not.toContain('raw-');
   expect(await openBreaks()).toEqual(['3', '2']);
+  const exported = await concordat(world.at('a'), 'export', '--epoch', '1', '--out', 'shown');
+  expect(exported.code, exported.stderr).toBe(0);
+  expect(world.text('a/shown/breaks.csv').match(/,a,,unreadable,/g)).toHaveLength(2);
   const check = await concordat(world.at('a'), 'node', 'check');
   expect(check.code, check.stderr).toBe(0);
   expect(check.stderr).toMatch(/data\.csv:4:v: "<raw-a>" is not an integer.* key "2"/);
