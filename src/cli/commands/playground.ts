@@ -11,7 +11,7 @@ import { wholeNumber } from '../options.js';
 const HELP = `
 The page runs the real protocol, under the profile shared or guarded. It also
 shows PBFT and Raft, which do another job, so their bytes are not comparable.
-To share a run, copy the page's address. The page is tested in Chromium and Firefox.`;
+To share a run, copy the page's address. It is tested in Chromium and Firefox.`;
 
 /** `concordat playground`: serves the page that runs the simulator in a browser. */
 export function define(command: Command): void {
