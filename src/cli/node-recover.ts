@@ -80,7 +80,7 @@ export function defineRecover(node: Command): void {
     .option('--dialect <file>', NEXT_DIALECT_HELP)
     .addHelpText('after', HELP)
     .action(recover);
-  for (const { option } of Object.values(SETTINGS)) command.addOption(option());
+  for (const option of Object.values(SETTINGS)) command.addOption(option());
 }
 
 async function recover(flags: RecoverFlags): Promise<void> {

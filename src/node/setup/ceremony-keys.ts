@@ -4,9 +4,6 @@ import { fromHex } from '../../crypto/encoding/bytes.js';
 import { throwUsageError } from '../../system/errors.js';
 import { proofSystem } from '../extensions.js';
 
-/** The part of a manifest's proof terms that a ceremony determines. */
-type ProofKeys = Omit<ProofTerms, 'provingTime' | 'maxRows'>;
-
 /** A status line for the verification of a ceremony, which can take minutes. */
 export interface CeremonyProgress {
   show(text: string): void;
@@ -21,7 +18,7 @@ export async function ceremonyKeys(
   folder: string,
   banks: readonly ProposedBank[],
   progress?: CeremonyProgress,
-): Promise<ProofKeys> {
+): Promise<Omit<ProofTerms, 'provingTime' | 'maxRows'>> {
   const { verifyCeremony } = await proofSystem();
   const { key, practice, circuit, head, phases } = await verifyCeremony(
     { folder, progress: (text) => progress?.show(text) },

@@ -19,9 +19,8 @@ export interface ConsentingNodes {
 }
 
 /**
- * Gives a bank's nodes their operator's consent to replace the manifest in force. Returns the file whose
- * removal withdraws it for all. That file is written last, so an interrupted command has consented for no
- * partition.
+ * Gives a bank's nodes their operator's consent to replace the manifest in force. The file whose removal
+ * withdraws it for all is written last, so an interrupted command has consented for no partition.
  * @param manifests the successor of each partition, or the only one
  * @throws `OUTPUT_FAILED` if the bank consents to another manifest
  */
@@ -30,7 +29,7 @@ export function writeConsent(
   manifests: readonly Manifest[],
   suite: Suite,
   withdraw: (file: string) => string,
-): string {
+): void {
   const file = consentFile(successors, inForce);
   const conflict = `it is the consent to another manifest. Let that come into force, or ${withdraw(file)} to withdraw it`;
   const condition = { consortiumId: toHex(manifests[0]!.consortiumId), epoch: inForce.chain.epoch };
@@ -45,5 +44,4 @@ export function writeConsent(
     writeOnce(own, manifestDocument(successor), conflict);
   }
   writeOnce(file, manifestDocument(manifests[0]!), conflict);
-  return file;
 }
