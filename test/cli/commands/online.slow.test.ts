@@ -1,10 +1,11 @@
 // Banks whose folders share nothing follow the guides, in real processes. Only fingerprints, ids and addresses pass between them.
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { RunningBank } from '../../../src/node/bank/running-bank.js';
-import { createKeys } from '../../../src/node/index.js';
+import { changeConsortium, createKeys } from '../../../src/node/index.js';
 import { readNode } from '../../../src/node/jobs/read-node.js';
+import { SetupLinks } from '../../../src/node/setup/setup-links.js';
 import { PASSWORD } from '../../node/service/world.js';
 import { textOf } from '../../package/documents.js';
 import { reservePort, reservePorts } from '../../ports.js';
@@ -124,6 +125,17 @@ class Sites {
     expect([seal.consortiumId, seal.inputs!.length]).toEqual([consortiumId, banks.length]);
   }
 
+  configsOf(bank: string): string[] {
+    return [0, 1].map((index) => this.at(bank, `${bank}/partitions/${index}/node.json`));
+  }
+
+  /** Runs both partitions of these banks until they have sealed the epoch of a run. */
+  async sealPartitions(banks: readonly string[], run: Awaited<ReturnType<typeof nextRun>>): Promise<void> {
+    const start = (config: string) => RunningBank.start({ config, password: PASSWORD }, run);
+    const configs = banks.flatMap((bank) => this.configsOf(bank));
+    await Promise.all(configs.map(async (config) => (await start(config)).closed));
+  }
+
   async create(banks: readonly string[], terms: object): Promise<Run[]> {
     await this.agree(banks, terms);
     const runs = await this.startWithKill(banks, (bank) => `${INIT} --http ${this.pages[bank]}`);
@@ -145,6 +157,12 @@ class Sites {
     await agreedId(runs);
     return runs;
   }
+}
+
+/** Returns a run of partitions. Its cut is a whole second, which is later than the exports and the last cut. */
+async function nextRun(until: number) {
+  await sleep(1000);
+  return { until, cut: 1000 * Math.floor(Date.now() / 1000), awaitsAll: true };
 }
 
 /** Expects all commands to succeed with one consortium id, and returns it. */
@@ -248,26 +266,58 @@ describe('banks whose folders share nothing', { timeout: 600_000 }, () => {
       const sites = new Sites();
       await sites.agree(banks, { profile, partitions: ['2'] });
       await agreedId(await sites.startWithKill(banks, () => INIT));
-      const configOf = (bank: string, index: number) =>
-        sites.at(bank, `${bank}/partitions/${index}/node.json`);
-      const sealAll = async (until: number) => {
-        // A cut is a whole second, which must be later than the exports and than the previous cut.
-        await sleep(1000);
-        const run = { until, cut: 1000 * Math.floor(Date.now() / 1000), awaitsAll: true };
-        const configs = banks.flatMap((bank) => [configOf(bank, 0), configOf(bank, 1)]);
-        const start = (config: string) => RunningBank.start({ config, password: PASSWORD }, run);
-        await Promise.all(configs.map(async (config) => (await start(config)).closed));
-      };
-      await sealAll(0);
+      await sites.sealPartitions(banks, await nextRun(0));
 
       const change = (bank: string) =>
-        `npx concordat node change --delta 1100 --config ${configOf(bank, 0)} --online --listen ${sites.addresses[bank]}`;
+        `npx concordat node change --delta 1100 --config ${sites.configsOf(bank)[0]} --online --listen ${sites.addresses[bank]}`;
       const runs = await sites.startWithKill(banks, change);
       await said(runs, 'the partitions switch in the next');
-      await sealAll(1);
+      await sites.sealPartitions(banks, await nextRun(1));
       await agreedId(runs);
-      for (const config of banks.flatMap((bank) => [configOf(bank, 0), configOf(bank, 1)])) {
+      for (const config of banks.flatMap((bank) => sites.configsOf(bank))) {
         expect((await readNode(config)).consortium.manifest.parameters.delta).toBe(1100);
+      }
+    });
+  }
+
+  for (const caller of ['command', 'program']) {
+    it(`replace the lost keys of a bank with partitions, which uses a ${caller}`, {
+      tags: 'long',
+    }, async () => {
+      const sites = new Sites();
+      await sites.agree(FOUR, { profile: 'shared', partitions: ['2'] });
+      await agreedId(FOUR.map((bank) => sites.start(bank, INIT)));
+      await sites.sealPartitions(FOUR, await nextRun(0));
+
+      sites.remove('north', 'north/north.keystore.json');
+      const config = sites.configsOf('north')[0]!;
+      const nextKeys = `npx concordat node next-keys --lost-keys --kdf-cost 10 --config ${config} --json`;
+      const [, fingerprint] = /"fingerprint": ?"(\w+)"/.exec(await outputOf(sites.start('north', nextKeys)))!;
+      const change = (bank: string) =>
+        `npx concordat node change --rotate north --fingerprint ${fingerprint} --config ${sites.configsOf(bank)[0]} --online --listen ${sites.addresses[bank]}`;
+      const others = FOUR.slice(1);
+      const runs = others.map((bank) => sites.start(bank, change(bank)));
+      const listen = vi.spyOn(SetupLinks.prototype, 'listen');
+      onTestFinished(() => listen.mockRestore());
+      const rotate = { bank: 'north', fingerprint: fingerprint! };
+      const options = { config, password: PASSWORD, attempt: 'lost', listen: sites.addresses.north };
+      const own =
+        caller === 'command'
+          ? outputOf(sites.start('north', `${change('north')} --lost-keys`))
+          : changeConsortium({ ...options, rotate, lostKeys: true });
+      await said(runs, 'the partitions switch in the next');
+      // The switch may be a night away, and the others then have no port, so north keeps its own without a limit.
+      if (caller === 'program') expect(listen.mock.calls).toEqual([[sites.addresses.north, undefined]]);
+
+      const run = await nextRun(1);
+      await Promise.all([
+        sites.sealPartitions(others, run),
+        own.then(() => sites.sealPartitions(['north'], run)),
+        agreedId(runs),
+      ]);
+      for (const index of [0, 1]) {
+        const seal = sites.path('north', `north/partitions/${index}/results/000001/seal.json`);
+        expect(shell.folder.json(seal).inputs).toHaveLength(4);
       }
     });
   }
