@@ -45,7 +45,7 @@ A quorum of the banks stop their nodes, and each runs three commands:
    the other banks, and prints a code. This step binds nobody. It takes the
    options for members and terms, which all banks must give alike.
 3. With --confirm, after all banks have compared the code by phone, it retires
-   the old manifest for good, and signs the link to the new one.
+   the old manifest for good, and signs the change to the new one.
 
 You can stop each step and run it again. See docs/guides/runbook.md.
 ${NODE_PASSWORD_HELP}`;

@@ -12,7 +12,7 @@ This page lists every error code with its cause and remedy. Search it for the co
   are members of \`error.detail\`. If one error led to another, \`error.cause\` is the first.
 - **A command** prints the message on standard error, without the code, and ends with the exit code in the tables: 2 for bad usage or unreadable input, otherwise 1.
   It reports most errors in a file as \`INPUT_UNREADABLE\`, or as \`NOT_VERIFIED\` if it was verifying the file, and that code then decides the exit code.
-- **With \`--json\`**, the commands \`verify\`, \`manifest\`, \`reveal\`, \`sign\`, \`ceremony\`, \`breaks\` and \`partitions\` also print an error with exit code 1
+- **With \`--json\`**, the commands \`verify\`, \`token\`, \`ceremony\`, \`breaks\` and \`partitions\` also print an error with exit code 1
   as \`{ "valid": false, "code": …, "reason": … }\`. For \`verify\`, \`code\` is that of the underlying error.
 - **In a node's log**, the code is the field \`code\`, and the message is \`reason\`. Lower-case values of \`code\` are not errors of this page. They say why
   [a link was refused](../guides/deploy.md#find-out-why-a-link-is-refused), or which rule of the protocol a peer broke.
