@@ -94,6 +94,11 @@ describe('the gallery says what happens', () => {
     expect(naive).toMatchObject({ grade: 'untested', verdict: expect.stringContaining('not modelled') });
   });
 
+  it('one disputed payment is spoken of in the singular', () => {
+    const trace: RecordedTrace = play(read('records=100&errors=0&disputes=1'), bls).next().value;
+    expect(trace.findings.join()).toContain('99 were identical, 0 had a clear majority, 1 was disputed');
+  });
+
   it('a run with too many Byzantine banks is not called a success', () => {
     const [trace] = play(read('byzantine=3&strategy=collude&records=40'), bls);
     expect(trace!.grade).toBe('failed');

@@ -206,7 +206,7 @@ export function recordEpoch(
       isBeyond &&
         `${manifest.size} banks tolerate ${counted(manifest.faults, 'Byzantine bank')}; with ${adversaries.size} nothing is promised.`,
       agreement &&
-        `Of ${counted(keys.total, 'payment')}, ${grouped(keys.unanimous)} were identical, ${grouped(keys.settled)} had a clear majority, ${grouped(keys.disputed)} were disputed and ${grouped(keys.unvouched)} had too few holders.`,
+        `Of ${counted(keys.total, 'payment')}, ${counted(keys.unanimous, 'was', 'were')} identical, ${grouped(keys.settled)} had a clear majority, ${counted(keys.disputed, 'was', 'were')} disputed and ${grouped(keys.unvouched)} had too few holders.`,
       agreement && accuracyInWords(accuracy),
       total &&
         `The amounts of ${statistics!.banks.length} banks add up to ${groupedText(total.sum)}, as each bank stated its own.`,
