@@ -7,7 +7,7 @@ import { throwUsageError } from '../../system/errors.js';
 export const FIRST_PROTOCOLS = new Set([PROTOCOL_VERSION]);
 
 /**
- * Checks the protocol of a first manifest that this bank has yet to sign.
+ * Checks the protocol of a first manifest for which this bank has yet to reveal its share.
  * @throws `USAGE_INVALID`
  */
 export function expectNewestProtocol(protocol: number): void {
