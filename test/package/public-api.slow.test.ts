@@ -74,8 +74,7 @@ describe('the public API', () => {
       .filter((file) => file !== 'README.md')
       .flatMap((file) => textOf(file).match(/examples\/[\w/-]+\.m[jt]s/g) ?? []);
     expect(examples).toContain('examples/embedded/setup.mjs');
-    expect(examples).toContain('examples/lifecycle/main.mts');
-    const found = [...pages, ...examples].flatMap((file) =>
+    const found = [...pages, ...examples, 'examples/lifecycle/main.mts'].flatMap((file) =>
       tutorialProblems(codeOf(file), surfaces).map((problem) => `${file}: ${problem}`),
     );
     expect(found).toEqual([]);

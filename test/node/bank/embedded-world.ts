@@ -25,8 +25,14 @@ async function toArray<T>(items: AsyncIterable<T>): Promise<T[]> {
 /** Replaces the streams of a result by arrays. */
 async function readStreams(result: EpochResult) {
   if (result.state !== 'complete') return result;
-  const { rows, changes, tree } = result;
-  return { ...result, rows: await toArray(rows), changes: await toArray(changes), tree: await toArray(tree) };
+  const { rows, changes, corrections, tree } = result;
+  return {
+    ...result,
+    rows: await toArray(rows),
+    changes: await toArray(changes),
+    corrections: corrections && (await toArray(corrections)),
+    tree: await toArray(tree),
+  };
 }
 
 type ReadResult = Awaited<ReturnType<typeof readStreams>>;

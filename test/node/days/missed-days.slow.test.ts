@@ -55,24 +55,27 @@ it('a halt that outlasts the next export is listed with its day, also after its 
 });
 
 it.each([
-  ['ab', 0.3],
-  ['a', 0.6],
-])('the day of a halt is listed although %s restart after %d of its epoch', async (banks, share) => {
-  const cluster = await played(EVENINGS, HALT.slice(0, 2));
-  cluster.setClocks(Date.parse(`${dateOf(3)}T17:00Z`));
-  cluster.events.length = 0;
-  for (const bank of cluster.banks) cluster.deliver(bank, [dateOf(3)]);
-  while (!cluster.events.includes('epoch begun')) await cluster.scheduler.advance(1);
-  await cluster.scheduler.advance(share * cluster.about('a', 0).durationMs);
-  cluster.kill(banks);
-  await cluster.start(banks);
-  await cluster.until('ab', (bank) => cluster.about(bank, 1));
-  // The restart has lost the time of the export.
-  expect(cluster.about('a', 1).exported).toBeUndefined();
+  // The restart loses the time of the export, unless the bank has stored the data of its result.
+  ['ab', 0.3, undefined],
+  ['a', 0.6, '2030-01-03T17:00:00.000Z'],
+])(
+  'the day of a halt is listed although %s restart after %d of its epoch',
+  async (banks, share, exported) => {
+    const cluster = await played(EVENINGS, HALT.slice(0, 2));
+    cluster.setClocks(Date.parse(`${dateOf(3)}T17:00Z`));
+    cluster.events.length = 0;
+    for (const bank of cluster.banks) cluster.deliver(bank, [dateOf(3)]);
+    while (!cluster.events.includes('epoch begun')) await cluster.scheduler.advance(1);
+    await cluster.scheduler.advance(share * cluster.about('a', 0).durationMs);
+    cluster.kill(banks);
+    await cluster.start(banks);
+    await cluster.until('ab', (bank) => cluster.about(bank, 1));
+    expect(cluster.about('a', 1).exported).toBe(exported);
 
-  await play(cluster, [[3, '18:30']]);
-  for (const bank of cluster.banks) expect(await keysOf(cluster, bank)).toEqual(['day 2030-01-02']);
-});
+    await play(cluster, [[3, '18:30']]);
+    for (const bank of cluster.banks) expect(await keysOf(cluster, bank)).toEqual(['day 2030-01-02']);
+  },
+);
 
 describe('a day on which no node ran is listed at a bank that', () => {
   /** All banks miss the second day, and d also misses the third day's epoch. */

@@ -277,8 +277,10 @@ describe('a Byzantine leader', () => {
 
   it('cannot hide a seal from a bank, which requests it when the next epoch starts', async () => {
     // A consortium in which the second epoch has another leader than the first.
-    const fixture = await dealingConsortium(5, 1);
-    expect(secondLeader(fixture)).not.toBe(leaderOf(fixture, 0));
+    let fixture = await dealingConsortium(5, 1);
+    for (let i = 0; secondLeader(fixture) === leaderOf(fixture, 0); i++) {
+      fixture = await dealingConsortium(5, 1, { name: `test-${i}` });
+    }
     const attacker = leaderOf(fixture, 0);
     const victim = others(fixture, attacker, secondLeader(fixture))[0]!;
     const net = new Net(fixture, {
