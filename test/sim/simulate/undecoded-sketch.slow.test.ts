@@ -1,10 +1,13 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { SketchCollector } from '../../../src/protocol/steps/compare/sketch-exchange.js';
 import { simulate } from '../../../src/sim/index.js';
+import { planOnGeneratedData } from '../../../src/sim/simulate/generated-plan.js';
+import { runConsortium } from '../../../src/sim/simulate/measured-consortium.js';
 
-// With this seed, two items of one bank share all 340 symbols that the leader may request.
+// With this seed and protocol, two items of one bank share all 340 symbols that the leader may request.
 it('raises no alarm if a sketch by chance does not decode, and its bank joins by request', async () => {
-  const { report } = await simulate({ banks: 7, records: 1000, divergence: 0, disputed: 0.05, seed: 1 });
+  const plan = await planOnGeneratedData({ banks: 7, records: 1000, divergence: 0, disputed: 0.05, seed: 1 });
+  const { report } = await runConsortium(Object.assign(plan, { protocol: 13 }));
 
   expect(report.bytes.byStep['inclusion-request']).toBeGreaterThan(0);
   expect(report.violations).toEqual([]);
