@@ -68,14 +68,14 @@ describe('a nightly job loses nothing, although its peers have left,', () => {
 
   it.for(['kill', 'power'] as const)(
     'after a crash (%s) at any of those points',
-    { tags: ['long'] },
+    { tags: 'long' },
     async (cause) => {
       expect(await crashAtEachPoint({}, fromComputing, cause)).toBeGreaterThan(20);
     },
   );
 
   it('if its power fails at any point after its vote for a function’s output', {
-    tags: ['long'],
+    tags: 'long',
   }, async () => {
     const hasVoted = (world: FetchingWorld) => hasSent(world, 'resolution-vote', 0);
     expect(await crashAtEachPoint({ hasFunction: true }, hasVoted, 'power')).toBeGreaterThan(10);
