@@ -244,6 +244,31 @@ describe('whole epochs with real cryptography', () => {
     expect(campaign.run({ ...drawScenario(seed), protocol: 13 }).violations).toEqual([]);
   });
 
+  it('run to their end if an attacker makes false claims after it has restarted without its log', async () => {
+    const scenario: Scenario = {
+      ...calm,
+      seed: 52000094,
+      records: 1,
+      divergence: 0,
+      byzantine: [{ bank: 0, strategies: ['restated-base', 'amnesia'], trigger: { kind: 'always' } }],
+      healsAtMs: 12_300,
+      absence: 'vote',
+      votes: 'leader',
+      history: { changed: 0, removed: 0.25, lagging: 0.6 },
+      reconfiguration: {
+        joining: 2,
+        leaving: [3],
+        rekeyed: [],
+        late: [],
+        emptyStart: false,
+        stop: { begins: true, consentsAt: [3.3, 2.6, 0.5, 2.1] },
+        badRows: 0.3,
+      },
+    };
+    const campaign = new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto()));
+    expect(campaign.run(scenario).violations).toEqual([]);
+  });
+
   it('are reported truthfully by an input that has lost its disk and read other records', async () => {
     const scenario: Scenario = {
       ...calm,
