@@ -218,6 +218,9 @@ describe('banks whose folders share nothing', { timeout: 600_000 }, () => {
       'exchange/add-central/south.signature.json',
       'exchange/add-central/reconfiguration.json',
     );
+    // Its stored copy of the succession is another member's, and so has other bytes.
+    const succession = sites.path('central', 'central/successors/1.succession.json');
+    shell.folder.write(succession, JSON.stringify(shell.folder.json(succession)));
     const [south, central] = admitted.slice(1).map((run) => sites.repeat(run));
     await agreedId([south!, central!]);
 
