@@ -4,7 +4,8 @@
 //   npm run bench -- protocols
 //
 // Each protocol has other sketch keys, so chance decides whether a leader asks for more symbols. Rounds and messages are therefore
-// the fewest of several seeds, and the ratios are those of the medians. The command exits with 1 if protocol 14 takes more rounds
+// the fewest of several seeds. The ratio of the bytes is that of the medians. That of the times is the median over the seeds,
+// whose two runs follow each other, because a shared machine's speed drifts. The command exits with 1 if protocol 14 takes more rounds
 // or messages, over 1.01 times the bytes, or over 1.03 times the processor time.
 import { loadSuite } from '../../../src/consortium/manifest/load-suite.js';
 import { describeHost } from '../machine.js';
@@ -16,12 +17,12 @@ const OLDER = 13;
 const NEWER = 14;
 
 const WORKLOADS: readonly (Workload & { readonly seeds: number })[] = [
-  { banks: 4, records: 1000, seeds: 41 },
-  { banks: 4, records: 1000, disputed: 0.05, seeds: 41 },
-  { banks: 7, records: 1000, seeds: 21 },
-  { banks: 7, records: 1000, disputed: 0.05, seeds: 21 },
+  { banks: 4, records: 1000, seeds: 81 },
+  { banks: 4, records: 1000, disputed: 0.05, seeds: 81 },
+  { banks: 7, records: 1000, seeds: 61 },
+  { banks: 7, records: 1000, disputed: 0.05, seeds: 41 },
   { banks: 31, records: 1000, disputed: 0.01, seeds: 7 },
-  { banks: 4, records: 50_000, isLastEmpty: true, seeds: 5 },
+  { banks: 4, records: 50_000, isLastEmpty: true, seeds: 7 },
 ];
 
 type Measured = EpochCost & { readonly seconds: number };
@@ -53,17 +54,19 @@ function compare({ seeds, ...workload }: (typeof WORKLOADS)[number]): boolean {
 
   const all = (protocol: number, figure: keyof Measured) => runs.get(protocol)!.map((run) => run[figure]);
   const least = (protocol: number, figure: keyof Measured) => Math.min(...all(protocol, figure));
-  const ratio = (figure: keyof Measured) => median(all(NEWER, figure)) / median(all(OLDER, figure));
+  const bytes = median(all(NEWER, 'bytes')) / median(all(OLDER, 'bytes'));
+  const olderSeconds = all(OLDER, 'seconds');
+  const time = median(all(NEWER, 'seconds').map((seconds, i) => seconds / olderSeconds[i]!));
   const figures = [
     `rounds ${least(NEWER, 'rounds')}/${least(OLDER, 'rounds')}`,
     `messages ${least(NEWER, 'messages')}/${least(OLDER, 'messages')}`,
-    `bytes ${ratio('bytes').toFixed(3)}`,
-    `processor time ${ratio('seconds').toFixed(3)}`,
+    `bytes ${bytes.toFixed(3)}`,
+    `processor time ${time.toFixed(3)}`,
   ];
   console.log(`${JSON.stringify(workload)}: ${figures.join(', ')}`);
   const isEqual =
     least(NEWER, 'rounds') <= least(OLDER, 'rounds') && least(NEWER, 'messages') <= least(OLDER, 'messages');
-  return isEqual && ratio('bytes') <= MAX_BYTES && ratio('seconds') <= MAX_TIME;
+  return isEqual && bytes <= MAX_BYTES && time <= MAX_TIME;
 }
 
 console.log(describeHost());
