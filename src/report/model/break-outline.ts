@@ -4,7 +4,7 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { formatKey } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
-import type { Break } from '../../protocol/model/outcome/breaks.js';
+import type { Break, BreakSide } from '../../protocol/model/outcome/breaks.js';
 import type { OrderedBreak } from './break-order.js';
 import type { Redactor } from './redaction.js';
 import { concerns } from './shown-break.js';
@@ -12,7 +12,7 @@ import { concerns } from './shown-break.js';
 /** A stored break of which only the kind, the banks and the key have been decoded. */
 export interface BreakOutline extends Pick<Break, 'state' | 'field' | 'holders' | 'dissenters'> {
   readonly about?: Break['about'] | undefined;
-  readonly sides: readonly { readonly banks: readonly string[] }[];
+  readonly sides: readonly Pick<BreakSide, 'banks' | 'holds'>[];
   /** The values of a record that has the key, or null if this bank does not know the key. */
   readonly values: readonly Value[] | null;
   /** Returns the whole break. */
@@ -22,8 +22,9 @@ export interface BreakOutline extends Pick<Break, 'state' | 'field' | 'holders' 
 /** Returns whether a break {@link concerns} a bank. */
 export function outlineConcerns(outline: Omit<BreakOutline, 'values' | 'decode'>, bank: string): boolean {
   const { state, about = null, holders, dissenters } = outline;
-  const sides = outline.sides.map(({ banks }) => ({
+  const sides = outline.sides.map(({ banks, holds }) => ({
     banks,
+    holds,
     hasRecord: banks.some((each) => holders.includes(each)),
   }));
   return concerns({ state, about, dissenters, sides }, bank);

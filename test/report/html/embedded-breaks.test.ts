@@ -53,6 +53,16 @@ it.each([
   expect([...banks, 'silent'].filter((bank) => concerns(shown, bank))).toEqual(expected);
 });
 
+it.each([
+  [['outvoted'], ['outvoted', 'hidden']],
+  [[], ['hidden', 'near']],
+])('a decided break with the dissenters %j concerns %j', (dissenters, expected) => {
+  const sides = ['agreed', 'empty', 'hidden', 'near'].map((holds) => ({ banks: [holds], holds }));
+  const shown = { state: 'divergent', about: 'field', sides, dissenters } as never;
+  const banks = ['agreed', 'empty', 'outvoted', 'hidden', 'near'];
+  expect(banks.filter((bank) => concerns(shown, bank))).toEqual(expected);
+});
+
 const ROWS: Rows = {
   ...Object.fromEntries([...'123456'].map((i) => [`same-${i}`, { all: ['1.00', 'same'] }])),
   lacked: { all: ['2.00', 'quiet'], east: null },
