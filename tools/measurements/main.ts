@@ -28,7 +28,7 @@ if (positionals.some((name) => !names.includes(name))) {
 const build = buildOf('.', '');
 
 /** Runs a section's program, and returns its passage. */
-function measure({ kind, program, full, trial, legend }: Section): string {
+function measure({ program, full, trial, legend }: Section): string {
   const words = `${program} ${(values.trial ? trial : full) ?? ''}`.trim().split(' ');
   const { status, signal, stdout } = spawnSync(process.execPath, words, {
     encoding: 'utf8',
@@ -38,8 +38,7 @@ function measure({ kind, program, full, trial, legend }: Section): string {
   console.log(stdout);
   if (status !== 0) throw new Error(`its program ended with ${status ?? signal}`);
 
-  const machine = kind === 'times' ? `, on ${describeHostBriefly()}` : '';
-  const origin = originComment(build.name + machine);
+  const origin = originComment(`${build.name}, on ${describeHostBriefly()}`);
   return [legend, stdout.trim(), origin].filter((part) => part !== undefined).join('\n\n');
 }
 

@@ -25,7 +25,7 @@ export function withPassage(page: string, name: string, passage: string): string
   return page.replace(passagePattern(name), () => `\n${passage}\n\n`);
 }
 
-/** Returns the comment that ends a passage, with the build and, for times, the machine that it was measured on. */
+/** Returns the comment that ends a passage, with the build and the machine that it was measured on. */
 export const originComment = (origin: string): string => `<!-- Measured at ${origin}. -->`;
 
 /** The passage that names the origins of all others. */
@@ -38,7 +38,11 @@ export function withOrigins(page: string, names: readonly string[]): string {
     const origin = /<!-- Measured at (.+)\. -->$/.exec(passageOf(page, name))![1]!;
     namesByOrigin.set(origin, [...(namesByOrigin.get(origin) ?? []), `\`${name}\``]);
   }
-  const lines = Array.from(namesByOrigin, ([origin, sections]) => `- At ${origin}: ${sections.join(', ')}.`);
+  const lines = Array.from(namesByOrigin, ([origin, sections]) =>
+    namesByOrigin.size === 1
+      ? `All tables were measured at ${origin}.`
+      : `- At ${origin}: ${sections.join(', ')}.`,
+  );
   return page.replace(ORIGINS, () => `\n${lines.join('\n')}\n\n`);
 }
 
