@@ -21,8 +21,8 @@ const WORKLOADS: readonly (Workload & { readonly seeds: number })[] = [
   { banks: 4, records: 1000, disputed: 0.05, seeds: 81 },
   { banks: 7, records: 1000, seeds: 61 },
   { banks: 7, records: 1000, disputed: 0.05, seeds: 41 },
-  { banks: 31, records: 1000, disputed: 0.01, seeds: 7 },
-  { banks: 4, records: 50_000, isLastEmpty: true, seeds: 7 },
+  { banks: 31, records: 1000, disputed: 0.01, seeds: 81 },
+  { banks: 4, records: 50_000, isLastEmpty: true, seeds: 15 },
 ];
 
 type Measured = EpochCost & { readonly seconds: number };
