@@ -78,7 +78,7 @@ await browser.close();
 const rows = visits.map((runs, i) => {
   const size = `${(statSync(reports[i]!).size / 1e6).toFixed(1)} MB`;
   const medians = runs[0]!.times.map((_, part) => duration(median(runs.map(({ times }) => times[part]!))));
-  return line(builds[i]!.name, runs[0]!.searched, size, ...medians);
+  return line(builds.length > 1 ? builds[i]!.name : 'this one', runs[0]!.searched, size, ...medians);
 });
 console.log(`Four banks have ${breaks.toLocaleString('en-US')} breaks. Chromium ${version} opens their \`report.html\` from disk, and a key of ${keyOf(0).length} characters is typed into the search box.
 Times are wall-clock times, as medians of ${RUNS} runs. Opening ends with the first frame after loading, and a keystroke ends with the new layout.
