@@ -33,7 +33,7 @@ export function oprfFacts({ oprf, faults, statistics }: Report): [string, string
     ],
   ];
   const allowances = perBank.map(({ allowance }) => allowance);
-  if (rationedBound(allowances, faults)) facts.push(['Ration', guessesInWords(allowances, faults)]);
+  if (rationedBound(allowances, faults)) facts.push(['Limits', guessesInWords(allowances, faults)]);
   if (statistics) facts.push(['Warning', STATISTICS_LEAK]);
   if (daysWaited > 0) facts.push(['Delayed', `by ${counted(daysWaited, 'day')}, while banks saved tokens`]);
   return facts;
