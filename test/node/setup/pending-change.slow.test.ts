@@ -107,6 +107,29 @@ it('a command signs no other change while one is pending, and reports no rollbac
   expect(await world.command(commandOf('change --delta 300'))).toContain('these terms are in force');
 });
 
+it('a command says that its change waits for a first seal, only while the manifest has none', async () => {
+  const world = await OperatedWorld.create('a');
+  async function needsFirstSeal(change: string, epoch: number): Promise<boolean> {
+    const from = world.printed.length;
+    const { ended } = await world.propose(['a'], change);
+    const printed = world.printed.slice(from);
+    world.withdraw('a');
+    expect(await ended).toEqual([2]);
+    await world.runOnce(['a'], epoch);
+    return printed.includes('must first seal an epoch');
+  }
+
+  expect(await needsFirstSeal('change --delta 400', 0)).toBe(true);
+  expect(await needsFirstSeal('change --delta 500', 1)).toBe(false);
+
+  // The seals of an earlier manifest do not count. This node stops before the successor's first epoch.
+  const { ended } = await world.propose(['a'], 'change --delta 600');
+  await world.start(['a']);
+  expect(await ended).toEqual([0]);
+  await world.halt();
+  expect(await needsFirstSeal('change --delta 700', 2)).toBe(true);
+});
+
 describe('a bank with two partitions', () => {
   const FIRST = 'a/partitions/0';
   const SECOND = 'a/partitions/1';
