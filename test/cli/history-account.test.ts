@@ -101,6 +101,23 @@ describe('the account of a history', () => {
     ]);
   });
 
+  it('names the bank of each changed allowance, although the list of allowances is the same', async () => {
+    const oprf = { allowances: [1000, 9000, 1000, 1000] };
+    const old = consortiumOf('accounts', 'abcd', { oprf });
+    const next = consortiumOf('accounts', 'bcde', { oprf, before: old });
+    const seal = sealDocument(old.manifest, sealOf(old, {}));
+    const terms = { predecessor: old.manifest.consortiumId, epoch: 1, successor: next.manifest };
+    const link = reconfigurationDocument(signLink(old, { ...terms, signatures: [] }, [0, 1, 2]), seal);
+
+    const { changes } = await verifyHistory(manifestDocument(old.manifest), [seal], { successors: [link] });
+    expect(changes[0]!.terms.filter(({ name }) => name.startsWith('oprf.allowances'))).toEqual([
+      { name: 'oprf.allowances.a', before: 1000, after: null },
+      { name: 'oprf.allowances.b', before: 9000, after: 1000 },
+      { name: 'oprf.allowances.c', before: 1000, after: 9000 },
+      { name: 'oprf.allowances.e', before: null, after: 1000 },
+    ]);
+  });
+
   it('names the last epoch whose counts retired keys could have changed', async () => {
     const { retired, lastRetiredEpoch } = await verifyHistory(manifest, seals, { successors });
     expect([retired, lastRetiredEpoch]).toEqual([undefined, 2]);
@@ -153,6 +170,14 @@ describe('a history that is not whole', () => {
     const { code, stdout } = await verify('--json');
     expect(code).toBe(1);
     expect(JSON.parse(stdout)).toMatchObject({ valid: false, code: 'SEALED_EPOCH_INVALID' });
+  });
+
+  it('has one gap where the missing seals span a change of manifest', async () => {
+    for (const epoch of [1, 2, 3]) {
+      rmSync(folder.at(epochFolder('results', epoch)), { recursive: true });
+      onTestFinished(() => writeSeal(epoch));
+    }
+    expect((await verify()).stderr).toContain('it lacks the seals of epochs 1 to 3.');
   });
 
   it.each([
