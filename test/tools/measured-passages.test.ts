@@ -26,7 +26,7 @@ describe('the passages that `npm run measure` writes', () => {
 
   it('have their commit and machine named once, in a list that is up to date', () => {
     expect(withOrigins(page, Object.keys(SECTIONS))).toBe(page);
-    const shown = page.replaceAll(/<!--.*?-->/g, '').match(/commit [\da-f]{7}.*?:/g)!;
+    const shown = page.replaceAll(/<!--.*?-->/g, '').match(/commit [\da-f]{7}[^:\n]*/g)!;
     expect(shown).toEqual([...new Set(shown)]);
   });
 
