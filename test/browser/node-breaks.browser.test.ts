@@ -74,7 +74,7 @@ it.each(BROWSERS)(
 
     // A bank that was left out does not know its breaks.
     await cluster.sealRows(['1O0,x', ...[{}, {}, {}].map(exportWith)]);
-    await cluster.during(page.locator('.cause', { hasText: /sealed without.*invalid row/ }).waitFor());
+    await cluster.during(page.locator('.callout', { hasText: /sealed without.*invalid row/ }).waitFor());
     expect(await page.locator('.tile', { hasText: 'of this bank' }).locator('dd').innerText()).toBe('–');
     await screenshots(page, `left-out-${name}`);
   },

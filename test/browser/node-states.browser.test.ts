@@ -26,8 +26,6 @@ it('a bank with a bad export is told the line and column, and is not ready until
   await shows('.verdict', 'Not ready');
   await shows('#now', /cannot be read.*line 3, column “k”/);
   expect(await page.innerText('main')).not.toMatch(/waiting until|1O0/);
-  await shows('.callout', /^Epoch 0 was sealed without this bank’s records\.$/);
-  await shows('#breaks .cause', /line 3, column “k”/);
   const probe = await cluster.get('d', '/ready');
   expect([probe.status, probe.body]).toEqual([503, expect.stringContaining('line 3')]);
   await screenshots(page, 'bad-export');

@@ -20,15 +20,10 @@ import { unreadableRowsTable } from './unreadable-section.js';
 export const isLeftOut = ({ notCompared }: PastEpoch, bank: string): boolean =>
   notCompared.some((each) => each.bank === bank && each.cause === 'left-out');
 
-/** Says that an epoch went on without this bank's records. */
-export const describeAbsence = ({ epoch }: PastEpoch): string =>
-  `Epoch ${epoch} was sealed without this bank’s records`;
-
-/** Renders the failed read that has kept this bank out of an epoch, if there was one. */
-function absenceCause(past: PastEpoch): Html {
-  if (!past.readFailure) return html``;
-  const cause = past.readFailure.replace(/\.$/, '');
-  return html`<p class="cause">${describeAbsence(past)}: ${withCode(cause)}.</p>`;
+/** Says that an epoch went on without this bank's records, and why if that is known. */
+export function describeAbsence({ epoch, readFailure }: PastEpoch): string {
+  const fact = `Epoch ${epoch} was sealed without this bank’s records`;
+  return readFailure ? `${fact}: ${readFailure.replace(/\.$/, '')}` : fact;
 }
 
 /** Returns the breaks of an epoch, or the sentences that say why this bank cannot show them. */
@@ -115,7 +110,7 @@ export async function breaksSection(
   const found = await findBreaks(results, past);
   const parts = [
     html`${uncompared && html`<p class="callout">Not compared: ${uncompared}.</p>`}`,
-    absenceCause(past),
+    html`${past.readFailure ? html`<p class="cause">${withCode(describeAbsence(past))}.</p>` : ''}`,
     unreadableRowsTable(past),
     'lack' in found ? remark(found.lack) : breakTables(found, past, bank, breakLinks?.(past.epoch)),
   ];
