@@ -1,8 +1,11 @@
 /** The section of the operator page that shows the breaks of one epoch. */
 
+import { CORRECTION_FILES, CORRECTIONS_FILE, OVERWRITES_FILE } from '../../report/files/corrections-file.js';
 import { type BreakLink, breakTable } from '../../report/html/breaks/table.js';
 import { type Html, html } from '../../report/html/html.js';
+import type { CorrectionsSummary } from '../../report/model/correction-plan.js';
 import { failureLine } from '../../report/terminal/failure.js';
+import { correctionsInWords } from '../../report/text/corrections.js';
 import { notComparedInWords } from '../../report/text/not-compared.js';
 import { grouped } from '../../report/text/numbers.js';
 import type { BreakExcerpt, BreakGroup } from '../operator/break-excerpt.js';
@@ -85,6 +88,34 @@ ${first.length < count ? remark(rest) : ''}</div>`;
 ${group('other-breaks', 'Other banks’ breaks', others)}`;
 }
 
+/** Says what `export --corrections` says, and offers both files if they are known and may be served. */
+async function correctionsPart(
+  results: ResultReader,
+  past: PastEpoch,
+  { bank, isSensitive }: SectionOptions,
+): Promise<Html> {
+  if (!past.files.includes(CORRECTIONS_FILE)) return html``;
+  let summary: CorrectionsSummary | null;
+  try {
+    summary = await results.corrections(past);
+  } catch (error) {
+    return remark(`The corrections cannot be shown: ${failureLine(error)}.`);
+  }
+  if (!summary) return remark('The node is still counting the corrections of this epoch.');
+
+  const words = correctionsInWords(bank, summary);
+  const sentence = html`<p id="corrections">${words[0]!.toUpperCase()}${words.slice(1)}.</p>`;
+  if (!summary.isKnown) return sentence;
+  if (isSensitive) {
+    const advice = 'The table has sensitive fields, so only `concordat export --corrections` writes them.';
+    return html`${sentence}<p class="soft">${withCode(advice)}</p>`;
+  }
+  const button = (file: string, count: number): Html =>
+    fileButton(past.epoch, file, `${file} (${grouped(count)})`);
+  const buttons = [button(CORRECTIONS_FILE, summary.count), button(OVERWRITES_FILE, summary.overwrites!)];
+  return html`${sentence}<div class="actions">${buttons}</div>`;
+}
+
 /** The reader of the section, and how it came to the epoch. */
 interface SectionOptions extends Pick<Listing, 'breakLinks'> {
   readonly bank: string;
@@ -98,8 +129,9 @@ interface SectionOptions extends Pick<Listing, 'breakLinks'> {
 export async function breaksSection(
   results: ResultReader,
   past: PastEpoch | UnreadableEpoch | undefined,
-  { bank, isChosen, isSensitive, breakLinks }: SectionOptions,
+  options: SectionOptions,
 ): Promise<Html> {
+  const { bank, isChosen, isSensitive, breakLinks } = options;
   if (!past) return remark('Breaks appear with the first result.');
   const back = isChosen
     ? html`<button data-does="choose" name="breaks" value="">Follow the newest</button>`
@@ -107,15 +139,19 @@ export async function breaksSection(
   if ('fault' in past) return html`${remark(past.fault)}${back}`;
 
   const uncompared = notComparedInWords(past.notCompared);
-  const found = await findBreaks(results, past);
+  const [found, corrections] = await Promise.all([
+    findBreaks(results, past),
+    correctionsPart(results, past, options),
+  ]);
   const parts = [
     html`${uncompared && html`<p class="callout">Not compared: ${uncompared}.</p>`}`,
     html`${past.readFailure ? html`<p class="cause">${withCode(describeAbsence(past))}.</p>` : ''}`,
     unreadableRowsTable(past),
+    corrections,
     'lack' in found ? remark(found.lack) : breakTables(found, past, bank, breakLinks?.(past.epoch)),
   ];
   const fileButtons = past.files
-    .filter((file) => !isSensitive || !ROW_FILES.includes(file))
+    .filter((file) => !CORRECTION_FILES.includes(file) && !(isSensitive && ROW_FILES.includes(file)))
     .map((file) => fileButton(past.epoch, file));
 
   // The id makes the page replace the tables of another epoch, so that none of their values stays unfolded.

@@ -27,9 +27,15 @@ import {
   resultState,
 } from './sealed-result.js';
 import { StoredResults } from './stored-result.js';
+import { TrailFinder } from './trails.js';
 
-/** Records the scheduled days that an epoch's seal passes over, and returns the first that is still owed. */
-export type DayCounter = (pending: PendingResult) => string | undefined;
+/** The facts about an epoch that follow from a node's other settings. */
+export interface SettingsFacts {
+  /** Records the scheduled days that an epoch's seal passes over, and returns the first that is still owed. */
+  countDays(pending: PendingResult): string | undefined;
+  /** Returns whether the bank selects the rows of that epoch by a filter. */
+  isFiltered(pending: PendingResult): boolean;
+}
 
 /** Composes and writes the files of a sealed epoch's folder. It must be given the epochs in order. */
 export class FolderWriter {
@@ -42,7 +48,7 @@ export class FolderWriter {
     private readonly index: ResultIndex,
     private readonly vrf: Suite['vrf'],
     private readonly hooks: readonly FolderHook[],
-    private readonly countDays: DayCounter,
+    private readonly facts: SettingsFacts,
     private readonly sweep: () => void,
   ) {}
 
@@ -63,7 +69,7 @@ export class FolderWriter {
       const about = {
         ...aboutEpoch(manifest, { epoch, bank, state, isFetched, notCompared }),
         ...run,
-        owedDay: this.countDays(pending),
+        owedDay: this.facts.countDays(pending),
         ...details,
         ...info,
         ...(rejects.length > 0 && { unreadableRows: rejects.map(reportOfRow) }),
@@ -87,7 +93,10 @@ export class FolderWriter {
       // Another table has other digests, so the breaks of its first result are stored as a whole.
       const earlier = this.#latest?.tableEpoch === tableEpoch ? latest : null;
       const sketchKey = draft ? sketchKeyOf(manifest, this.vrf.proofToHash(draft.saltProof)) : null;
-      const added = yield* stored.add(epoch, sealed.outcome!, sketchKey, earlier, sealed.proofs);
+      const trails = new TrailFinder(this.config, stored, pending);
+      const added = yield* stored.add(epoch, sealed.outcome!, sketchKey, earlier, sealed.proofs, (own) =>
+        trails.find(own),
+      );
       // A damaged store has been set aside. Waiting for its rows would keep the bank out of all later epochs.
       if (!added) {
         const { isFetched: _, ...rowless } = pending;
@@ -108,7 +117,13 @@ export class FolderWriter {
       }
       const mayBeCertified =
         manifest.rules.fetchesResults && needsResolution(manifest, seal) && !seal.resolution;
-      const reference = { ...added.reference, silent, isFetched, isUncertified: mayBeCertified || undefined };
+      const reference = {
+        ...added.reference,
+        silent,
+        isFetched,
+        isFiltered: this.facts.isFiltered(pending) || undefined,
+        isUncertified: mayBeCertified || undefined,
+      };
       const doubts = removalDoubtsIn(manifest, outcome, reference, latest);
       const forgotten: OutcomeRow[] = [];
       const changes = storedChanges(earlierRows, { ...added.result, ...doubts }, forgotten);

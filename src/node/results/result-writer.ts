@@ -14,7 +14,7 @@ import { makeDirectory } from '../../system/output.js';
 import type { EpochInfo } from './epoch-file.js';
 import { sealTimeOf } from './epoch-notes.js';
 import type { FolderHook } from './folder-hook.js';
-import { type DayCounter, FolderWriter } from './folder-writer.js';
+import { FolderWriter, type SettingsFacts } from './folder-writer.js';
 import { epochFolder, folderWithSeal, hasLateSeal, sealsFolder } from './folders.js';
 import { InterruptedResults } from './interrupted-results.js';
 import { type LateResult, writeLateResult } from './late-result.js';
@@ -52,7 +52,7 @@ export class ResultWriter {
     private readonly config: ResultSettings,
     vrf = ell2,
     hooks: readonly FolderHook[] = [],
-    countDays: DayCounter = () => undefined,
+    facts: SettingsFacts = { countDays: () => undefined, isFiltered: () => false },
   ) {
     this.index = new ResultIndex(config.results);
     this.state = new StateFile(config.directory);
@@ -65,7 +65,7 @@ export class ResultWriter {
       this.progress,
       () => this.#pending.size + this.#late.size + this.interrupted.epochs.length > 0,
     );
-    this.#folders = new FolderWriter(config, this.index, vrf, hooks, countDays, () => this.pruner.sweep());
+    this.#folders = new FolderWriter(config, this.index, vrf, hooks, facts, () => this.pruner.sweep());
   }
 
   /** The epochs that wait to be written, in ascending order. */

@@ -25,6 +25,7 @@ import { type Configuration, configurationAt } from '../../protocol/model/seal/r
 import { resultRootOf } from '../../protocol/model/seal/seal.js';
 import { SketchKey } from '../../protocol/model/sketch/sketch-key.js';
 import type { ReportedOutcome } from '../../report/model/outcome-details.js';
+import type { Trail } from '../../report/model/standing.js';
 import { asInput, throwInputError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { SECRET_FILE } from '../../system/output.js';
@@ -34,7 +35,13 @@ import { readStateLabel } from '../storage/state-version.js';
 import { basesPath } from '../storage/store.js';
 import { storeFolder, tableEpochOf } from '../storage/store-folder.js';
 import { encodedListOf, LIST_FILE, type ResultReference } from './list-file.js';
-import { listItemsOf, OutcomeLines, reportedOutcomeOf, type StoredLines } from './outcome-lines.js';
+import {
+  listItemsOf,
+  OutcomeLines,
+  reportedOutcomeOf,
+  type StoredLines,
+  type StoredOutcome,
+} from './outcome-lines.js';
 import type { CompleteResult } from './stored-epochs.js';
 
 /** Returns the folder of the history of breaks in a node's state folder. */
@@ -160,12 +167,12 @@ export class StoredResults {
    * Like {@link get}, with the breaks and explanations. The seal does not cover those.
    * @throws `RESULT_UNAVAILABLE`, `INPUT_UNREADABLE`
    */
-  outcome(reference: ResultReference): ReportedOutcome {
+  outcome(reference: ResultReference): StoredOutcome {
     return finish(this.outcomeInSteps(reference));
   }
 
   /** Reads {@link outcome} with pauses. */
-  *outcomeInSteps(reference: ResultReference): Steps<ReportedOutcome> {
+  *outcomeInSteps(reference: ResultReference): Steps<StoredOutcome> {
     const stored = this.lines(reference);
     yield* pauseIfLong(stored.lines);
     return yield* reportedOutcomeOf(this.get(reference), stored);
@@ -174,6 +181,7 @@ export class StoredResults {
   /**
    * Stores what an outcome has beside its base, as changes against an earlier result. Returns the reference,
    * the result, and the breaks in the order of {@link outcome}. Returns null if the store lacks the base.
+   * @param findTrails is given the outcome with this store's base
    * @throws `OUTPUT_FAILED`
    */
   *add(
@@ -181,13 +189,15 @@ export class StoredResults {
     outcome: Outcome,
     sketchKey: Uint8Array | null,
     earlier: ResultReference | null,
-    proofs?: ReportedOutcome['proofs'],
+    proofs: ReportedOutcome['proofs'],
+    findTrails: (outcome: Outcome) => Steps<ReadonlyMap<string, Trail>>,
   ) {
     const { root } = outcome.base.summary;
     const base = this.#bases?.get(root);
     if (!base) return null;
-    const encoded = new OutcomeLines({ ...outcome, base });
-    const unordered = yield* encoded.encode(proofs);
+    const reopened = { ...outcome, base };
+    const encoded = new OutcomeLines(reopened);
+    const unordered = yield* encoded.encode(proofs, yield* findTrails(reopened));
     const { changedIn, lines } = this.#history.write(epoch, earlier?.changedIn ?? null, unordered);
     const { ids, breaks } = yield* encoded.arrange(lines, sketchKey && new SketchKey(sketchKey));
     const bare = { ...outcome.list, rows: [], undecidedIds: [], undecidedRows: [] };

@@ -15,7 +15,9 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { unlessRefused } from '../../errors/error.js';
+import { type Configuration, configurationAt } from '../../protocol/model/seal/reconfiguration-document.js';
 import { dialectFileOf, findDialectFile, parseDialect } from '../../sources/bank-tables.js';
+import { columnsTestedBy } from '../../sources/dialects/conversions.js';
 import { type Dialect, withFixedLayout } from '../../sources/dialects/dialect.js';
 import { stemOf } from '../../sources/locate.js';
 import type { SchemaFile } from '../../sources/schema-file.js';
@@ -24,7 +26,6 @@ import { existsSync } from '../../system/files.js';
 import { pathsIn, readJson } from '../../system/input.js';
 import { readJsonAs } from '../../system/json-file.js';
 import { type NodeConfig, shortId } from './config.js';
-import type { ConsortiumConfiguration } from './reconfiguration.js';
 
 /** The section `data` of `node.json`, with the paths of the dialects that came with changes of schema. */
 export type DataSettings = NonNullable<NodeConfig['data']> & {
@@ -49,7 +50,7 @@ export const replacedDialectsFile = (stored: string): string =>
  */
 export function dataInForce(
   config: Pick<NodeConfig, 'bank' | 'data' | 'successors'>,
-  { manifest, previous }: ConsortiumConfiguration,
+  { manifest, previous }: Configuration,
 ): DataSettings | undefined {
   if (!config.data || !previous || previous.manifest.indexOf(config.bank) < 0) return config.data;
   const storedDialect = successorDialect(config.successors, manifest.consortiumId);
@@ -169,6 +170,30 @@ export function dialectInForce(data: DataSettings, schema: Schema, epoch: number
   }
   return { dialect, declaredIn: file };
 }
+
+/**
+ * Returns the dialect that a node's settings give for an epoch, and the columns by which that dialect,
+ * `data.where` and `data.asOf` select rows. Returns null if a program supplies the records.
+ * @throws `INPUT_UNREADABLE`
+ */
+export function readingAt(
+  config: Parameters<typeof dataInForce>[0],
+  consortium: Configuration,
+  epoch: number,
+): { readonly dialect: Dialect; readonly filtered: readonly string[] } | null {
+  const configuration = configurationAt(consortium, epoch);
+  const data = dataInForce(config, configuration);
+  if (!data) return null;
+  const { schema } = configuration.manifest;
+  const { dialect } = dialectInForce(data, schema, epoch);
+  const dated = data.asOf === undefined ? [] : schema.fields.flatMap(({ asOf, name }) => (asOf ? name : []));
+  const tested = columnsTestedBy([...dialect.where, ...(data.where ?? [])]);
+  return { dialect, filtered: [...new Set([...tested, ...dated])] };
+}
+
+/** Returns whether a node selects the rows of an epoch by a filter. A dialect that cannot be read may have one. */
+export const isFiltered = (...given: Parameters<typeof readingAt>): boolean =>
+  unlessRefused(() => readingAt(...given)?.filtered.length ?? 0) !== 0;
 
 /**
  * Returns the entry of a schema file's `dialects` for a bank. Inference names the entries after the files.

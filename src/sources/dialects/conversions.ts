@@ -29,12 +29,7 @@ export function conversionsOf(dialect: Dialect, fields: readonly Field[]): Conve
   return Object.fromEntries(Object.entries(conversions).filter(([, names]) => names.length > 0));
 }
 
-/**
- * Returns the columns outside the key by which a dialect selects rows. The other banks may hold a row that was
- * voted out, with another value in such a column.
- */
-export function filtersOf({ where }: Dialect, key: readonly string[]): Conversions {
-  const names = new Set(where.map((text) => parseCondition(text)!.name));
-  const outsideKey = [...names].filter((name) => !key.includes(name));
-  return outsideKey.length > 0 ? { where: outsideKey } : {};
-}
+/** Returns the columns or fields that conditions test. */
+export const columnsTestedBy = (conditions: readonly string[]): string[] => [
+  ...new Set(conditions.map((text) => parseCondition(text)!.name)),
+];

@@ -3,6 +3,9 @@ import { finish } from '../../../src/data/steps.js';
 import { type BreakExcerpt, breakExcerpt } from '../../../src/node/operator/break-excerpt.js';
 import { rowFinder } from '../../../src/protocol/model/outcome/explanations.js';
 import type { OutcomeDescription } from '../../../src/protocol/model/outcome/outcome.js';
+import { countRows, type Result } from '../../../src/protocol/model/outcome/result.js';
+import { planCorrections } from '../../../src/report/model/correction-plan.js';
+import { breaksByKey } from '../../../src/report/model/corrections.js';
 
 /** Returns the excerpt of an outcome that is in memory. */
 export async function excerptOf(
@@ -16,4 +19,14 @@ export async function excerptOf(
     decode: () => each,
   }));
   return finish(breakExcerpt(manifest, bank, outlines, rowFinder(explanations)));
+}
+
+/** Counts the corrections of an outcome that is in memory, as those of a first epoch. */
+export function correctionsOf(
+  manifest: Manifest,
+  bank: string,
+  outcome: Result & Pick<OutcomeDescription, 'breaks'>,
+) {
+  const parts = () => [{ manifest, epoch: 0, rows: countRows(outcome), keys: breaksByKey(outcome.breaks) }];
+  return finish(planCorrections(bank, parts, [])).summary;
 }

@@ -12,7 +12,7 @@ import { replaceDirectory } from '../../../src/system/output.js';
 import { Folder } from '../../cli/folder.js';
 import { consortium, Net, sampleDataset } from '../../protocol/fixtures/network.js';
 import { bankFiles } from '../../report/files/bank-files.js';
-import { excerptOf } from './excerpt.js';
+import { correctionsOf, excerptOf } from './excerpt.js';
 
 export const TOKEN = 'a1'.repeat(32);
 export const HOSTILE = '"><img src=x onerror=alert(1)>';
@@ -74,6 +74,7 @@ export async function served(...others: Panel[]) {
       },
       renderCorrections: (epoch: number) =>
         Promise.reject(bankError({ code: 'RESULT_UNAVAILABLE', epoch }, 'the epoch has no folder')),
+      countCorrections: async () => correctionsOf(manifest, 'bank-3', sealed.outcome!),
       breakExcerpt: () => excerptOf(manifest, 'bank-3', sealed.outcome!),
     },
     requestEpoch,
