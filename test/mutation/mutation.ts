@@ -60,6 +60,7 @@ export interface ScriptedCampaign {
     | 'barrier-nodes'
     | 'base'
     | 'blind-claims'
+    | 'corrections'
     | 'decision-host'
     | 'dispersal'
     | 'dkg'

@@ -3,6 +3,7 @@
 import { agreement } from './mutations/agreement.mjs';
 import { blindClaims } from './mutations/blind-claims.mjs';
 import { confidentiality } from './mutations/confidentiality.mjs';
+import { corrections } from './mutations/corrections.mjs';
 import { decisions } from './mutations/decisions.mjs';
 import { dkg } from './mutations/dkg.mjs';
 import { engines } from './mutations/engines.mjs';
@@ -29,6 +30,7 @@ export const MUTATIONS_BY_SUBJECT = {
   'The reconcile function': resolution,
   Placeholders: placeholders,
   'Unreadable rows': unreadableRows,
+  Corrections: corrections,
   Confidentiality: confidentiality,
   'Blind claims': blindClaims,
   'Inclusion in the linear start': linearStart,

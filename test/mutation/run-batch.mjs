@@ -37,6 +37,7 @@ const SCRIPTED = {
 /** The attacks on real nodes. Each module exports `attack(title)`, which rejects if a rule is broken. */
 const NODE_ATTACKS = {
   'barrier-nodes': '../attacks/barrier-nodes.ts',
+  corrections: '../attacks/corrections.ts',
   'decision-host': '../extensions/replication/node/decision-attacks.ts',
   feeds: '../attacks/feeds.ts',
   fetching: '../attacks/fetching.ts',

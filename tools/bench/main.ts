@@ -14,7 +14,7 @@
 // `npm run bench -- camt [COMMIT]` compares the processor time of reading a camt.053 file with that of an earlier build.
 // `npm run bench -- report [COMMIT]` measures opening and searching a report of 100,000 breaks.
 // `npm run bench -- infer [TABLE…]` compares the processor time and memory of `schema infer` with those of `reconcile`.
-// `npm run bench -- corrections` measures streaming a bank's corrections, by their number and by the equal rows.
+// `npm run bench -- corrections` measures streaming a bank's corrections, by their number, the equal rows and the epochs.
 // `npm run bench -- readers` compares reading JSON with `JSON.parse`, and workbooks with exceljs, which it installs.
 const hasOptions = process.argv.slice(2).some((word) => word.startsWith('-'));
 if (process.argv[2] === 'truth') await import('./truth/main.js');
