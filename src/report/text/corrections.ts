@@ -8,7 +8,7 @@ const CAUSES: Readonly<Record<keyof UncorrectedBreaks, string>> = {
   undecided: 'undecided',
   partialRow: 'in a row with an unresolved field',
   abstention: 'where the others abstain',
-  possibleTie: 'that absent banks could turn into a tie',
+  possibleTie: 'that absent banks or undisclosed rows could overturn',
   unreadable: 'in an unreadable row',
 };
 
