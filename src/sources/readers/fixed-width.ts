@@ -6,6 +6,7 @@ import { unlessRefused } from '../../errors/error.js';
 import type { Dialect } from '../dialects/dialect.js';
 import { MAX_RECORD_BYTES } from '../dialects/fixed-width.js';
 import { plainNumber } from '../dialects/plain-number.js';
+import { expectNoUtf8 } from '../encodings/decode-text.js';
 import { decodeStrictly } from '../encodings/decoder.js';
 import { EBCDIC } from '../encodings/ebcdic.js';
 import { type Encoding, isSingleByte, isStreamable } from '../encodings/encodings.js';
@@ -153,6 +154,8 @@ class RecordReader {
     }
     this.#encoding = textStart(file) > 0 ? 'utf-8' : (dialect.encoding ?? 'utf-8');
     this.#isSingleByte = isSingleByte(this.#encoding);
+    // The bytes of packed and binary numbers are no text, and may be valid UTF-8 by chance.
+    if (packed.length + binary.length === 0) expectNoUtf8(file.name, this.#encoding, blocksOf(file));
     const ofTrailer = [trailer?.count, trailer?.total];
     this.names = Object.keys(positions).filter((name) => name === trailer?.of || !ofTrailer.includes(name));
     this.#unpadded = new Set([...packed, ...binary].map((name) => this.names.indexOf(name)));
@@ -326,6 +329,12 @@ function unpacked(bytes: Buffer): string | null {
 function withLeadingSign(text: string): string {
   const index = /^\d*\D$/.test(text) ? SIGNED_DIGITS.indexOf(text.at(-1)!) : -1;
   return index < 0 ? text : `${index < 10 ? '' : '-'}${text.slice(0, -1)}${index % 10}`;
+}
+
+function* blocksOf(file: SourceBytes): Generator<Uint8Array> {
+  for (let offset = 0; offset < file.size; offset += MAX_RECORD_BYTES) {
+    yield file.read(offset, Math.min(file.size, offset + MAX_RECORD_BYTES));
+  }
 }
 
 function* recordsOf(
