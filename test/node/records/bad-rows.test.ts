@@ -36,6 +36,21 @@ it('node check refuses a collapsed export, until minRows allows it', async () =>
   expect((await check()).code).toBe(0);
 });
 
+it('node check asks for skipLines before the first epoch, unless the lines above the header are titles', async () => {
+  const check = () => concordat(world.at('a'), 'node', 'check');
+  await world.configure();
+  world.write('a/data.csv', 'Statement 17\nk,v\n1,1\n');
+  expect((await check()).code).toBe(0);
+
+  world.write('a/data.csv', 'Statement 17\nTotal debits,941.20\nk,v\n1,1\n');
+  const { code, stderr } = await check();
+  expect(code).toBe(2);
+  expect(stderr).toMatch(/"skipLines":\s+2\s/);
+
+  await world.configure({ data: { source: 'data.csv', dialect: { skipLines: 2 } } });
+  expect((await check()).code).toBe(0);
+});
+
 describe('node check, of rows that cannot be read,', () => {
   it('suggests neither skipping them nor running node check', async () => {
     await world.configure();

@@ -54,6 +54,7 @@ it.each([
   ['lacks a column', '777,1,1\n', {}],
   ['has an invalid row', 'id,balance,fee\n1,x777,1\n', {}],
   ['repeats a row', 'id,balance,fee\n777,1,1\n777,1,1\n', {}],
+  ['has unread lines', 'Fuel,-777.00\nid,balance,fee\n1,1,1\n', {}],
   ['is malformed', 'id,balance,fee\n"777,1,1\n', {}],
   ['dialect is invalid', 'id,balance,fee\n', { dialect: { constants: { x777: '' } } }],
 ])('the log says "%s", and quotes nothing', async (words, content, data) => {
