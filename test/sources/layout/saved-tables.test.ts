@@ -134,3 +134,16 @@ it('a schema and the inference of one file give the values, however days and amo
     { numRuns: 100 },
   );
 });
+
+it('a title does not hide the spaces after delimiters in rows whose first cell spans lines', async () => {
+  const rows = [1, 2, 3].map((i) => `"two\nlines", "P-${i}", "2026-03-0${i}", "${i}.00"\n`).join('');
+  const table = `"payee", "ref", "booked", "amount"\n${rows}`;
+  const titled = await byInference([folder.write('north.csv', `Payments, March\n${table}`)]);
+  expect(titled).toEqual(await bySchema([folder.write('north.csv', table)], schema));
+});
+
+it('the commas of a title and of spelled days are no rival to a delimiter that divides every row', async () => {
+  const rows = [1, 2, 3].map((i) => `Ada;${i}.00;P-${i};Apr ${i}, 2026\n`).join('');
+  const files = [folder.write('north.csv', `Payments, March\npayee;amount;ref;booked\n${rows}`)];
+  expect(await byInference(files)).toEqual(await bySchema(files, schema));
+});
