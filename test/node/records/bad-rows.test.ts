@@ -37,7 +37,7 @@ it('node check refuses a collapsed export, until minRows allows it', async () =>
 });
 
 it('node check asks for skipLines before the first epoch, unless the lines above the header are titles', async () => {
-  const check = () => concordat(world.at('a'), 'node', 'check');
+  const check = () => concordat(world.at('a'), 'node', 'check', '--log', 'lost');
   await world.configure();
   world.write('a/data.csv', 'Statement 17\nk,v\n1,1\n');
   expect((await check()).code).toBe(0);
@@ -47,7 +47,7 @@ it('node check asks for skipLines before the first epoch, unless the lines above
   expect(code).toBe(2);
   expect(stderr).toMatch(/"skipLines":\s+2\s/);
 
-  await world.configure({ data: { source: 'data.csv', dialect: { skipLines: 2 } } });
+  world.alter('a/node.json', { data: { source: 'data.csv', dialect: { skipLines: 2 } } });
   expect((await check()).code).toBe(0);
 });
 
