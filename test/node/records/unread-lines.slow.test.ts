@@ -7,7 +7,7 @@ const fields = { id: { type: 'integer' }, amount: { type: 'decimal', scale: 2 } 
 const schema = defineSchema({ name: 'payments', version: 1, key: ['id'], absence: 'vote', fields });
 
 it('a bank refuses a dataset of its program that has unread lines, and takes one that has a title', async () => {
-  const errors = new Map<string, string>();
+  const errors: [bank: string, message: string][] = [];
   const consortium = await createTestConsortium({
     schema,
     banks: ['a', 'b', 'c', 'd'],
@@ -16,9 +16,10 @@ it('a bank refuses a dataset of its program that has unread lines, and takes one
       const above = bank === 'a' ? 'Fuel,EUR,-55.00' : `Statement of ${bank}`;
       return readCsv(schema, Buffer.from(`${above}\nid,amount\n1,5.00\n`), { file: 'a.csv' }).dataset;
     },
-    onError: (error, bank) => void errors.set(bank, error.message),
+    onError: (error, bank) => void errors.push([bank, error.message]),
   });
   onTestFinished(() => consortium.close());
   await consortium.runEpoch();
-  expect([...errors]).toEqual([['a', expect.stringContaining('lines above its header')]]);
+  expect(errors).toContainEqual(['a', expect.stringContaining('lines above its header')]);
+  expect(errors.filter(([bank]) => bank !== 'a')).toEqual([]);
 });
