@@ -104,12 +104,14 @@ export interface LedgerBreak {
   /**
    * The status. A break is `resolved` by two people, and `cleared` when the datasets agree again, when a row
    * that was only deleted late is gone, or under `masterTable` when its row is deleted. It has `lapsed` if it
-   * left the comparison otherwise.
+   * left the comparison otherwise. It is `superseded` while the same difference is listed in a later form,
+   * such as under its field instead of `(record)`.
    */
-  readonly status: 'open' | 'lapsed' | 'proposed' | 'resolved' | 'cleared';
+  readonly status: 'open' | 'lapsed' | 'proposed' | 'resolved' | 'cleared' | 'superseded';
   /**
    * Whether the break is on the bank's working list: it persists, or it has lapsed and awaits a resolution
-   * here. That is so if this bank differed, or has given it an owner or a proposal.
+   * here. That is so if this bank differed, or has given it an owner or a proposal. An earlier form is on
+   * the list only while its proposal awaits approval.
    */
   readonly isCurrent: boolean;
   /** The record's key as text, or a missed epoch or day, such as `epoch 7` or `day 2030-01-02`. */
@@ -198,7 +200,10 @@ export interface BreakLedger {
    * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`
    */
   refresh(): Promise<void>;
-  /** Returns all breaks. Those that need attention come first, and among them the oldest. */
+  /**
+   * Returns all breaks. Those that need attention come first, and among them the oldest. A superseded form is
+   * left out, unless somebody has signed an action on it.
+   */
   breaks(): LedgerBreak[];
   /**
    * Replaces the list of people who may work on breaks. The policy is signed with the bank's identity key,

@@ -34,7 +34,7 @@ import { createFiles, DATA_FILE, makeDirectory } from '../../system/output.js';
 import { randomBytes } from '../../system/random.js';
 import { monotonicTime, nextTurn, wallTime } from '../../system/time.js';
 import type { LedgerAudit, LedgerBreak, LedgerOptions, SignFunction } from './contract.js';
-import { LedgerJournal } from './journal.js';
+import { LedgerJournal, type PersonalAction } from './journal.js';
 import { type MissedCause, type MissedEntry, missedDays, missedEpochs } from './missed-epochs.js';
 import { type Observations, readObservations } from './observations.js';
 import {
@@ -45,7 +45,7 @@ import {
   signStatement,
   throwLedgerError,
 } from './statements.js';
-import { type TrackedBreak, trackBreaks } from './tracking.js';
+import { debtorsOf, type TrackedBreak, trackBreaks } from './tracking.js';
 
 /** The time after which reading pauses for the node's other work. */
 const TURN_MS = 10;
@@ -53,7 +53,7 @@ const TURN_MS = 10;
 /**
  * The statuses of a break, in the order in which breaks are listed. {@link LedgerBreak.status} explains them.
  */
-export const STATUSES = ['open', 'lapsed', 'proposed', 'resolved', 'cleared'] as const;
+export const STATUSES = ['open', 'lapsed', 'proposed', 'resolved', 'cleared', 'superseded'] as const;
 
 /**
  * A break as it is listed and exported. It holds no sensitive value, and no digest against which a guess
@@ -279,8 +279,8 @@ export class Ledger {
       const id = this.#ids.get(identity)!;
       this.#ids.delete(identity);
       const tracked = this.#tracked.get(id)!;
-      const { observation, overdue, cleared, otherForms } = tracked;
-      const isOwed = cleared === null && [...observation.owing, ...overdue].includes(this.options.bank);
+      const { observation, cleared, otherForms } = tracked;
+      const isOwed = cleared === null && debtorsOf(tracked).includes(this.options.bank);
       const secret = { identity: '', key: '', facts: observation.secret.facts };
       // The other forms of a break take their age from it.
       if (!isOwed && otherForms.size === 0) this.#tracked.delete(id);
@@ -333,6 +333,7 @@ export class Ledger {
       returns: 0,
       overdue: [],
       otherForms: new Set(),
+      isSuperseded: false,
       cleared: null,
     });
     this.#missedIds.add(id);
@@ -397,7 +398,7 @@ export class Ledger {
    * @throws `LEDGER_REFUSED` if there is no such break
    */
   row(id: string) {
-    const { observation, since, last, returns, cleared, otherForms, advice } =
+    const { observation, since, last, returns, cleared, otherForms, isSuperseded, advice } =
       this.#tracked.get(id) ?? this.#refuseUnknown(id);
     const { secret, owing, owed, late, fate, endedIn, ...shown } = observation;
     const work = this.journal.work.get(id);
@@ -412,14 +413,16 @@ export class Ledger {
     const isOngoing = this.#ongoing.has(id);
     const isTakenUp = Boolean(assignment?.owner ?? proposal);
     const awaitsResolution = (this.isOwn(id) || isTakenUp) && !proposal?.approver;
+    const awaitsApproval = proposal !== undefined && !proposal.approver;
     let status: LedgerBreak['status'] = isOngoing ? 'open' : 'lapsed';
+    if (isSuperseded) status = 'superseded';
     if (proposal) status = 'proposed';
     if (proposal?.approver) status = 'resolved';
     if (cleared !== null) status = 'cleared';
     return {
       id,
       status,
-      isCurrent: cleared === null && (isOngoing || awaitsResolution),
+      isCurrent: cleared === null && (isSuperseded ? awaitsApproval : isOngoing || awaitsResolution),
       ...shown,
       advice: advice ?? null,
       first,
@@ -442,8 +445,18 @@ export class Ledger {
    * @throws `LEDGER_REFUSED` if there is no such break
    */
   isOwn(id: string): boolean {
-    const { observation, overdue } = this.#tracked.get(id) ?? this.#refuseUnknown(id);
-    return [...observation.owing, ...overdue].includes(this.options.bank);
+    return debtorsOf(this.#tracked.get(id) ?? this.#refuseUnknown(id)).includes(this.options.bank);
+  }
+
+  /**
+   * Returns the signed actions on the superseded forms of a break.
+   * @throws `LEDGER_REFUSED` if there is no such break
+   */
+  actionsOnEarlierForms(id: string): PersonalAction[] {
+    const { otherForms } = this.#tracked.get(id) ?? this.#refuseUnknown(id);
+    return [...otherForms]
+      .filter((form) => this.#tracked.get(form)!.isSuperseded)
+      .flatMap((form) => this.journal.work.get(form)?.actions ?? []);
   }
 
   #refuseUnknown(id: string): never {
@@ -452,14 +465,18 @@ export class Ledger {
     return throwLedgerError(`there is no break ${id}${where}`);
   }
 
-  /** Returns the ids of all breaks. */
+  /** Returns the ids of all breaks, in all their forms. */
   ids(): string[] {
     return [...this.#tracked.keys()];
   }
 
-  /** Returns all breaks. Those that need attention come first, and among them the oldest. */
+  /**
+   * Returns all breaks. Those that need attention come first, and among them the oldest. A superseded form is
+   * left out, unless somebody has signed an action on it.
+   */
   breaks(): BreakRow[] {
     return this.ids()
+      .filter((id) => !this.#tracked.get(id)!.isSuperseded || this.journal.work.has(id))
       .map((id) => this.row(id))
       .sort(
         (a, b) =>

@@ -4,7 +4,7 @@
  *
  * One difference can have two forms: it is a break of a field if the records were disclosed, and otherwise
  * one of the whole record. Each form keeps its own id, which signed resolutions name. They share their age
- * and their owner.
+ * and their owner, and the later form supersedes the earlier one, so that the difference is listed once.
  */
 
 import { groupBy } from '../../data/maps.js';
@@ -29,7 +29,42 @@ export interface TrackedBreak {
   readonly overdue: readonly string[];
   /** The ids of the key's breaks of another form. */
   readonly otherForms: Set<string>;
+  /** Whether later forms stand for all that is owed on this break. Clearing it does not change that. */
+  readonly isSuperseded: boolean;
   readonly cleared: number | null;
+}
+
+/** Returns the banks that owe a correction for a break, or did until the deletion that cleared it. */
+export const debtorsOf = ({ observation, overdue }: TrackedBreak): string[] => [
+  ...observation.owing,
+  ...overdue,
+];
+
+/**
+ * Returns whether every bank that owes a correction for a break owes one for a later form too. Suppose that
+ * north and south have wrong records, and an epoch without south discloses north's. The break of the whole
+ * record then stays listed beside that of north's field, because nothing else stands for south.
+ */
+function isCoveredByLaterForms(entry: TrackedBreak, tracked: ReadonlyMap<string, TrackedBreak>): boolean {
+  if (!entry.observation.fate) return false;
+  const hasEnded = ({ observation }: TrackedBreak): boolean => observation.endedIn !== undefined;
+  const covered = [...entry.otherForms]
+    .map((id) => tracked.get(id)!)
+    .filter((form) => form.last > entry.last || !form.observation.fate)
+    .filter((form) => form.cleared === null && (hasEnded(entry) || !hasEnded(form)))
+    .flatMap(debtorsOf);
+  const debtors = debtorsOf(entry);
+  return debtors.length > 0 && debtors.every((bank) => covered.includes(bank));
+}
+
+/** Decides anew which forms of the breaks with these ids are superseded. */
+function supersedeForms(tracked: Map<string, TrackedBreak>, ids: readonly string[]): void {
+  const withForms = ids.filter((id) => tracked.get(id)!.otherForms.size > 0);
+  for (const id of new Set(withForms.flatMap((each) => [each, ...tracked.get(each)!.otherForms]))) {
+    const entry = tracked.get(id)!;
+    if (entry.cleared !== null) continue;
+    tracked.set(id, { ...entry, isSuperseded: isCoveredByLaterForms(entry, tracked) });
+  }
 }
 
 /** Returns the banks that owe a correction for a break, and about which its new observation says nothing. */
@@ -71,6 +106,7 @@ export function trackBreaks(
       returns: (old?.returns ?? 0) + Number(isBack),
       overdue,
       otherForms: old?.otherForms ?? new Set(),
+      isSuperseded: fate !== undefined && (old?.isSuperseded ?? false),
       cleared: isCorrected && overdue.length === 0 ? epoch : null,
     });
   }
@@ -82,5 +118,9 @@ export function trackBreaks(
       }
     }
   }
+  supersedeForms(
+    tracked,
+    observed.map(([id]) => id),
+  );
   return new Set(ongoing.map(([id]) => id));
 }

@@ -44,6 +44,20 @@ it.each<[string, Scenario]>([
     'a bank that loses the epoch of its mistake',
     { ...DAILY, outages: '.... ...r ...a ...a ...a ....', keys: ['---- xxxy ---- ---- ---- ----'] },
   ],
+  [
+    'corrections beside other breaks of the row, and an outage that discloses records',
+    {
+      ...DAILY,
+      outages: '.... .... ..d. ....',
+      keys: [
+        'y-xx x-xx x-xx xxxx',
+        'y-xx yxxx yxxx xxxx',
+        'xxxy xxxy xxxy xxxy',
+        'xxxy xxx- xxxy ----',
+        'yxxx xyxx xyxx xxxx',
+      ],
+    },
+  ],
   ['exports drawn from a seed', drawScenario(1)],
 ])('no break vanishes, and no bank gets a false alarm, with %s', async (_, scenario) => {
   expect((await runScenario(scenario)).violations).toEqual([]);

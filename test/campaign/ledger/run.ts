@@ -10,10 +10,18 @@ import { type Cryptography, loadCryptography } from '../nodes/cryptography.js';
 import { isAboutLastRead } from '../nodes/problems.js';
 import { judgeMissedEpochs, KeyOracle, UNRESOLVED } from './oracle.js';
 import { drawScenario, MISSING, type Scenario, smallerScenarios } from './scenario.js';
+import { CORRECTION_BESIDE_LACK, OUTAGE_BESIDE_BREAK, SurplusOracle } from './surplus-oracle.js';
 
 const PATIENCE_MS = 600_000;
 /** A row that all banks hold alike, so that every export has a key in common with the others. */
 const COMMON_ROW = '-1,x';
+
+/** One bank's oracles, one of each kind for each key, and the last epoch that they have taken. */
+interface Reader {
+  epoch: number;
+  readonly oracles: KeyOracle[];
+  readonly surplusOracles: SurplusOracle[];
+}
 
 class Run {
   readonly violations: string[] = [];
@@ -21,8 +29,7 @@ class Run {
   readonly statuses = new Set<string>();
   readonly cluster: Cluster;
   readonly #banks: string[];
-  /** Each bank's oracles, one for each key, and the last epoch that they have taken. */
-  readonly #readers = new Map<string, { epoch: number; readonly oracles: KeyOracle[] }>();
+  readonly #readers = new Map<string, Reader>();
 
   constructor(
     private readonly scenario: Scenario,
@@ -45,8 +52,17 @@ class Run {
       },
       configOf: () => ({ data: { source: 'export.csv' }, minRows: 0, epochs: { gatherMs: 2000 } }),
     });
-    for (const bank of banks)
-      this.#readers.set(bank, { epoch: -1, oracles: keys.map(() => new KeyOracle(scenario, banks, bank)) });
+    for (const bank of banks) {
+      const oracles = keys.map(() => new KeyOracle(scenario, banks, bank));
+      const surplusOracles = keys.map(() => new SurplusOracle(absence, banks, bank));
+      this.#readers.set(bank, { epoch: -1, oracles, surplusOracles });
+    }
+  }
+
+  /** Returns whether any ledger has been judged in a situation. */
+  hasJudged(situation: string): boolean {
+    const oracles = [...this.#readers.values()].flatMap(({ surplusOracles }) => surplusOracles);
+    return oracles.some(({ situations }) => situations.has(situation));
   }
 
   async runEpoch(epoch: number): Promise<void> {
@@ -98,6 +114,7 @@ class Run {
       const { epoch } = result;
       const inputs = this.#banks.filter((bank) => '.er'.includes(this.#cell(outages, epoch, bank)));
       const empty = inputs.filter((bank) => this.#cell(outages, epoch, bank) === 'e');
+      const away = this.#banks.filter((bank) => !inputs.includes(bank) || empty.includes(bank));
       if (`${[...result.seal.inputs].sort()}` !== `${inputs}`)
         this.violations.push(`inputs: epoch ${epoch} has ${result.seal.inputs}, and not ${inputs}`);
       if (result.state === 'complete') {
@@ -114,6 +131,7 @@ class Run {
             if (this.scenario.absence === 'vote') cells.set(bank, MISSING);
             else cells.delete(bank);
           reader.oracles[key]!.add(epoch, cells, sealed.get(key) ?? MISSING);
+          reader.surplusOracles[key]!.add({ epoch, cells, away, sealed: sealed.get(key) ?? MISSING });
         }
       }
       reader.epoch = epoch;
@@ -140,9 +158,12 @@ class Run {
     const own = Array.from({ length: epoch + 1 }, (_, each) => this.#cell(outages, each, node.name));
     for (const violation of judgeMissedEpochs(own, masterTable, breaks!))
       this.violations.push(`${violation} (at ${node.name} after epoch ${epoch})`);
-    for (const [key, oracle] of this.#readers.get(node.name)!.oracles.entries())
-      for (const violation of oracle.judge(breaks!.filter((each) => each.key === `${key}`)))
-        this.violations.push(`${violation} (${keys[key]}, at ${node.name} after epoch ${epoch})`);
+    const { oracles, surplusOracles } = this.#readers.get(node.name)!;
+    for (const [key, history] of keys.entries()) {
+      const entries = breaks!.filter((each) => each.key === `${key}`);
+      for (const violation of [...oracles[key]!.judge(entries), ...surplusOracles[key]!.judge(entries)])
+        this.violations.push(`${violation} (${history}, at ${node.name} after epoch ${epoch})`);
+    }
   }
 }
 
@@ -164,6 +185,8 @@ export async function runScenario(scenario: Scenario): Promise<Verdict> {
     'a cleared break': run.statuses.has('cleared'),
     'an outage': /[du]/.test(scenario.outages),
     'a restore': scenario.outages.includes('r'),
+    [CORRECTION_BESIDE_LACK]: run.hasJudged(CORRECTION_BESIDE_LACK),
+    [OUTAGE_BESIDE_BREAK]: run.hasJudged(OUTAGE_BESIDE_BREAK),
   };
   return { violations: run.violations, coverage };
 }
@@ -173,5 +196,12 @@ export const ledgerCampaign = (): Campaign<Scenario> => ({
   run: runScenario,
   smaller: smallerScenarios,
   maxShrinkRuns: 10,
-  minCoverage: { 'a lapsed break': 0.3, 'a cleared break': 0.7, 'an outage': 0.5, 'a restore': 0.1 },
+  minCoverage: {
+    'a lapsed break': 0.3,
+    'a cleared break': 0.7,
+    'an outage': 0.5,
+    'a restore': 0.1,
+    [CORRECTION_BESIDE_LACK]: 0.03,
+    [OUTAGE_BESIDE_BREAK]: 0.15,
+  },
 });

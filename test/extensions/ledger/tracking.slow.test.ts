@@ -83,12 +83,70 @@ it('a break that gets worse keeps its age and its owner, also under a sensitive 
   const ledger = await seal('1,x', '1,x', '1,x', '1,y');
   act(ledger, 'nora', { type: 'assign', owner: 'nora' });
   expect(summaryOf(await seal('1,x', '1,x', '1,z', '1,y'))).toEqual([
-    '(record) open 2 nora',
+    '(record) superseded 2 nora',
     'v open 2 nora',
   ]);
   expect(summaryOf(await seal('1,x', '1,x', '1,x', '1,x'))).toEqual([
     '(record) cleared 2 nora',
     'v cleared 2 nora',
+  ]);
+});
+
+it('a correction clears its break while another bank lacks the row, or differs in another field', async () => {
+  const fields = { k, v: { type: 'string' }, w: { type: 'string' } };
+  const { open, cluster } = consortium('abcd', schemaWith({ fields }));
+  await cluster.start();
+  const sealWith = async (epoch: number, ownValue: string) => {
+    const exports = {
+      a: `1,${ownValue},x\n2,${ownValue},x`,
+      b: '2,x,y',
+      c: '1,x,x\n2,x,x',
+      d: '1,x,x\n2,x,x',
+    };
+    for (const [bank, rows] of Object.entries(exports))
+      cluster.node(bank).write('data.csv', `k,v,w\n${rows}\n`);
+    for (const node of cluster.nodes.values()) await node.handle!.requestEpoch();
+    await cluster.until('abcd', (bank) => cluster.about(bank, epoch));
+    return (await open()).breaks().map(({ field, status }) => `${field} ${status}`);
+  };
+  expect((await sealWith(0, 'y')).sort()).toEqual(['(existence) open', 'v open', 'v open', 'w open']);
+  expect((await sealWith(1, 'x')).sort()).toEqual([
+    '(existence) open',
+    '(record) open',
+    'v cleared',
+    'v cleared',
+  ]);
+});
+
+it('a break is listed once whichever form it has, and what people signed on a form keeps its meaning', async () => {
+  const { seal, act } = consortium('abcd');
+  const withOutage = () => seal('1,x', '1,x', null, '1,y');
+  const withAll = () => seal('1,x', '1,x', '1,x', '1,y');
+  const formsOf = (ledger: BreakLedger) =>
+    statusesOf(ledger).map((status, i) => `${ledger.breaks()[i]!.field} ${status}`);
+  await withAll();
+  expect(formsOf(await withOutage())).toEqual(['v open, listed']);
+  let ledger = await withAll();
+  expect(formsOf(ledger)).toEqual(['(record) open, listed']);
+
+  const { id } = ledger.breaks()[0]!;
+  act(ledger, 'nora', { type: 'propose', reason: 'own-error' });
+  ledger = await withOutage();
+  expect(formsOf(ledger)).toEqual(['v open, listed', '(record) proposed, listed']);
+  act(ledger, 'nils', { type: 'approve', break: id });
+  expect(formsOf(ledger)).toEqual(['v open, listed', '(record) resolved']);
+  expect(formsOf(await withAll())).toEqual(['(record) resolved, listed']);
+  expect(formsOf(await seal('1,x', '1,x', '1,x', '1,x'))).toEqual(['(record) cleared']);
+});
+
+it('an earlier form stays listed while it alone stands for a bank that is away', async () => {
+  const { seal } = consortium('abcde');
+  await seal('1,x', '1,x', '1,x', '1,z', '1,y');
+  expect(summaryOf(await seal('1,x', '1,x', '1,x', '1,x', '1,y'))).toEqual(['(record) open 2 null']);
+  await seal('1,x', '1,x', '1,x', '1,z', '1,y');
+  expect(summaryOf(await seal('1,x', '1,x', '1,x', null, '1,y'))).toEqual([
+    '(record) open 4 null',
+    'v open 4 null',
   ]);
 });
 

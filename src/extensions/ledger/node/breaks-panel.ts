@@ -30,6 +30,7 @@ const TONES = {
   proposed: 'odd',
   resolved: 'good',
   cleared: 'good',
+  superseded: 'soft',
 } as const;
 
 /** Renders the status of a break. */
