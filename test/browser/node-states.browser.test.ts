@@ -29,6 +29,9 @@ it('a bank with a bad export is told the line and column, and is not ready until
   const probe = await cluster.get('d', '/ready');
   expect([probe.status, probe.body]).toEqual([503, expect.stringContaining('line 3')]);
   await screenshots(page, 'bad-export');
+  const timesOf = async (advice: string) => (await page.innerText('#node')).split(advice).length - 1;
+  expect.soft(await timesOf('concordat node check')).toBe(1);
+  await screenshots(page, 'bad-export-notices', '#notices');
 
   const others = await cluster.page('a');
   expect(others).toContain('d could not offer its records');
@@ -37,6 +40,7 @@ it('a bank with a bad export is told the line and column, and is not ready until
   cluster.node('d').write('data.csv', `k,v\n${GOOD}\n`);
   await shows('.verdict', /^Ready$/);
   expect((await cluster.get('d', '/ready')).status).toBe(200);
+  expect(await timesOf('concordat node check')).toBe(1);
   await cluster.sealRows([GOOD, GOOD, GOOD, GOOD]);
   await shows('.tile', /to look at0/);
   expect(await cluster.page('a')).toMatch(/to look at<\/dt><dd[^>]*>0</);
@@ -59,6 +63,7 @@ it('a halt names the missing links, and no notice outlasts it or blames equal cl
   await shows('#notices', 'scheduled times missed');
   expect(await page.innerText('#now')).not.toContain('read their exports');
   expect(await page.innerText('.verdict')).toBe('Not ready');
+  expect((await page.innerText('#node')).match(/Have each such node started/g)).toHaveLength(1);
   await screenshots(page, 'halt');
 
   await cluster.start('cd');

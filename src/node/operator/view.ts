@@ -16,6 +16,7 @@ import { badge, type PageRow, remark, table, time, withCode } from './components
 import type { Monitor, NodeStatus } from './monitor.js';
 import { isState, type OperatorNotice } from './notices.js';
 import type { Panels } from './panel.js';
+import { withoutRepeatedAdvice } from './repeated-advice.js';
 import type { ResultReader } from './result-reader.js';
 
 /** A snapshot of the operator page. */
@@ -73,15 +74,19 @@ export async function operatorView(
   const { verdict, halt, obstacles } = state;
   const status = monitor.status();
   const { manifest, linked } = status;
+  callouts.push(...(content.callouts ?? []).map((text) => withoutRepeatedAdvice(text, obstacles)));
+  if (status.pendingChange) callouts.unshift(status.pendingChange);
+  if (obstacles.length > 0) callouts.unshift(`${verdict}: ${obstacles.join('; ')}`);
   const sections = [
     ...content.sections,
     ...otherSections.flat(),
     { id: 'setup', title: 'This node', content: nodeSection(status) },
-    { id: 'notices', title: 'Notices', content: noticesSection(monitor) },
+    {
+      id: 'notices',
+      title: 'Notices',
+      content: noticesSection(monitor, halt ? [halt, ...callouts] : callouts),
+    },
   ];
-  callouts.push(...(content.callouts ?? []));
-  if (status.pendingChange) callouts.unshift(status.pendingChange);
-  if (obstacles.length > 0) callouts.unshift(`${verdict}: ${obstacles.join('; ')}`);
   const peers = `${linked.length} of ${manifest.size - 1}`;
   const warnings = monitor.notices.filter(({ level, endedAt }) => level !== 'info' && !endedAt).length;
   const tiles = [
@@ -170,20 +175,24 @@ function describeManifest({ manifest, predecessor }: NodeStatus): string {
 
 const LEVELS = { info: badge('soft', 'note'), warn: badge('odd', 'warning'), error: badge('bad', 'error') };
 
-function noticeCells(notice: OperatorNotice): PageRow['cells'] {
-  const { level, text, at, count, endedAt } = notice;
+function noticeCells(notice: OperatorNotice, top: readonly string[]): PageRow['cells'] {
+  const { level, at, count, endedAt } = notice;
+  const text = withoutRepeatedAdvice(notice.text, top, 'See the top of this page');
   if (!endedAt) return [LEVELS[level], time(at), withCode(text), grouped(count)];
   const end = isState(notice) ? html`Over since ${time(endedAt)}: ` : '';
   const what = html`<span class="soft">${end}${withCode(text)}</span>`;
   return [badge('soft', isState(notice) ? 'over' : 'past'), time(at), what, grouped(count)];
 }
 
-/** Renders the notices that last, and then those that have ended. */
-function noticesSection({ notices }: Monitor): Html {
+/**
+ * Renders the notices that last, and then those that have ended.
+ * @param top the messages at the top of the page
+ */
+function noticesSection({ notices }: Monitor, top: readonly string[]): Html {
   if (notices.length === 0) return remark('No notices since the node started.');
   const rows = notices
     .toSorted((a, b) => Number(a.endedAt !== null) - Number(b.endedAt !== null))
-    .map((notice) => ({ cells: noticeCells(notice) }));
+    .map((notice) => ({ cells: noticeCells(notice, top) }));
   return html`${table('Notices, lasting ones first', ['Level', 'Last at', 'What', ['Times']], rows)}\
 ${remark('The latest since the node started. Earlier ones are in its log.')}`;
 }

@@ -6,7 +6,14 @@
 import { type Html, html } from '../../report/html/html.js';
 import { counted, duration } from '../../report/text/numbers.js';
 import { time, withCode } from '../operator/components.js';
-import { type EpochProgress, type Monitor, PHASES, type ProgressPhase } from '../operator/monitor.js';
+import {
+  type EpochProgress,
+  type Monitor,
+  type NodeState,
+  PHASES,
+  type ProgressPhase,
+} from '../operator/monitor.js';
+import { withoutRepeatedAdvice } from '../operator/repeated-advice.js';
 import type { EpochStatus } from './epoch-metrics.js';
 
 /** The phases that a bank can tell apart, named after the steps of docs/explanation/how-it-works.md. */
@@ -38,8 +45,8 @@ const hasBegun = ({ phase }: EpochProgress): boolean => PHASES.indexOf(phase) >=
  * Says what the node is doing, and what keeps it from more. The text has no times, because a screen reader
  * announces each change.
  */
-export function describeNow(monitor: Monitor, status: EpochStatus): string {
-  const { verdict, halt, obstacles } = monitor.state;
+export function describeNow(monitor: Monitor, status: EpochStatus, state = monitor.state): string {
+  const { verdict, halt, obstacles } = state;
   if (halt) return halt;
   if (verdict === 'Failed') return 'This node is out of service.';
 
@@ -85,6 +92,12 @@ function stepItems(monitor: Monitor, progress: EpochProgress | null, { manifest 
   });
 }
 
+/** Returns the node's state without its advice, which the top of the page gives. */
+function factsOf({ state, notReadyReasons }: Monitor): NodeState {
+  const factOf = (message: string): string => withoutRepeatedAdvice(message, notReadyReasons);
+  return { ...state, halt: state.halt && factOf(state.halt), obstacles: state.obstacles.map(factOf) };
+}
+
 /** Renders the section. */
 export function nowSection(monitor: Monitor, status: EpochStatus): Html {
   const { nextAt, manifest, missedTimes } = status;
@@ -94,7 +107,8 @@ export function nowSection(monitor: Monitor, status: EpochStatus): Html {
   const missed = missedTimes
     ? ` ${counted(missedTimes, 'scheduled time')} got no epoch since the node started or changed its manifest.`
     : '';
-  return html`<p>${withCode(describeNow(monitor, status))}</p><ol class="steps">${stepItems(monitor, progress, status)}</ol>
+  const description = describeNow(monitor, status, factsOf(monitor));
+  return html`<p>${withCode(description)}</p><ol class="steps">${stepItems(monitor, progress, status)}</ol>
 <div class="actions"><button id="ask" class="main" aria-disabled="${String(isUnderWay)}">Ask for an epoch</button>\
 <span class="soft">One is due when ${manifest.faults + 1} of the banks ask. ${next}${missed}</span></div>`;
 }
