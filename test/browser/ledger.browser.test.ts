@@ -11,6 +11,7 @@ import { epochsPanel } from '../../src/node/reconciliation/epochs-panel.js';
 import { Folder } from '../cli/folder.js';
 import { ledgerAt, worked } from '../extensions/ledger/cli/breaks-fixture.js';
 import { BROWSERS } from './browsers.js';
+import { screenshots } from './node-page.js';
 
 const KEPT_STATEMENTS = 30;
 
@@ -31,6 +32,8 @@ async function openPage(browser: Browser) {
       .slice(KEPT_STATEMENTS)
       .map((name) => at(`ledger/journal/${name}`));
   for (const file of laterStatements()) rmSync(file);
+  const laterActions = () =>
+    laterStatements().map((file) => JSON.parse(JSON.parse(readFileSync(file, 'utf8')).text));
 
   const ledger = await ledgerAt(at('node.json'));
   const { manifest } = ledger;
@@ -54,9 +57,11 @@ async function openPage(browser: Browser) {
   });
   const page = await browser.newPage({ viewport: { width: 1200, height: 1200 } });
   page.setDefaultTimeout(15_000);
+  let stopped: Promise<unknown> | undefined;
+  const stop = () => (stopped ??= server.close());
   onTestFinished(async () => {
     await page.close();
-    await server.close();
+    await stop();
     folder.remove();
   });
   const posted: string[] = [];
@@ -84,11 +89,7 @@ async function openPage(browser: Browser) {
     await says(answer);
   };
   /** Lists what the journal's files have gained. */
-  const signed = () =>
-    laterStatements().map((file) => {
-      const { by, type } = JSON.parse(JSON.parse(readFileSync(file, 'utf8')).text);
-      return `${by} ${type}`;
-    });
+  const signed = () => laterActions().map(({ by, type }) => `${by} ${type}`);
   /** Signs a comment on a break as a colleague would at another desk. */
   const commentElsewhere = async (who: string, key: string, comment: string) => {
     const other = await ledgerAt(at('node.json'));
@@ -96,7 +97,9 @@ async function openPage(browser: Browser) {
     const { id } = other.breaks().find((each) => each.key === key)!;
     other.act({ type: 'comment', by, break: id, comment }, sign);
   };
-  return { commentElsewhere, page, posted, look, chooseKey, says, sign, signed };
+  /** Lists the comments that the journal's files have gained. */
+  const comments = () => laterActions().map(({ comment }) => comment);
+  return { comments, stop, commentElsewhere, page, posted, look, chooseKey, says, sign, signed };
 }
 
 describe.each(BROWSERS)('the ledger’s dialog in $name', ({ name, launch }) => {
@@ -175,6 +178,14 @@ describe.each(BROWSERS)('the ledger’s dialog in $name', ({ name, launch }) => 
       await page.click('#working [value=comment]');
       await says('Signed by nora');
       expect(signed()).toHaveLength(3);
+
+      // The search finds every comment, and not only the last.
+      await page.click('#done');
+      for (const words of ['first', 'second', 'third']) {
+        await page.getByLabel('Search the ledger').fill(words);
+        await page.locator(`#ledger-words[value="${words}"]`).waitFor();
+        expect(await page.locator('#ledger tbody button').allInnerTexts(), words).toEqual(['P-130']);
+      }
     });
 
     it('keeps the comment and the choice when a colleague was faster, and shows what that one did', async () => {
@@ -198,13 +209,13 @@ describe.each(BROWSERS)('the ledger’s dialog in $name', ({ name, launch }) => 
     await page.click('#ledger button:text("P-130")');
     await page.selectOption('#work-reason', { index: 1 });
 
-    // Clicks from a script pass the page's own filter, so both reach the node.
+    // Clicks from a script count as single ones.
     const statuses: number[] = [];
     page.on('response', (each) => each.request().method() === 'POST' && statuses.push(each.status()));
     await chooseKey('nora');
     await page.evaluate(`for (const _ of [1, 2]) document.querySelector('#working [value=propose]').click()`);
-    await expect.poll(() => statuses.toSorted(), { timeout: 20_000 }).toEqual([200, 201]);
     await says('Signed by nora');
+    expect(statuses).toEqual([201]);
 
     await chooseKey('nils');
     await page.dblclick('#working [value=approve]', { delay: 150 });
@@ -213,13 +224,58 @@ describe.each(BROWSERS)('the ledger’s dialog in $name', ({ name, launch }) => 
 
     // A second click that comes later still meets "Reopen".
     await sign('nils', 'reopen', 'give the reason');
-    await says('Signed by nils: Approve');
+    await page.locator('#working li', { hasText: 'nils: approve' }).waitFor();
+    expect(await page.textContent('#work-signed')).toBe('');
     expect(signed()).toEqual(['nora propose', 'nils approve']);
 
     await page.fill('#work-comment', 'Wrong day');
     await sign('nils', 'reopen', 'Signed by nils: Reopen');
     await sign('nora', 'propose', 'choose the reason');
     expect(signed()).toEqual(['nora propose', 'nils approve', 'nils reopen']);
+  });
+
+  it('signs each comment that ends with Enter, however fast it follows, and loses none to a stopped node', async () => {
+    const { page, chooseKey, says, comments, stop } = await openPage(browser);
+    const listed = (hasText: string) => page.locator('#working li', { hasText }).waitFor();
+    const type = async (...comments: string[]) => {
+      for (const [i, comment] of comments.entries()) {
+        if (i > 0) await page.keyboard.press('Enter');
+        await page.keyboard.type(comment);
+      }
+    };
+    await page.click('#ledger button:text("P-130")');
+    await chooseKey('nora');
+    await page.focus('#work-comment');
+    await type('One', '');
+    await says('Signed by nora');
+    await type('Two', '');
+    await listed('Two');
+
+    // The node's answers wait until the person has typed on, pressed Enter twice, and moved the caret.
+    await page.evaluate(`{
+      const send = fetch;
+      const released = new Promise((resolve) => { window.release = resolve; });
+      window.fetch = (...request) => released.then(() => send(...request));
+    }`);
+    await type('Three', 'Four', '', 'Fve');
+    for (const _ of 've') await page.keyboard.press('ArrowLeft');
+    expect(await page.textContent('#work-signed')).toBe('');
+    await page.evaluate('release()');
+    await listed('Four');
+    await page.keyboard.type('i');
+    expect(await page.inputValue('#work-comment')).toBe('Five');
+    expect(await page.textContent('#work-signed')).toBe('');
+    await type('', '');
+    await says('Signed by nora');
+    expect(comments()).toEqual(['One', 'Two', 'Three', 'Four', 'Five']);
+    await screenshots(page, `comments-${name}`, '#working');
+
+    await stop();
+    await type('Six', 'Seven', '');
+    await says('was not signed: the node does not answer');
+    await expect.poll(() => page.inputValue('#work-comment')).toMatch(/^Six ?Seven$/);
+    expect(await page.textContent('#work-signed')).toBe('');
+    await screenshots(page, `stopped-${name}`, '#working');
   });
 
   it('shows the true owner, and signs no empty comment', async () => {

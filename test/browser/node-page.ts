@@ -14,6 +14,21 @@ export async function visit(browser: Browser, cluster: ServedCluster, bank: stri
   return page;
 }
 
+/** Returns the words in some elements that do not stand on one line. A hyphen may end a line. */
+export const brokenWords = (page: Page, selector: string): Promise<string[]> =>
+  page.evaluate(`[...document.querySelectorAll('${selector}')].flatMap((element) => {
+    const broken = [];
+    const texts = document.createTreeWalker(element, NodeFilter.SHOW_TEXT);
+    while (texts.nextNode())
+      for (const { 0: word, index } of texts.currentNode.data.matchAll(/\\w+/g)) {
+        const range = new Range();
+        range.setStart(texts.currentNode, index);
+        range.setEnd(texts.currentNode, index + word.length);
+        if (range.getClientRects().length > 1) broken.push(word);
+      }
+    return broken;
+  })`);
+
 /** Checks that a page fits a phone and a desktop screen. With `SCREENSHOTS`, it saves a part of both views. */
 export async function screenshots(page: Page, name: string, part = 'body'): Promise<void> {
   for (const width of [360, 1280]) {

@@ -7,6 +7,9 @@ let working;
 let keyField = null;
 /** The comments that are typed but not signed, by the id of their break. */
 const unsignedComments = new Map();
+/** The actions that are handed in but not answered. They are sent in turn, because each names the last. */
+const pendingActions = new Set();
+let lastSending = Promise.resolve();
 
 const NOT_SIGNED = 'This comment is not signed yet.';
 
@@ -31,6 +34,30 @@ async function readKey(file) {
 
 const fetchBreak = (id) => call(`/ledger/${encodeURIComponent(id)}`);
 
+const isShown = (id) => byId('working').open && working.id === id;
+const pendingOn = (id) => [...pendingActions].filter((action) => action.id === id);
+
+/** Replaces both lines of the dialog's answer, so that a refusal never stands beside an earlier success. */
+function say({ signed = '', said = '' }) {
+  setText('work-signed', signed);
+  setText('work-said', said);
+}
+
+/** Says what is not signed yet. Only if nothing is left does it show the last success. */
+function sayProgress(signed = '') {
+  if (unsignedComments.has(working.id)) say({ said: NOT_SIGNED });
+  else if (pendingOn(working.id).length > 0) say({ said: 'Signing…' });
+  else say({ signed });
+}
+
+/** Sets the comment on a break that has not been handed in, and shows it if that break is open. */
+function setComment(id, comment) {
+  if (comment.trim() === '') unsignedComments.delete(id);
+  else unsignedComments.set(id, comment);
+  const field = isShown(id) && byId('work-comment');
+  if (field && field.value !== comment) field.value = comment;
+}
+
 /** Shows a break in the dialog, with the chosen key and any comment that is not signed. */
 function showBreak(dialog) {
   working = dialog;
@@ -38,19 +65,22 @@ function showBreak(dialog) {
   keyField ??= byId('work-key');
   byId('work-key')?.replaceWith(keyField);
   if (byId('work-comment')) byId('work-comment').value = unsignedComments.get(dialog.id) ?? '';
-  setText('work-signed', '');
-  setText('work-said', unsignedComments.has(dialog.id) ? NOT_SIGNED : '');
+  sayProgress();
   byId('working').showModal();
   byId('work-title').focus();
 }
 
-/** Shows the present state of a break that has changed since it was opened. The person's choices stay. */
+/** Shows the present state of the open break. The person's choices, the focus and the caret stay. */
 function showChanges(dialog) {
   const isChanged = ['seen', 'facts', 'proposal'].some((name) => dialog[name] !== working[name]);
   if (!isChanged) return;
   const choices = changedChoices().map(({ id, value }) => ({ id, value }));
+  const focused = document.activeElement.id;
+  const { selectionStart, selectionEnd } = byId('work-comment');
   showBreak(dialog);
   for (const { id, value } of choices) if (byId(id)) byId(id).value = value;
+  byId(focused)?.focus();
+  byId('work-comment')?.setSelectionRange(selectionStart, selectionEnd);
 }
 
 /** Returns the lists of the form in which the person has chosen something. */
@@ -59,14 +89,12 @@ const changedChoices = () =>
     ({ value, options }) => value !== ([...options].find((each) => each.defaultSelected)?.value ?? ''),
   );
 
-/** Signs the action that the form describes at this moment. Returns the signer, the comment and the statement. */
-async function signForm(type) {
-  const { id, facts, proposal } = working;
-  const [owner, reason, comment] = ['owner', 'reason', 'comment'].map((name) => byId(`work-${name}`)?.value);
+/** Returns the signer of an action, and its signed statement. */
+async function signStatement({ type, id, facts, proposal, owner, reason, comment, keyFile }) {
   if (type === 'assign' && !owner) throw new Error('choose the owner');
   if (type === 'propose' && !reason) throw new Error('choose the reason');
 
-  const key = await readKey(keyField.files[0]);
+  const key = await readKey(keyFile);
   const own = hex(fromBase64((await crypto.subtle.exportKey('jwk', key)).x));
   // Work on other breaks moves the journal's head, so the statement needs the present one.
   const { origin, people, prefix } = await fetchBreak(id);
@@ -76,32 +104,62 @@ async function signForm(type) {
   const more = { assign: { owner }, propose: { reason }, approve: { proposal } }[type];
   const text = JSON.stringify({ ...origin, type, by, break: id, facts, comment, ...more });
   const signature = hex(await crypto.subtle.sign('Ed25519', key, new TextEncoder().encode(prefix + text)));
-  return { by, comment, body: JSON.stringify({ text, signature }) };
+  return { by, body: JSON.stringify({ text, signature }) };
 }
 
-/** Signs the action of a button, and says what became of it. By `seen`, the node recognises a repeat. */
-async function sign({ value: type, textContent: label }) {
-  const { id, seen } = working;
-  const isShown = () => byId('working').open && working.id === id;
+/**
+ * Hands in the action of a button, as the form describes it at this moment. The comment leaves its field at
+ * once, so that the person can type the next one while the node answers.
+ */
+function sign({ value: type, textContent: label }) {
+  const { id, facts, proposal, seen } = working;
+  const [owner, reason, comment] = ['owner', 'reason', 'comment'].map((name) => byId(`work-${name}`)?.value);
+  const isSame = (other) => other.type === type && other.owner === owner && other.reason === reason;
+  const isRepeat = comment === '' && pendingOn(id).some(isSame);
+  if (isRepeat) return;
+
+  const [keyFile] = keyField.files;
+  const action = { type, label, id, facts, proposal, seen, owner, reason, comment, keyFile };
+  pendingActions.add(action);
+  setComment(id, '');
+  sayProgress();
+  lastSending = lastSending.then(() => send(action));
+}
+
+/** Signs and sends an action, and says what became of it. By `seen`, the node recognises a repeat. */
+async function send(action) {
+  if (!pendingActions.has(action)) return;
+  const { id, label, seen } = action;
   let statement;
   try {
-    statement = await signForm(type);
+    statement = await signStatement(action);
     const { dialog } = await call(`/ledger?seen=${seen}`, 'POST', statement.body);
-    // The person may have typed on while the node answered.
-    if (unsignedComments.get(id) === statement.comment) unsignedComments.delete(id);
-    if (!isShown()) return setText('alarm', '');
-    if (working.seen !== seen) return;
-    showBreak(dialog);
-    if (!unsignedComments.has(id)) setText('work-signed', `Signed by ${statement.by}: ${label}.`);
+    pendingActions.delete(action);
+    // The person knows their own action, although the dialog did not list it yet.
+    for (const next of pendingOn(id)) next.seen = Math.max(next.seen, seen + 1);
+    if (!isShown(id)) return;
+    showChanges(dialog);
+    sayProgress(`Signed by ${statement.by}: ${label}.`);
   } catch (error) {
     const present = error.status === 409 && (await fetchBreak(id).catch(() => null));
-    if (present && isShown()) showChanges(present);
+    if (present && isShown(id)) showChanges(present);
     const isUnanswered = statement && !error.status;
     const outcome = isUnanswered
       ? `The node did not answer, and may have “${label}” already. Press it again: it is signed only once.`
       : `“${label}” was not signed: ${error.message}.`;
-    setText(isShown() ? 'work-said' : 'alarm', outcome);
+    giveBack(id, outcome);
   }
+}
+
+/** Cancels the pending actions on a break after the first has failed, and returns their comments to the field. */
+function giveBack(id, outcome) {
+  const cancelled = pendingOn(id);
+  for (const action of cancelled) pendingActions.delete(action);
+  const comments = [...cancelled.map(({ comment }) => comment), unsignedComments.get(id)];
+  setComment(id, comments.filter(Boolean).join(' '));
+  const said = cancelled.length > 1 ? `${outcome} What you entered after it is not signed.` : outcome;
+  if (isShown(id)) say({ said });
+  else setText('alarm', said);
 }
 
 Object.assign(actions, {
@@ -110,6 +168,7 @@ Object.assign(actions, {
   done: () => byId('working').close(),
   leave() {
     unsignedComments.clear();
+    pendingActions.clear();
     keyField = null;
     signOut();
   },
@@ -118,18 +177,15 @@ Object.assign(actions, {
 // The answer to the last action would pass for an answer to what is typed or chosen now.
 byId('working').addEventListener('input', ({ target }) => {
   if (target === keyField) return;
-  const comment = byId('work-comment').value;
-  if (comment.trim() === '') unsignedComments.delete(working.id);
-  else unsignedComments.set(working.id, comment);
-  setText('work-signed', '');
-  setText('work-said', unsignedComments.has(working.id) ? NOT_SIGNED : '');
+  setComment(working.id, byId('work-comment').value);
+  sayProgress();
 });
 
 byId('working').addEventListener('keydown', ({ key, target, repeat, isComposing }) => {
   if (key !== 'Enter' || target.id !== 'work-comment' || repeat || isComposing) return;
   // The journal is permanent, so Enter does not guess whether the comment belongs to another action.
   if (changedChoices().length === 0) sign(byId('working').querySelector('button[value=comment]'));
-  else setText('work-said', 'Nothing is signed yet. Press the button of the action that you mean.');
+  else say({ said: 'Nothing is signed yet. Press the button of the action that you mean.' });
 });
 
 byId('working').addEventListener('close', () => {
@@ -141,5 +197,5 @@ byId('working').addEventListener('close', () => {
 });
 
 addEventListener('beforeunload', (event) => {
-  if (unsignedComments.size > 0) event.preventDefault();
+  if (unsignedComments.size + pendingActions.size > 0) event.preventDefault();
 });

@@ -47,10 +47,16 @@ function update(old, next) {
   morph(old, next);
 }
 
+/** Fails with the same words in every browser. Unlike a refusal, this error has no `status`. */
+function throwUnanswered() {
+  throw new Error('the node does not answer');
+}
+
 async function call(path, method = 'GET', body = undefined) {
   const headers = { authorization: `Bearer ${sessionStorage.getItem('token')}` };
-  const response = await fetch(path, { method, body, headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
-  const answer = await response.json();
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const response = await fetch(path, { method, body, headers, signal }).catch(throwUnanswered);
+  const answer = await response.json().catch(throwUnanswered);
   if (!response.ok) throw Object.assign(new Error(answer.error), { status: response.status });
   return answer;
 }
@@ -130,7 +136,7 @@ const actions = {
   },
   async choose({ name, value }) {
     chosen.set(name, value);
-    if (['status', 'words', 'own'].includes(name)) chosen.delete('skip');
+    if (['status', 'words', 'key', 'own'].includes(name)) chosen.delete('skip');
     sessionStorage.setItem('chosen', chosen);
     await refresh();
     if (name === 'breaks') byId('breaks-title').focus();
