@@ -16,8 +16,13 @@ import { STATE_NAMES, sideWords } from './table.js';
 /** The number of breaks on one page of the table. */
 export const PAGE_SIZE = 100;
 
-/** Matches a word of a search. “No record” counts as one, because “another record” has both of its parts. */
-const WORD = /no record|[^\s␣“”"]+/g;
+/**
+ * Matches a word of a search. “No record” and “missing row” count as one each, because other breaks can have
+ * both of their parts.
+ */
+const WORD = /no record|missing row|[^\s␣“”"]+/g;
+
+const wordsOf = (text: string): string[] => text.toLowerCase().replace(/\s+/g, ' ').match(WORD) ?? [];
 
 /** The conditions that a break must meet. An empty text sets none. */
 export interface BreakFilter {
@@ -41,15 +46,21 @@ export class BreakSearch {
     private readonly furtherTextOf: (index: number) => string = () => '',
   ) {}
 
-  /** Returns the indexes of the rows that match, in the given order. */
-  find(order: readonly number[], filter: BreakFilter): number[] {
+  /**
+   * Returns the indexes of the rows that match, in the given order. If the filter or its words name banks,
+   * “missing row” and “no record” find only the rows that those banks lack.
+   * @param owner a further such bank, if the caller keeps only its breaks
+   */
+  find(order: readonly number[], filter: BreakFilter, owner = ''): number[] {
     const { templates, rows } = this.packed;
     const { bank, state } = filter;
-    const words = (filter.words.toLowerCase().match(WORD) ?? []).map(testForWord);
+    const typed = wordsOf(filter.words);
+    const words = typed.map(testForWord);
+    const named = [bank, owner, ...banksNamedBy(typed, templates)].filter(Boolean);
     // For each template, these are the words that its rows must supply. Null excludes the template.
     const wantedWords = templates.map((template) => {
       if ((state && template.state !== state) || (bank && !concerns(template, bank))) return null;
-      const text = words.length > 0 ? templateText(template) : '';
+      const text = words.length > 0 ? templateText(template, named) : '';
       return words.filter((isIn) => !isIn(text));
     });
     const hasKey = keyTest(rows, filter.key);
@@ -77,6 +88,23 @@ export class BreakSearch {
   }
 }
 
+/** Returns the banks whose whole names are among the words. “North East” does not also name “North”. */
+function banksNamedBy(words: readonly string[], templates: readonly ShownBreak[]): string[] {
+  const banks = new Set(templates.flatMap(({ sides }) => sides.flatMap((side) => side.banks)));
+  const named: string[] = [];
+  let rest = ` ${words.join(' ')} `;
+  for (const bank of [...banks].sort((a, b) => b.length - a.length)) {
+    const name = ` ${wordsOf(bank).join(' ')} `;
+    if (rest.includes(name)) named.push(bank);
+    rest = rest.replace(name, ' ');
+  }
+  return named;
+}
+
+/** Returns whether a break is one of a bank's own because that bank lacks the row. */
+const isLackedBy = (shown: ShownBreak, bank: string): boolean =>
+  concerns(shown, bank) && shown.sides.some(({ banks, hasRecord }) => !hasRecord && banks.includes(bank));
+
 /** Returns the test whether a text has a word. Values are stored without thousands separators. */
 function testForWord(word: string): (text: string) => boolean {
   const plain = /^-?\d{1,3}(,\d{3})*(,\d{0,2}|\.\d*)?$/.test(word) ? word.replaceAll(',', '') : word;
@@ -98,23 +126,26 @@ function rowText([, key, id, ...values]: PackedBreak): string {
 /**
  * Returns the words that all breaks of a template have in the table, in the totals and in the terminal's
  * summary. A bank counts only if it differs.
+ * @param named the banks that must lack the row for its absence to count
  */
-function templateText(template: ShownBreak): string {
+function templateText(template: ShownBreak, named: readonly string[]): string {
   const { field, state, reason, dissenters, agreedRecord, sides } = template;
   const records = [agreedRecord, ...sides.map(({ record }) => record)];
   const fields = records.flatMap((record) => record?.map(([name]) => name) ?? []);
   const banks = state === 'divergent' ? dissenters : sides.flatMap((side) => side.banks);
   const holders = sides.flatMap((side) => (side.hasRecord ? side.banks : []));
   const unreadable = sides.flatMap((side) => (side.isUnreadable ? side.banks : []));
+  const isLacked = named.every((bank) => isLackedBy(template, bank));
+  const isAboutExistence = template.about === 'existence' && !template.isRepeat;
   const texts = [
     field ?? 'whole record',
-    subjectOf(template),
+    isLacked || !isAboutExistence ? subjectOf(template) : '',
     ...(field === null ? dissenters.map((bank) => wholeOf({ ...template, holders, unreadable }, bank)) : []),
     unreadable.length > 0 ? WHOLE_RECORD.unreadable : '',
     state,
     STATE_NAMES[state],
     COUNT_WORDS[state],
-    ...sides.map((side) => sideWords(side, template)),
+    ...sides.filter(({ hasRecord }) => hasRecord || isLacked).map((side) => sideWords(side, template)),
     reason,
     ...banks,
     ...fields,

@@ -9,7 +9,7 @@ import type { NamedRecord, NamedSide } from '../../model/named-break.js';
 import type { ShownBreak } from '../../model/shown-break.js';
 import { visibleText } from '../../text/excerpts.js';
 import { CLASS_WORD } from '../../text/findings.js';
-import { counted, distance } from '../../text/numbers.js';
+import { allInWords, counted, distance } from '../../text/numbers.js';
 import { type Html, html } from '../html.js';
 import { asCode, foldedText, foldedTexts } from '../long-text.js';
 import { listedBanks, namesInShort } from '../names.js';
@@ -134,6 +134,7 @@ export function breakFacts(shown: ShownBreak, readers: BreakReaders) {
     field: FIELD.render(shown, texts),
     state: STATE.render(shown, texts),
     agreed: AGREED.render(shown, texts),
+    agreedInFull: agreedOf(shown, texts),
     difference: DIFFERENCE.render(shown, texts),
     sides: html`<ul class="sides">${sideItems(shown, texts, readers)}</ul>`,
   };
@@ -243,13 +244,26 @@ const recordText = (record: NamedRecord): string =>
     .map(([field, value]) => `${field} ${value === '' ? '(empty)' : `“${visibleText(value)}”`}`)
     .join(', ');
 
-function agreedOf(
-  { field, state, agreed, agreedRecord, sides }: ShownBreak,
-  texts: BreakTexts,
-): Html | string {
+/** Returns the fields that the holders of a row have, and its agreed record lacks. */
+function unresolvedFieldsOf({ agreedRecord, sides }: ShownBreak): string[] {
+  if (!agreedRecord) return [];
+  const decided = new Set(agreedRecord.map(([field]) => field));
+  const held = sides.find(({ record }) => record)?.record ?? [];
+  return held.map(([field]) => field).filter((field) => !decided.has(field));
+}
+
+/** Renders an agreed record, which may lack some fields or all. */
+function agreedRecordOf(shown: ShownBreak, record: NamedRecord, texts: BreakTexts): Html {
+  const unresolved = unresolvedFieldsOf(shown);
+  const rest = unresolved.length > 0 ? `, with ${allInWords(unresolved)} unresolved` : '';
+  return html`${record.length > 0 ? texts.get(record)! : 'the row exists'}${rest}`;
+}
+
+function agreedOf(shown: ShownBreak, texts: BreakTexts): Html | string {
+  const { field, state, agreed, agreedRecord, sides } = shown;
   if (state !== 'divergent') return html`<b class="odd">none</b>`;
   if (field !== null) return agreed === '' ? 'empty' : agreed ? texts.get(agreed)! : 'as decided';
-  if (agreedRecord) return texts.get(agreedRecord)!;
+  if (agreedRecord) return agreedRecordOf(shown, agreedRecord, texts);
   return isAgreedAbsent(sides) ? 'no record' : 'the record in the table';
 }
 
@@ -265,7 +279,8 @@ export function sideWords(side: NamedSide, shown: ShownBreak): string {
 }
 
 /** Describes what a side holds, if it has no value to quote. */
-function holdingInWords(side: NamedSide, { sides, agreedRecord, dissenters }: ShownBreak): string {
+function holdingInWords(side: NamedSide, shown: ShownBreak): string {
+  const { sides, dissenters } = shown;
   const { holds, value, record } = side;
   if (holds === 'empty') return 'empty, which is no claim';
   if (value === '') return 'empty';
@@ -274,12 +289,20 @@ function holdingInWords(side: NamedSide, { sides, agreedRecord, dissenters }: Sh
   if (holds === 'agreed') return 'the agreed record';
   // Such a break only says that a version was left out, so a known record may be the agreed one.
   const isOmission = dissenters.length === 0 && sides.some((each) => each.holds === 'hidden');
-  if (record) return agreedRecord && holds === 'other' && !isOmission ? 'another record' : 'a record';
+  const isWrong = shown.agreedRecord !== null && isWrongRecord(side, shown) && !isOmission;
+  if (record) return isWrong ? 'another record' : 'a record';
   if (holds === 'hidden') return 'hidden';
   const records = sides.filter(({ hasRecord }) => hasRecord);
   const isOther = records.some(({ holds }) => holds === 'agreed') || records[0] !== side;
   return isOther ? 'another record, hidden' : 'a record, hidden';
 }
+
+/**
+ * Returns whether a side's record differs from what was decided. No record equals one that has unresolved
+ * fields, so only the breaks of its fields say who was outvoted.
+ */
+const isWrongRecord = ({ holds }: NamedSide, shown: ShownBreak): boolean =>
+  holds === 'other' && unresolvedFieldsOf(shown).length === 0;
 
 const toleranceNote = ({ holds }: NamedSide): string => (holds === 'near' ? ', within tolerance' : '');
 
@@ -287,10 +310,11 @@ const toleranceNote = ({ holds }: NamedSide): string => (holds === 'near' ? ', w
  * Marks a side's text if it differs from the decision or, without a decision, is not the single most common
  * one.
  */
-function marked(text: Html, side: NamedSide, { state, about, sides, dissenters }: ShownBreak): Html {
+function marked(text: Html, side: NamedSide, shown: ShownBreak): Html {
+  const { state, about, sides, dissenters } = shown;
   if (state === 'divergent') {
-    const isWrongRecord = about === 'existence' && side.holds === 'other';
-    const differs = isWrongRecord || side.banks.some((bank) => dissenters.includes(bank));
+    const isWrongHolder = about === 'existence' && isWrongRecord(side, shown);
+    const differs = isWrongHolder || side.banks.some((bank) => dissenters.includes(bank));
     return differs ? html`<mark>${text}</mark>` : text;
   }
   const claims = sides.filter(({ holds }) => holds !== 'empty');
@@ -312,13 +336,11 @@ function bankHolding(shown: ShownBreak, texts: BreakTexts, bank: string): Html |
 }
 
 /** Renders the whole records of a break, one to a line, because they are too long for a bank's column. */
-function recordLines({ agreedRecord, sides }: ShownBreak, texts: BreakTexts): Html[] {
-  const line = (whose: Html | string, record?: NamedRecord | null): Html[] =>
-    record?.length ? [html`<div>${whose}: ${texts.get(record)!}</div>`] : [];
-  return [
-    ...line('agreed', agreedRecord),
-    ...sides.flatMap(({ banks, record }) => line(listedBanks(banks), record)),
-  ];
+function recordLines(shown: ShownBreak, texts: BreakTexts): Html[] {
+  const held = shown.sides.flatMap(({ banks, record }) =>
+    record?.length ? [html`<div>${listedBanks(banks)}: ${texts.get(record)!}</div>`] : [],
+  );
+  return shown.agreedRecord ? [html`<div>agreed: ${agreedOf(shown, texts)}</div>`, ...held] : held;
 }
 
 /** Renders a list item for each side of a break. Many agreeing banks are only counted. */
