@@ -8,7 +8,7 @@ import { defineSchema } from '../../src/data/definition/schema-json.js';
 import { launchChromium } from '../../tools/chromium.mjs';
 import { ServedCluster } from '../node/bank/served-cluster.js';
 import { BANKS, type Rows, reconcileRows } from '../report/html/break-files.js';
-import { screenshots, visit } from './node-page.js';
+import { brokenWords, screenshots, visit } from './node-page.js';
 
 const IBAN = 'DE89 3704 0044';
 
@@ -20,6 +20,8 @@ const ROWS: Rows = {
   hidden: { all: ['1.00', 'paid'], west: ['3.00', 'paid'] },
   extra: { all: null, north: ['1.00', 'paid'] },
   lost: { all: ['1.00', 'paid'], south: null },
+  surplus: { all: null, south: ['1.00', 'paid'] },
+  undecided: { all: ['1.00', 'a'], south: ['2.00', 'b'], east: ['9.00', 'c'], west: null },
   tie: { all: ['6.00', 'paid'], east: ['6.00', 'due'], west: ['6.00', 'due'] },
 };
 
@@ -30,11 +32,12 @@ const SEARCHES = {
   '9,000.00': [IBAN],
   de8937040044: [IBAN],
   '3704 0044': [IBAN],
-  'missing row': ['extra', 'lost'],
-
-  'records it lacks': ['lost'],
-  'no record': ['extra', 'lost'],
-  unresolved: ['tie'],
+  'missing row south': ['lost'],
+  'North missing row': [],
+  'no record south': ['lost'],
+  'records it lacks': ['lost', 'undecided'],
+  'agreed not to exist extra': ['extra'],
+  'unresolved due': ['tie'],
   'outvoted Z199': ['z199'],
   '8,993.01': [],
 };
@@ -61,6 +64,23 @@ describe('the search of a report', () => {
       await page.getByLabel('Search the breaks').fill(words);
       expect.soft((await keys()).sort(), words).toEqual(expected);
     }
+  });
+
+  it('finds only the rows that a chosen bank lacks by "missing row"', async () => {
+    await page.getByLabel('Search the breaks').fill('missing row');
+    expect((await keys()).sort()).toEqual(['extra', 'lost', 'surplus', 'undecided']);
+    await page.selectOption('[name=bank]', { label: 'south' });
+    expect(await keys()).toEqual(['lost']);
+    await page.selectOption('[name=bank]', '');
+  });
+
+  it('marks only the bank that lacks a row whose fields are unresolved, and says what was agreed', async () => {
+    await page.getByLabel('Search the breaks').fill('undecided missing row');
+    const row = page.locator('#breaks tbody tr');
+    expect(await row.locator('mark').allInnerTexts()).toEqual(['no record']);
+    expect(await row.innerText()).toContain('agreed: the row exists, with amount and note unresolved');
+    expect(await row.innerText()).not.toContain('another record');
+    await screenshots(page, 'report-undecided', '#breaks-form');
   });
 
   it('finds an exact key that is typed without its spaces', async () => {
@@ -95,6 +115,7 @@ it('the ledger has the same search and words, and each break of the node’s pag
   const schema = defineSchema({ name: 'payments', version: 1, absence: 'vote', key: ['id'], fields });
   const rows: Rows = {
     ...ROWS,
+    zz: { all: ['1.00', 'Paid in full by the customer. '.repeat(4)], north: ['1.00', 'due?'] },
     spread: { all: ['10.00', 'x'], south: ['20.00', 'x'], east: ['30.00', 'x'], west: ['40.00', 'x'] },
   };
   const cluster = new ServedCluster({ schema });
@@ -118,30 +139,52 @@ it('the ledger has the same search and words, and each break of the node’s pag
     // The attribute has the words for which the node has answered.
     await cluster.during(page.locator(`#ledger-words[value="${words}"]`).waitFor());
   };
-  await shows('#ledger', 'of 206');
+  await shows('#ledger', 'of 210');
+
+  await search('customer');
+  await page.setViewportSize({ width: 1280, height: 1100 });
+  expect.soft(await brokenWords(page, '#ledger :is(th, td)')).toEqual([]);
+  await screenshots(page, 'ledger-list', '#ledger');
 
   for (const [words, expected] of Object.entries(SEARCHES)) {
-    await search(words);
+    await search(words.replace(/north/i, 'a').replace('south', 'b'));
     expect.soft((await cells('Key')).sort(), words).toEqual(expected);
   }
   await shows('#ledger', 'No entry has these words');
 
   await search('missing row');
   await page.reload();
-  await shows('#ledger', 'Showing 1 to 2 of 2');
+  await shows('#ledger', 'Showing 1 to 3 of 3');
   expect(await page.inputValue('#ledger-words')).toBe('missing row');
-  expect(await cells('Field')).toEqual(['whole record', 'whole record']);
-  expect(await cells('State')).toEqual(['outvoted', 'outvoted']);
-  expect(await cells('Agreed')).toEqual(['no record', 'a record']);
+  expect(await cells('Field')).toEqual(Array(3).fill('whole record'));
+  expect(await cells('State')).toEqual(Array(3).fill('outvoted'));
+  expect(await cells('Agreed')).toEqual(['no record', 'a record', 'a record']);
   await screenshots(page, 'ledger-search', '#ledger');
+
+  await page.click('#ledger button:text-is("lost")');
+  await shows('#work-title', 'lost');
+  expect.soft(await page.textContent('#work-agreed')).toBe('amount “1.00”, note “paid”');
+  await screenshots(page, 'ledger-record', '#working');
+  await page.click('#done');
+
+  // This bank has an extra row, and lacks none.
+  await page.click('#ledger [name=own]');
+  await shows('#ledger', 'No entry of ours has these words');
+  await page.click('#ledger [name=own]');
+
+  await search('z1');
+  await shows('#ledger', 'of 111');
+  await page.getByLabel('Exact key').fill('z1');
+  await shows('#ledger', 'Showing 1 to 1 of 1');
+  expect(await cells('Key')).toEqual(['z1']);
 
   for (const key of [IBAN, 'lost', 'tie', 'spread']) {
     const row = page.locator('#breaks tbody tr', { has: page.locator(`code:text-is("${key}")`) });
     await row.getByRole('button', { name: /^Ledger: open/ }).click();
     await shows('#work-title', key);
     const agreed = await row.locator('[data-title=Agreed]').textContent();
-    expect(await page.textContent('#work-agreed'), key).toBe(agreed);
-    if (key === 'lost') expect(await page.innerText('#working .sides')).toMatch(/a record.*no record: b/s);
+    if (key !== 'lost') expect(await page.textContent('#work-agreed'), key).toBe(agreed);
+    else expect(await page.innerText('#working .sides')).toMatch(/the agreed record.*no record: b/s);
     await page.click('#done');
   }
   await screenshots(page, 'ledger-links', '#own-breaks');
@@ -154,6 +197,33 @@ it('the ledger has the same search and words, and each break of the node’s pag
   await cluster.during(report.getByLabel('Search the breaks').fill('8,993.00'));
   await cluster.during(report.reload());
   await cluster.during(report.locator('#breaks-found', { hasText: /^1 of/ }).waitFor());
+});
+
+it('the ledger clears a correction beside a missing row, and lists no break twice after an outage', async () => {
+  const cluster = new ServedCluster();
+  await cluster.sealRows(['1,wrong\n2,x', '2,x', '1,x\n2,x', '1,x\n2,y']);
+  const page = await visit(browser, cluster, 'a');
+  const entriesAfter = async (rows: (string | null)[]) => {
+    const epoch = await cluster.sealRows(rows);
+    await cluster.during(
+      page
+        .locator('#ledger td', { hasText: `(0–${epoch})` })
+        .first()
+        .waitFor(),
+    );
+    const [keys, fields] = await Promise.all(
+      ['Key', 'Field'].map((title) => page.locator(`#ledger td[data-title=${title}]`).allInnerTexts()),
+    );
+    return keys!.map((key, i) => `${key} ${fields![i]}`);
+  };
+  const corrected = ['1,x\n2,x', '2,x', '1,x\n2,x', '1,x\n2,y'];
+
+  expect(await entriesAfter(corrected)).toEqual(['1 whole record', '2 whole record']);
+  expect(await page.innerText('#ledger [value=cleared]')).toBe('cleared 1');
+  expect(await entriesAfter(corrected.with(2, null as never))).toEqual(['1 whole record', '2 v']);
+  await screenshots(page, 'ledger-outage', '#ledger');
+  expect(await entriesAfter(corrected)).toEqual(['1 whole record', '2 whole record']);
+  expect(await page.innerText('#ledger [value=open]')).toBe('open 2');
 });
 
 it('the ledger calls an unreadable side so, and a record that decided is not called another one', async () => {

@@ -117,8 +117,11 @@ function copyEpochs(ledger: Ledger, target: string): void {
   }
 }
 
-/** Returns an observation with keyed digests, and without the locator, which only a running node needs. */
-function withKeyedDigests(observation: BreakObservation, ledger: Ledger): BreakObservation {
+/**
+ * Returns an observation with keyed digests. It lacks the records, and the locator, which only a running node
+ * needs.
+ */
+function withKeyedDigests({ records, ...observation }: BreakObservation, ledger: Ledger): BreakObservation {
   const { identity, facts, key } = observation.secret;
   const secret = {
     identity: ledger.keyedDigest(identity),

@@ -36,7 +36,7 @@ import { monotonicTime, nextTurn, wallTime } from '../../system/time.js';
 import type { LedgerAudit, LedgerBreak, LedgerOptions, SignFunction } from './contract.js';
 import { LedgerJournal, type PersonalAction } from './journal.js';
 import { type MissedCause, type MissedEntry, missedDays, missedEpochs } from './missed-epochs.js';
-import { type Observations, readObservations } from './observations.js';
+import { type BreakRecords, type Observations, readObservations } from './observations.js';
 import {
   actionShape,
   type JournalAction,
@@ -282,9 +282,10 @@ export class Ledger {
       const { observation, cleared, otherForms } = tracked;
       const isOwed = cleared === null && debtorsOf(tracked).includes(this.options.bank);
       const secret = { identity: '', key: '', facts: observation.secret.facts };
+      const counted = { ...observation, secret, key: '', sides: [], records: undefined };
       // The other forms of a break take their age from it.
       if (!isOwed && otherForms.size === 0) this.#tracked.delete(id);
-      else this.#tracked.set(id, { ...tracked, observation: { ...observation, secret, key: '', sides: [] } });
+      else this.#tracked.set(id, { ...tracked, observation: counted });
     }
   }
 
@@ -399,8 +400,8 @@ export class Ledger {
    */
   row(id: string) {
     const { observation, since, last, returns, cleared, otherForms, isSuperseded, advice } =
-      this.#tracked.get(id) ?? this.#refuseUnknown(id);
-    const { secret, owing, owed, late, fate, endedIn, ...shown } = observation;
+      this.#trackedBreak(id);
+    const { secret, owing, owed, late, fate, endedIn, records, ...shown } = observation;
     const work = this.journal.work.get(id);
     const forms = [id, ...otherForms];
     const first = Math.min(...forms.map((each) => this.#tracked.get(each)!.first));
@@ -445,7 +446,15 @@ export class Ledger {
    * @throws `LEDGER_REFUSED` if there is no such break
    */
   isOwn(id: string): boolean {
-    return debtorsOf(this.#tracked.get(id) ?? this.#refuseUnknown(id)).includes(this.options.bank);
+    return debtorsOf(this.#trackedBreak(id)).includes(this.options.bank);
+  }
+
+  /**
+   * Returns the records of a break about a whole record, if the ledger has them.
+   * @throws `LEDGER_REFUSED` if there is no such break
+   */
+  recordsOf(id: string): BreakRecords | undefined {
+    return this.#trackedBreak(id).observation.records;
   }
 
   /**
@@ -453,13 +462,15 @@ export class Ledger {
    * @throws `LEDGER_REFUSED` if there is no such break
    */
   actionsOnEarlierForms(id: string): PersonalAction[] {
-    const { otherForms } = this.#tracked.get(id) ?? this.#refuseUnknown(id);
+    const { otherForms } = this.#trackedBreak(id);
     return [...otherForms]
       .filter((form) => this.#tracked.get(form)!.isSuperseded)
       .flatMap((form) => this.journal.work.get(form)?.actions ?? []);
   }
 
-  #refuseUnknown(id: string): never {
+  #trackedBreak(id: string): TrackedBreak {
+    const tracked = this.#tracked.get(id);
+    if (tracked) return tracked;
     const { partition } = this.manifest.schema;
     const where = partition ? ` in partition ${partition.index}: use the partition that lists it` : '';
     return throwLedgerError(`there is no break ${id}${where}`);

@@ -27,12 +27,13 @@ button[aria-disabled="true"] { background: none; border-color: var(--line); colo
 .steps b { display: block; font-size: .95rem; } .steps .done { border-color: var(--green); } .steps .done b { color: var(--ink); }
 .steps [aria-current] { border-color: var(--blue); } .steps [aria-current] b { color: var(--blue); }
 .steps .held { border-color: var(--red); } .steps .held b { color: var(--red); }
-#ledger th { white-space: normal; } #ledger :is([data-title="State"], [data-title="Difference"]) { overflow-wrap: normal; }
+#ledger th { white-space: normal; } #ledger :is(th, td):not([data-title="Key"], [data-title="Agreed"]) { overflow-wrap: break-word; }
 section div > p.soft { margin: .9rem 0 0; font-size: .9rem; }
 section > p.soft:nth-child(2) { margin: 0; } td, td:first-child { min-width: 4rem; vertical-align: baseline; }
 time { white-space: nowrap; font-variant-numeric: tabular-nums; }
 dialog { max-width: min(28rem, 90vw); padding: 1.4rem; background: var(--card); color: var(--ink); border: 1px solid var(--line); border-radius: .6rem; }
-@media (min-width: 60rem) { .number + :not(.number) { padding-left: 2rem; } td[data-title="Key"] { min-width: 10.5rem; } }
+@media (min-width: 60rem) { .number + :not(.number) { padding-left: 2rem; } td[data-title="Key"] { min-width: 10.5rem; }
+  #ledger [data-title="Agreed"] { min-width: 7rem; } }
 #working { width: 40rem; max-width: 94vw; overflow-wrap: anywhere; } #work-signed, #work-said { margin-top: .8rem; font-weight: 600; } #work-title { outline: none; }
 #working ul, #ledger ul { margin: .3rem 0; padding-left: 1.2rem; font-size: .9rem; } #working h3, #ledger h3 { margin: 1rem 0 0; }
 #working .sides { padding: 0; } button.entry { display: block; font-size: .8rem; font-weight: 400; }

@@ -2,9 +2,10 @@
  * The dialog in which a person signs an action on a break, and the node's checks of what it sends.
  *
  * The journal is permanent, so a double click must sign once. Its second click meets one of two forms. If the
- * form is still the old one, the node recognises the repeated action. If it has been replaced, another button
- * may lie under the pointer, but the node accepts none of them until the person has chosen or typed
- * something. The exception is an approval, which the proposer cannot give.
+ * form is still the old one, the page drops the repeated action, and the node recognises one that is repeated
+ * after a lost answer. If the form has been replaced, another button may lie under the pointer, but the node
+ * accepts none of them until the person has chosen or typed something. The exception is an approval, which
+ * the proposer cannot give.
  */
 
 import { reasonsOf } from '../../../data/schema/schema.js';
@@ -30,15 +31,18 @@ export function breakDialog(ledger: Ledger, id: string) {
   const { people, head } = ledger.journal;
   const history = historyOf(ledger, id);
 
-  const { field, state, agreed, difference, sides } = entryFacts(ledger, line);
+  const { field, state, agreedInFull, difference, sides } = entryFacts(ledger, line);
   const details = line.advice
     ? html`<h3>What to check</h3><p>${withCode(line.advice)}</p>`
-    : html`<h3>Agreed</h3><div id="work-agreed">${agreed}</div><h3>Who holds what</h3>${sides}\
+    : html`<h3>Agreed</h3><div id="work-agreed">${agreedInFull}</div><h3>Who holds what</h3>${sides}\
 ${difference === '' ? '' : html`<p>Difference: ${difference}</p>`}`;
+  const actionList = (title: string, actions: readonly PersonalAction[]): Html | '' =>
+    actions.length > 0 ? html`<h3>${title}</h3>${bulletList(actions.map(actionText))}` : '';
   const epochs = line.first === line.last ? `epoch ${line.first}` : `epochs ${line.first} to ${line.last}`;
   const { markup } = html`<h2 id="work-title" tabindex="-1">${visibleText(line.key)} · ${field}</h2>
 <p>${statusBadge(line)} · ${state} · ${epochs} · <code>${id}</code></p>
-${details}${history.length > 0 ? html`<h3>Signed</h3>${bulletList(history.map(actionText))}` : ''}
+${line.status === 'superseded' ? remark('The ledger now lists this difference in another form, under the same key.') : ''}
+${details}${actionList('Signed on another form of this break', ledger.actionsOnEarlierForms(id))}${actionList('Signed', history)}
 ${people.length > 0 ? signingForm(ledger, line) : remark('Nobody can sign yet: run “concordat breaks policy”.')}`;
 
   return {

@@ -8,10 +8,12 @@ import { failureLine } from '../../../report/terminal/failure.js';
 import { visibleText } from '../../../report/text/excerpts.js';
 import { grouped } from '../../../report/text/numbers.js';
 import { type BreakRow, type Ledger, STATUSES } from '../ledger.js';
-import { entryIndexOf } from './entry-index.js';
+import { type EntryFilter, entryIndexOf } from './entry-index.js';
 import { entryFacts } from './shown-entry.js';
 
 const ROWS_PER_PAGE = 20;
+/** The most characters in a field of the search. Both fields must fit the address of a request. */
+const MAX_SEARCH_LENGTH = 500;
 const HEADS = [
   'Key',
   'Field',
@@ -69,18 +71,23 @@ function entryRow(ledger: Ledger, line: BreakRow): PageRow {
 
 /**
  * Says that the list is empty.
- * @param matches the number of entries that have the words, whatever their status
+ * @param matches the number of entries that the search has found, whatever their status
  */
-function describeNone(words: string, matches: number, isOwnOnly: boolean): string {
-  if (words.trim() === '') return 'There are none.';
-  if (matches === 0) return `No entry ${isOwnOnly ? 'of ours ' : ''}has these words.`;
-  return `Only entries of another status have these words: ${grouped(matches)}.`;
+function describeNone({ words, key, isOwnOnly }: EntryFilter, matches: number): string {
+  const sought = [words.trim() && 'these words', key && 'this key'].filter(Boolean).join(' and ');
+  if (sought === '') return 'There are none.';
+  if (matches === 0) return `No entry ${isOwnOnly ? 'of ours ' : ''}has ${sought}.`;
+  return `Only entries of another status have ${sought}: ${grouped(matches)}.`;
 }
+
+const searchField = (label: string, name: 'words' | 'key', value: string): Html =>
+  html`<label>${label} <input id="ledger-${name}" type="search" name="${name}" value="${value}" \
+maxlength="${MAX_SEARCH_LENGTH}" spellcheck="false" autocomplete="off"></label>`;
 
 /**
  * Renders the ledger's section.
- * @param query `words`, `status` and `own` filter the breaks, and `skip` is the number of rows before the first
- * one shown
+ * @param query `words`, `key`, `status` and `own` filter the breaks, and `skip` is the number of rows before
+ * the first one shown
  */
 export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Promise<Html> {
   try {
@@ -89,9 +96,10 @@ export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Pro
     return html`<p class="callout">The ledger cannot be shown: ${failureLine(error)}</p>`;
   }
   const words = query.get('words') ?? '';
+  const key = query.get('key') ?? '';
   const isOwnOnly = query.get('own') === 'true';
-  const found = entryIndexOf(ledger).find(words);
-  const all = isOwnOnly ? found.filter(({ id }) => ledger.isOwn(id)) : found;
+  const filter = { words, key, isOwnOnly };
+  const all = entryIndexOf(ledger).find(filter);
   const having = (wanted: string) =>
     all.filter((line) => (wanted === 'current' ? line.isCurrent : line.status === wanted));
   const filters = ['current', ...STATUSES];
@@ -119,10 +127,10 @@ aria-pressed="${String(isOwnOnly)}">Only ours to correct</button>`;
       html`<button class="link" data-does="open" value="/ledger.${format}">Export ${format.toUpperCase()}</button>`,
   );
   const range = rangeInWords(skip, rows.length, lines.length);
-  return html`<div class="search" role="search"><label>Search the ledger \
-<input id="ledger-words" type="search" name="words" value="${words}" maxlength="200" spellcheck="false" autocomplete="off"></label></div>
+  return html`<div class="search" role="search">\
+${searchField('Search the ledger', 'words', words)}${searchField('Exact key', 'key', key)}</div>
 <div class="actions filters">${filterButtons}${ownButton}</div>
-<div>${rows.length > 0 ? table('The ledger of breaks', HEADS, rows) : remark(describeNone(words, all.length, isOwnOnly))}</div>
+<div>${rows.length > 0 ? table('The ledger of breaks', HEADS, rows) : remark(describeNone(filter, all.length))}</div>
 <div class="actions">${pageButtons}${range && html`<span class="soft">${range}</span>`}${exportButtons}</div>
 <div>${ledger.latest.unnamed > 0 ? remark(`Not listed, as this bank may not know their keys: ${ledger.latest.unnamed}.`) : ''}</div>
 <div>${ledger.options.masterTable ? remark('“masterTable” is set, so the breaks of deleted rows count as cleared.') : ''}</div>`;

@@ -1,5 +1,5 @@
 import { packBreaks } from '../../../report/html/breaks/packed.js';
-import { BreakSearch } from '../../../report/html/breaks/search.js';
+import { type BreakFilter, BreakSearch } from '../../../report/html/breaks/search.js';
 import type { ShownBreak } from '../../../report/model/shown-break.js';
 import type { BreakRow, Ledger } from '../ledger.js';
 import { shownEntry } from './shown-entry.js';
@@ -14,15 +14,21 @@ export function entryIndexOf(ledger: Ledger): EntryIndex {
   return indexes.get(ledger)!.index;
 }
 
+/** The conditions of a search in the ledger. */
+export interface EntryFilter extends Pick<BreakFilter, 'words' | 'key'> {
+  /** Whether only the entries count for which this bank owes a correction. */
+  readonly isOwnOnly: boolean;
+}
+
 /** The entries of a ledger in the order of its page, and the ways to find one. */
 class EntryIndex {
   /** The entries, beginning with those for which this bank owes a correction. */
   readonly #lines: readonly BreakRow[];
-  /** The latest entry with each name. */
+  /** The latest entry with each name, even if it is superseded. */
   readonly #lineByName = new Map<string, BreakRow>();
   readonly #hasRedactedKeys: boolean;
   #search: BreakSearch | undefined;
-  #lastFound: { readonly words: string; readonly lines: readonly BreakRow[] };
+  #lastFound: { readonly query: string; readonly lines: readonly BreakRow[] } | undefined;
 
   constructor(private readonly ledger: Ledger) {
     const { fields, keyIndexes } = ledger.manifest.schema;
@@ -32,33 +38,51 @@ class EntryIndex {
       ...lines.filter(({ id }) => ledger.isOwn(id)),
       ...lines.filter(({ id }) => !ledger.isOwn(id)),
     ];
-    this.#lastFound = { words: '', lines: this.#lines };
-    for (const line of lines) {
+    const lineById = new Map(lines.map((line) => [line.id, line]));
+    for (const id of ledger.ids()) {
+      const line = lineById.get(id) ?? ledger.row(id);
       const name = this.#nameOf(line.last, line.key, line.field);
       if (line.last > (this.#lineByName.get(name)?.last ?? -1)) this.#lineByName.set(name, line);
     }
   }
 
-  /** Returns the entries that the report's search finds for these words. The work on an entry counts too. */
-  find(words: string): readonly BreakRow[] {
-    if (words === this.#lastFound.words) return this.#lastFound.lines;
-    const all = this.#lines;
-    // Only a whole id counts, because a short number is part of many.
-    const withId = all.filter(({ id }) => id === words.trim());
-    this.#search ??= this.#createSearch();
-    const found = this.#search.find([...all.keys()], { words, key: '', bank: '', state: '' });
-    this.#lastFound = { words, lines: withId.length > 0 ? withId : found.map((i) => all[i]!) };
+  /** Returns the entries that the report's search finds. The work on an entry counts too. */
+  find(filter: EntryFilter): readonly BreakRow[] {
+    const query = JSON.stringify(filter);
+    if (this.#lastFound?.query !== query) {
+      const lines = this.#matching(filter).filter(({ id }) => !filter.isOwnOnly || this.ledger.isOwn(id));
+      this.#lastFound = { query, lines };
+    }
     return this.#lastFound.lines;
   }
 
+  /** Returns the entries with these words and this key. Those whose key is the words come first. */
+  #matching({ words, key, isOwnOnly }: EntryFilter): readonly BreakRow[] {
+    const all = this.#lines;
+    if (words === '' && key === '') return all;
+    const typed = words.trim();
+    // Only a whole id counts, because a short number is part of many.
+    const withId = all.filter(({ id }) => id === typed);
+    if (withId.length > 0) return withId;
+
+    this.#search ??= this.#createSearch();
+    const owner = isOwnOnly ? this.ledger.options.bank : '';
+    return this.#search
+      .find([...all.keys()], { words, key, bank: '', state: '' }, owner)
+      .map((i) => all[i]!)
+      .sort((a, b) => Number(b.key === typed) - Number(a.key === typed));
+  }
+
   #createSearch(): BreakSearch {
-    const { schema } = this.ledger.manifest;
-    const shown = this.#lines.map((line) => shownEntry(schema, line));
+    const { ledger } = this;
+    const shown = this.#lines.map((line) => shownEntry(ledger, line));
     // Nothing is embedded in a page, so the breaks need no room.
     const packed = packBreaks(shown, 0, () => '');
     return new BreakSearch(packed, (i) => {
-      const { status, owner, reason, comment, advice } = this.#lines[i]!;
-      return [status, owner, reason, comment, advice && 'not compared'].join('\n');
+      const { id, status, owner, reason, advice } = this.#lines[i]!;
+      const actions = [...(ledger.journal.work.get(id)?.actions ?? []), ...ledger.actionsOnEarlierForms(id)];
+      const comments = actions.map(({ comment }) => comment);
+      return [status, owner, reason, ...comments, advice && 'not compared'].join('\n');
     });
   }
 

@@ -1,7 +1,6 @@
 /** Converts an entry of the ledger into the break that the table of breaks and its search take. */
 
 import type { Field } from '../../../data/schema/field.js';
-import type { Schema } from '../../../data/schema/schema.js';
 import { parseValue } from '../../../data/schema/value.js';
 import { unlessRefused } from '../../../errors/error.js';
 import { breakFacts } from '../../../report/html/breaks/table.js';
@@ -15,8 +14,17 @@ const RECORD_SUBJECTS = new Map<string, ShownBreak['about']>([
   ['(record)', 'record'],
 ]);
 
-/** Returns an entry as it was last observed. The ledger keeps neither whole records nor the rule's reason. */
-export function shownEntry(schema: Schema, line: BreakRow): ShownBreak {
+/** Returns an entry as it was last observed. The ledger does not keep the rule's reason. */
+export function shownEntry(ledger: Ledger, line: BreakRow): ShownBreak {
+  const shown = withoutRecords(ledger, line);
+  const records = ledger.recordsOf(line.id);
+  if (!records) return shown;
+  const sides = shown.sides.map(({ record, ...side }, i) => ({ ...side, ...records.sides[i] }) as NamedSide);
+  return { ...shown, agreedRecord: records.agreed, sides };
+}
+
+/** Returns an entry in which every record is empty. */
+function withoutRecords({ manifest: { schema } }: Ledger, line: BreakRow): ShownBreak {
   const about = RECORD_SUBJECTS.get(line.field) ?? null;
   const isDecided = line.class === 'divergent';
   const isMissingRow = about === 'existence' && line.sides.some(({ holds }) => holds === 'none');
@@ -58,9 +66,13 @@ function differenceOf(field: Field, sides: readonly NamedSide[], agreed: string 
 }
 
 /** Renders an entry in the words of the table of breaks. */
-export function entryFacts({ manifest, options }: Ledger, line: BreakRow): ReturnType<typeof breakFacts> {
+export function entryFacts(ledger: Ledger, line: BreakRow): ReturnType<typeof breakFacts> {
+  const { manifest, options } = ledger;
   const readers = { banks: manifest.banks.map(({ id }) => id), reportOf: options.bank };
-  const facts = breakFacts(shownEntry(manifest.schema, line), readers);
+  const shown = shownEntry(ledger, line);
+  const facts = breakFacts(shown, readers);
   // A missed epoch or day is no break, so nothing about it was put to a vote.
-  return line.advice ? { ...facts, state: 'not compared', agreed: '' } : facts;
+  if (line.advice) return { ...facts, state: 'not compared', agreed: '' };
+  const lacksRecord = shown.agreedRecord !== null && !ledger.recordsOf(line.id);
+  return lacksRecord ? { ...facts, agreedInFull: `the record in the table of epoch ${line.last}` } : facts;
 }

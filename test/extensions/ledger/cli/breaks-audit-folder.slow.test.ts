@@ -30,7 +30,10 @@ it('the auditor gets the same ledger as the bank, and no row, key or digest of a
     world.alter(`${bank}/node.json`, { data: { source: world.at(`${bank}.csv`) }, keepResults: 2 });
   }
   async function seal(epoch: number, ownerAtB: string): Promise<void> {
-    world.write('a.csv', 'id,owner,city\nagreed,Hidden Agreed,Plaintown\ndisputed,Hidden Ada,Leeds\n');
+    world.write(
+      'a.csv',
+      'id,owner,city\nagreed,Hidden Agreed,Plaintown\ndisputed,Hidden Ada,Leeds\nlone,Hidden Lone,Lonetown\n',
+    );
     world.write(
       'b.csv',
       `id,owner,city\nagreed,Hidden Agreed,Plaintown\ndisputed,Hidden ${ownerAtB},Leeds\n`,
@@ -40,7 +43,7 @@ it('the auditor gets the same ledger as the bank, and no row, key or digest of a
   const breaks = async (folder: string, line: string) =>
     JSON.parse(await world.command(`breaks ${line} --json --config ./${folder}/node.json`));
 
-  // The bank has a pruned epoch, a missed one, a change of manifest, a break that changes, and work on both entries.
+  // The bank has a pruned epoch, a missed one, a change of manifest, a break that changes, and work on all entries.
   await seal(0, 'Bob');
   const { ended } = await world.propose(banks, 'change --delta 400');
   await seal(1, 'Bob');
@@ -55,11 +58,11 @@ it('the auditor gets the same ledger as the bank, and no row, key or digest of a
   await breaks('a', `resolve ${ids.join(' ')} --reason timing --key ./nora.pem`);
 
   const verified = await breaks('a', 'verify');
-  expect(verified).toMatchObject({ seals: 4, missed: 1, statements: 3 });
+  expect(verified).toMatchObject({ seals: 4, missed: 1, statements: 4 });
   expect(await breaks('a', 'audit-folder ./auditor')).toMatchObject({ head: verified.head });
   expect(await breaks('auditor', 'verify')).toEqual(verified);
   const listed = (await breaks('a', 'list')).breaks;
-  expect(listed).toMatchObject([{ status: 'proposed' }, { status: 'proposed' }]);
+  expect(listed).toMatchObject(Array(3).fill({ status: 'proposed' }));
   expect((await breaks('auditor', 'list')).breaks).toEqual(listed);
 
   const files = filesBelow(world, 'auditor');
@@ -80,8 +83,10 @@ it('the auditor gets the same ledger as the bank, and no row, key or digest of a
     ([, digest]) => digest!,
   );
   expect(plainDigests).toContain(sha256Hex('["disputed","owner"]'));
+  expect(own).toContain('[["owner","***"],["city","Lonetown"]]');
   const secrets = [
     'Hidden',
+    'Lonetown',
     'Plaintown',
     world.json('a/ledger/secret.json').secret!,
     world.path,
