@@ -25,7 +25,7 @@ it.each([12, 13])(
     const page = await cluster.page('d');
     expect(topOf(page)).toMatch(/Epoch 1 .* without this bank.* invalid row/);
     expect(topOf(page)).toContain('concordat node check');
-    expect(page.match(/concordat node check/g)).toHaveLength(1);
+    expect(textOf(page).match(/node check for the details/g)).toHaveLength(1);
     expect(page).not.toMatch(/offline|1O0/);
     expect(topOf(await cluster.page('a'))).not.toContain('without this bank');
 
