@@ -201,7 +201,7 @@ export const ledgerCampaign = (): Campaign<Scenario> => ({
     'a cleared break': 0.7,
     'an outage': 0.5,
     'a restore': 0.1,
-    [CORRECTION_BESIDE_LACK]: 0.03,
+    [CORRECTION_BESIDE_LACK]: 0.08,
     [OUTAGE_BESIDE_BREAK]: 0.15,
   },
 });

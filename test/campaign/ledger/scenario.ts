@@ -19,6 +19,7 @@ export interface Scenario {
 }
 
 const KEYS = 40;
+const CORRECTED_KEYS = 3;
 
 /** Returns the business day that each epoch exports. Now and then, the banks reconcile an earlier day again. */
 function drawDays(random: Random): number[] {
@@ -49,6 +50,19 @@ function drawCells(
     if (epoch > 0 && random.chance(0.15)) return truth[epoch - 1]!;
     return isExported(epoch) ? (mistake ?? value) : MISSING;
   });
+}
+
+/** Returns the history of a key that one bank lacks throughout, and in which another corrects a wrong value. */
+function drawCorrection(random: Random, banks: readonly number[], epochs: number): string {
+  const [lacking, wrong] = random.shuffle([...banks]);
+  const correctedIn = random.pick([1, 2, 3, 4]);
+  const cellOf = (bank: number, epoch: number) => {
+    if (bank === lacking) return MISSING;
+    return bank === wrong && epoch < correctedIn ? 'y' : 'x';
+  };
+  return Array.from({ length: epochs }, (_, epoch) => banks.map((bank) => cellOf(bank, epoch)).join('')).join(
+    ' ',
+  );
 }
 
 /** Lets one bank lose an epoch by a restore. It then abstains for three epochs, in which no other bank is away. */
@@ -87,6 +101,9 @@ export function drawScenario(seed: number): Scenario {
       .filter(() => random.chance(0.5));
     return banks.map((bank) => (away.includes(bank) ? random.pick(['d', 'u', 'e']) : '.')).join('');
   });
+  // Chance alone seldom gives two banks these two mistakes in one row.
+  const corrections = new Random(`ledger corrections ${seed}`);
+  for (let i = 0; i < CORRECTED_KEYS; i++) keys.push(drawCorrection(corrections, banks, days.length));
   const restores = new Random(`ledger restore ${seed}`);
   if (banks.length > 3 && restores.chance(0.5)) addRestore(restores, outages);
   return {
