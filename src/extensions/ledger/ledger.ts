@@ -34,9 +34,9 @@ import { createFiles, DATA_FILE, makeDirectory } from '../../system/output.js';
 import { randomBytes } from '../../system/random.js';
 import { monotonicTime, nextTurn, wallTime } from '../../system/time.js';
 import type { LedgerAudit, LedgerBreak, LedgerOptions, SignFunction } from './contract.js';
-import { LedgerJournal } from './journal.js';
+import { LedgerJournal, type PersonalAction } from './journal.js';
 import { type MissedCause, type MissedEntry, missedDays, missedEpochs } from './missed-epochs.js';
-import { type Observations, readObservations } from './observations.js';
+import { type BreakRecords, type Observations, readObservations } from './observations.js';
 import {
   actionShape,
   type JournalAction,
@@ -45,7 +45,7 @@ import {
   signStatement,
   throwLedgerError,
 } from './statements.js';
-import { type TrackedBreak, trackBreaks } from './tracking.js';
+import { debtorsOf, type TrackedBreak, trackBreaks } from './tracking.js';
 
 /** The time after which reading pauses for the node's other work. */
 const TURN_MS = 10;
@@ -53,7 +53,7 @@ const TURN_MS = 10;
 /**
  * The statuses of a break, in the order in which breaks are listed. {@link LedgerBreak.status} explains them.
  */
-export const STATUSES = ['open', 'lapsed', 'proposed', 'resolved', 'cleared'] as const;
+export const STATUSES = ['open', 'lapsed', 'proposed', 'resolved', 'cleared', 'superseded'] as const;
 
 /**
  * A break as it is listed and exported. It holds no sensitive value, and no digest against which a guess
@@ -279,12 +279,13 @@ export class Ledger {
       const id = this.#ids.get(identity)!;
       this.#ids.delete(identity);
       const tracked = this.#tracked.get(id)!;
-      const { observation, overdue, cleared, otherForms } = tracked;
-      const isOwed = cleared === null && [...observation.owing, ...overdue].includes(this.options.bank);
+      const { observation, cleared, otherForms } = tracked;
+      const isOwed = cleared === null && debtorsOf(tracked).includes(this.options.bank);
       const secret = { identity: '', key: '', facts: observation.secret.facts };
+      const counted = { ...observation, secret, key: '', sides: [], records: undefined };
       // The other forms of a break take their age from it.
       if (!isOwed && otherForms.size === 0) this.#tracked.delete(id);
-      else this.#tracked.set(id, { ...tracked, observation: { ...observation, secret, key: '', sides: [] } });
+      else this.#tracked.set(id, { ...tracked, observation: counted });
     }
   }
 
@@ -333,6 +334,7 @@ export class Ledger {
       returns: 0,
       overdue: [],
       otherForms: new Set(),
+      isSuperseded: false,
       cleared: null,
     });
     this.#missedIds.add(id);
@@ -397,9 +399,9 @@ export class Ledger {
    * @throws `LEDGER_REFUSED` if there is no such break
    */
   row(id: string) {
-    const { observation, since, last, returns, cleared, otherForms, advice } =
-      this.#tracked.get(id) ?? this.#refuseUnknown(id);
-    const { secret, owing, owed, late, fate, endedIn, ...shown } = observation;
+    const { observation, since, last, returns, cleared, otherForms, isSuperseded, advice } =
+      this.#trackedBreak(id);
+    const { secret, owing, owed, late, fate, endedIn, records, ...shown } = observation;
     const work = this.journal.work.get(id);
     const forms = [id, ...otherForms];
     const first = Math.min(...forms.map((each) => this.#tracked.get(each)!.first));
@@ -412,14 +414,16 @@ export class Ledger {
     const isOngoing = this.#ongoing.has(id);
     const isTakenUp = Boolean(assignment?.owner ?? proposal);
     const awaitsResolution = (this.isOwn(id) || isTakenUp) && !proposal?.approver;
+    const awaitsApproval = proposal !== undefined && !proposal.approver;
     let status: LedgerBreak['status'] = isOngoing ? 'open' : 'lapsed';
+    if (isSuperseded) status = 'superseded';
     if (proposal) status = 'proposed';
     if (proposal?.approver) status = 'resolved';
     if (cleared !== null) status = 'cleared';
     return {
       id,
       status,
-      isCurrent: cleared === null && (isOngoing || awaitsResolution),
+      isCurrent: cleared === null && (isSuperseded ? awaitsApproval : isOngoing || awaitsResolution),
       ...shown,
       advice: advice ?? null,
       first,
@@ -442,24 +446,48 @@ export class Ledger {
    * @throws `LEDGER_REFUSED` if there is no such break
    */
   isOwn(id: string): boolean {
-    const { observation, overdue } = this.#tracked.get(id) ?? this.#refuseUnknown(id);
-    return [...observation.owing, ...overdue].includes(this.options.bank);
+    return debtorsOf(this.#trackedBreak(id)).includes(this.options.bank);
   }
 
-  #refuseUnknown(id: string): never {
+  /**
+   * Returns the records of a break about a whole record, if the ledger has them.
+   * @throws `LEDGER_REFUSED` if there is no such break
+   */
+  recordsOf(id: string): BreakRecords | undefined {
+    return this.#trackedBreak(id).observation.records;
+  }
+
+  /**
+   * Returns the signed actions on the superseded forms of a break.
+   * @throws `LEDGER_REFUSED` if there is no such break
+   */
+  actionsOnEarlierForms(id: string): PersonalAction[] {
+    const { otherForms } = this.#trackedBreak(id);
+    return [...otherForms]
+      .filter((form) => this.#tracked.get(form)!.isSuperseded)
+      .flatMap((form) => this.journal.work.get(form)?.actions ?? []);
+  }
+
+  #trackedBreak(id: string): TrackedBreak {
+    const tracked = this.#tracked.get(id);
+    if (tracked) return tracked;
     const { partition } = this.manifest.schema;
     const where = partition ? ` in partition ${partition.index}: use the partition that lists it` : '';
     return throwLedgerError(`there is no break ${id}${where}`);
   }
 
-  /** Returns the ids of all breaks. */
+  /** Returns the ids of all breaks, in all their forms. */
   ids(): string[] {
     return [...this.#tracked.keys()];
   }
 
-  /** Returns all breaks. Those that need attention come first, and among them the oldest. */
+  /**
+   * Returns all breaks. Those that need attention come first, and among them the oldest. A superseded form is
+   * left out, unless somebody has signed an action on it.
+   */
   breaks(): BreakRow[] {
     return this.ids()
+      .filter((id) => !this.#tracked.get(id)!.isSuperseded || this.journal.work.has(id))
       .map((id) => this.row(id))
       .sort(
         (a, b) =>
