@@ -23,6 +23,7 @@ import {
 import { MIN_PLACEHOLDER_COVERAGE, placeholderCoverage } from './epochs/bad-rows.js';
 import { type BaseSituation, MIN_BASE_COVERAGE } from './epochs/base-coverage.js';
 import { drawEpochScenario, VARIANTS, variantOf } from './epochs/draw-scenario.js';
+import { MIN_NEWER_VALUE_COVERAGE, newerValueCoverage } from './epochs/newer-values.js';
 import { EpochCampaign } from './epochs/run.js';
 import type { Scenario } from './epochs/scenario.js';
 import { ledgerCampaign } from './ledger/run.js';
@@ -90,6 +91,7 @@ async function epochs(banks?: number, isGuarded = false): Promise<Campaign<Scena
       const coverage = {
         ...protocolCoverage(scenario),
         ...placeholderCoverage(verdict.placeholders),
+        ...newerValueCoverage(scenario, verdict),
         'a change that adds or removes unreadable rows':
           verdict.reconfigured &&
           !scenario.badRows !== !(scenario.reconfiguration!.badRows ?? scenario.badRows),
@@ -122,6 +124,8 @@ async function epochs(banks?: number, isGuarded = false): Promise<Campaign<Scena
     minCoverage: {
       ...MIN_PROTOCOL_COVERAGE,
       ...MIN_PLACEHOLDER_COVERAGE,
+      // Among a fixed number of banks, a clear majority may leave no room for f + 1 others.
+      ...(banks === undefined && MIN_NEWER_VALUE_COVERAGE),
       'a change that adds or removes unreadable rows': 0.05,
       ...(!isGuarded && { 'the private profile': 0.15 }),
       'the guarded profile': 0.1,

@@ -64,6 +64,7 @@ export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {
     if (scenario[chance] > 0) yield { ...scenario, [chance]: 0 };
   if (scenario.scattered) yield { ...scenario, scattered: 0 };
   if (scenario.badRows) yield { ...scenario, badRows: 0 };
+  if (scenario.newer) yield { ...scenario, newer: 0 };
   if (scenario.mixed) yield { ...scenario, mixed: 0 };
   if (scenario.differenceMargin !== undefined && scenario.outlier === undefined)
     yield without(scenario, 'differenceMargin');

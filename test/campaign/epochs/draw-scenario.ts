@@ -11,6 +11,7 @@ import { farNetwork } from '../worst-case-networks.js';
 import { FALSE_PLACEHOLDERS, withBadRows } from './bad-rows.js';
 import { BASE_STRATEGIES, withHistory } from './history.js';
 import { idsOf } from './inputs.js';
+import { banksForLatest, STALE_VALUES, withNewerValues } from './newer-values.js';
 import { withChangeTo, withGuardedProfile, withPrivateProfile } from './profiles.js';
 import { drawCrashes, drawReconfiguration, drawRecovery } from './recovery.js';
 import { withRuns } from './runs.js';
@@ -34,6 +35,8 @@ const GUARDED_SHARE = 0.4;
 const OLDEST_PROTOCOL_SHARE = 0.25;
 /** The share of the other scenarios that are under protocol 13. */
 const PROTOCOL_13_SHARE = 0.16;
+/** The share of the remaining scenarios that are under protocol 14. */
+const PROTOCOL_14_SHARE = 0.2;
 /** The share of the scenarios with vouchers in which the Byzantine bank also omits them. */
 const VOUCHERS_SHARE = 0.15;
 /** The share of scenarios that require proofs of statistics. */
@@ -115,19 +118,25 @@ export function variantOf(scenario: Scenario): string {
  * Draws a scenario of the campaign, under any profile. Some reconfigurations change to a stronger one.
  * @param isGuarded whether the first manifest or its successor must be `guarded`
  */
-export function drawEpochScenario(seed: number, banks?: number, isGuarded = false): Scenario {
+export function drawEpochScenario(seed: number, banks = banksForLatest(seed), isGuarded = false): Scenario {
   const drawn = withMinorityVersions(withAttackOnVouchers(drawUnderAnyProfile(seed, banks, isGuarded)));
-  return withBadRows(withProtocol(withStop(withByzantineAuthority(drawn))));
+  return withBadRows(withNewerValues(withProtocol(withStop(withByzantineAuthority(drawn)))));
 }
 
 /** Puts some scenarios under an older protocol. Half of their reconfigurations move to the newest. */
 export function withProtocol(scenario: Scenario): Scenario {
   const random = new Random(scenario.seed).fork('protocol');
-  const isOldest = random.chance(OLDEST_PROTOCOL_SHARE);
-  if (!isOldest && !random.chance(PROTOCOL_13_SHARE)) return scenario;
+  const protocol = drawOlderProtocol(random);
+  if (protocol === null) return scenario;
   const plan = scenario.reconfiguration;
   const raised = plan && random.chance(0.5) && { reconfiguration: { ...plan, raisesProtocol: true } };
-  return { ...scenario, protocol: isOldest ? OLDEST_PROTOCOL : 13, ...raised };
+  return { ...scenario, protocol, ...raised };
+}
+
+function drawOlderProtocol(random: Random): number | null {
+  if (random.chance(OLDEST_PROTOCOL_SHARE)) return OLDEST_PROTOCOL;
+  if (random.chance(PROTOCOL_13_SHARE)) return 13;
+  return random.chance(PROTOCOL_14_SHARE) ? 14 : null;
 }
 
 /** In some scenarios with the rules against blind claims, makes the Byzantine bank omit vouchers. */
@@ -363,7 +372,7 @@ function drawByzantine(banks: number, faults: number, delta: number, random: Ran
             (name) =>
               ![...OPRF_STRATEGIES, ...BASE_STRATEGIES, ...ON_NOTICES, ...ON_DISPUTES].includes(name) &&
               ![...PROVING, ...ON_OPENINGS, ...ON_RESOLUTIONS, ...ON_REVEALS].includes(name) &&
-              !['stale-run', 'omit-vouchers', FALSE_PLACEHOLDERS].includes(name),
+              !['stale-run', 'omit-vouchers', FALSE_PLACEHOLDERS, STALE_VALUES].includes(name),
           ),
         )
         .slice(0, several);

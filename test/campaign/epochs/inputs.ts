@@ -11,6 +11,7 @@ import { type GeneratedDatasets, generate, generateEpochs } from '../../../src/s
 import { Random } from '../../../src/virtual/random.js';
 import { spoilRows } from './bad-rows.js';
 import { applyHistory } from './history.js';
+import { renewAccounts } from './newer-values.js';
 import { honestOf, profileIn, type Scenario } from './scenario.js';
 
 /** The number of records that only an outlier has. It is more than a sketch within `maxDifferences` can decode. */
@@ -86,6 +87,7 @@ function readableDatasetsOf(scenario: Scenario, epoch: number): GeneratedDataset
   if (history) generated = applyHistory(history, untilNow(history.changed), seed);
   else generated = oprf ? untilNow(0.3)[epoch]! : generate(options);
   if (scenario.mixed) generated = mixCurrencies(generated, scenario, random.fork('mixed'));
+  if (scenario.newer) generated = renewAccounts(generated, scenario, random.fork('newer'));
   if (scenario.scattered) generated = scatter(generated, scenario.scattered, random.fork('scattered'));
   if (scenario.falseAuthority) generated = falsifyAuthorities(generated, scenario);
   if (scenario.outlier === undefined) return generated;

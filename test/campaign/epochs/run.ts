@@ -26,6 +26,7 @@ import { checkCost, costOf, draftSketchBytes } from './costs.js';
 import { networkOf, startsOf } from './draw-scenario.js';
 import { hideDecision } from './hide-decision.js';
 import { datasetsOf, idsOf, parametersOf } from './inputs.js';
+import { disputesClearMajority } from './newer-values.js';
 import { type Configuration, ReconfigurationRun } from './reconfiguration.js';
 import { plannedRuns } from './runs.js';
 import { honestOf, profileIn, type Scenario, type StopPlan } from './scenario.js';
@@ -53,6 +54,8 @@ export interface EpochVerdict {
   readonly keptTable: boolean;
   /** Whether keys were disputed. */
   readonly disputed: boolean;
+  /** Whether more than f banks disputed a key on which the others had a clear majority. */
+  readonly disputedClearMajority: boolean;
   /** Whether an epoch was sealed with a later run than its first. */
   readonly laterRun: boolean;
   /** Whether an honest bank needed the stored records of a run that it had left. */
@@ -88,6 +91,7 @@ export class EpochCampaign {
   #stoppedBegunEpoch = false;
   #keptTable = false;
   #earlierRun = false;
+  #disputedClearMajority = false;
   #situations = new Set<BaseSituation>();
   #resolutions = new Set<ResolutionSituation>();
   #placeholders = new Set<PlaceholderSituation>();
@@ -120,6 +124,7 @@ export class EpochCampaign {
     this.#stoppedBegunEpoch = false;
     this.#keptTable = false;
     this.#earlierRun = false;
+    this.#disputedClearMajority = false;
     this.#situations = new Set();
     this.#resolutions = new Set();
     this.#placeholders = new Set();
@@ -138,6 +143,7 @@ export class EpochCampaign {
       lost: records.reduce((sum, { lost }) => sum + lost, 0),
       caughtUp: new Set(records.flatMap(({ caughtUp }) => [...caughtUp])).size,
       disputed: sealed.some(({ seal }) => seal.totals.disputed > 0),
+      disputedClearMajority: this.#disputedClearMajority,
       laterRun: sealed.some(({ epoch, seal }) => seal.header.run !== plannedRuns(scenario, epoch)[0]?.run),
       earlierRun: this.#earlierRun,
       situations: this.#situations,
@@ -268,6 +274,7 @@ export class EpochCampaign {
       onOutput: (bank, output) => {
         if (scenario.byzantine.some((each) => each.bank === bank)) return;
         this.#earlierRun ||= output.type === 'records-request';
+        this.#disputedClearMajority ||= disputesClearMajority(output);
         coverage.onOutput(bank, output);
         for (const situation of placeholderSituations(output, acted.has(FALSE_PLACEHOLDERS)))
           this.#placeholders.add(situation);

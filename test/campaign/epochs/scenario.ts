@@ -36,6 +36,8 @@ export interface Scenario {
   readonly scattered?: number;
   /** The share of keys on which honest banks differ in amount and currency, while Byzantine banks mix the two; 0 when left out. */
   readonly mixed?: number;
+  /** The share of keys whose account is newer at a few honest banks; 0 when left out. Any other share gives that field the rule `latest`. */
+  readonly newer?: number;
   /** The share of keys that some banks cannot read; 0 when left out. Any other share sets `maxUnreadableRows`. */
   readonly badRows?: number;
   /** The disclosure rate limit, or null for the manifest's default. */

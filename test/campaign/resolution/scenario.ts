@@ -12,8 +12,8 @@ const FAULTS = ['late', 'never', 'throws', 'invalid', 'differs', 'differs'] as c
 const DATA_DELTAS = 30;
 
 /** Draws several epochs with disputed keys, in which each bank's function has its own behaviour and duration. */
-export function drawResolutionScenario(seed: number): Scenario {
-  const { compared: _, ...drawn } = withProtocol(drawScenario(seed));
+export function drawResolutionScenario(seed: number, size?: number): Scenario {
+  const { compared: _, ...drawn } = withProtocol(drawScenario(seed, size));
   const random = new Random(seed).fork('function');
   const { banks, faults, outages } = drawn;
   const { deltaMs } = networkOf(drawn);

@@ -4,6 +4,8 @@
 
 import { concatBytes, utf8 } from '../../../crypto/encoding/bytes.js';
 import { Dataset, type Entry } from '../../../data/records/dataset.js';
+import { compareValues } from '../../../data/resolve/field-claims.js';
+import { datedBy } from '../../../data/schema/field.js';
 import type { Value } from '../../../data/schema/value.js';
 import { commitmentStatement } from '../../../protocol/model/commitment/commitment.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
@@ -127,6 +129,38 @@ export const falsePlaceholders = defineAdversary({
       entries.filter(({ isPlaceholder }) => isPlaceholder).map(({ values }) => ({ values, bank })),
     );
     return claimingPlaceholders(dataset, [...invented, ...copied]);
+  },
+});
+
+/** The fraction of the old records to which `stale-values` gives the newest date. */
+const POSTDATED_SHARE = 0.5;
+
+/**
+ * Attacks the rule that f + 1 holders of a newer value win under `latest`. For each key, it claims the oldest
+ * record of any bank, which can complete a clear majority for that record. On half of the keys, all
+ * accomplices give that record the newest date of any bank instead, so that its values look new.
+ */
+export const staleValues = defineAdversary({
+  name: 'stale-values',
+  description: 'if a field has the rule latest, backs the oldest record of each key, or passes it off as new',
+  records: (dataset, { datasets = [], sharedRandom }) => {
+    const { fields } = dataset.schema;
+    const date = fields.findIndex(({ name }) => fields.some((field) => datedBy(field) === name));
+    if (date < 0) return dataset;
+
+    const seed = sharedRandom.fork('stale').bytes(32);
+    const records = dataset.entries.flatMap(({ keyDigest }) => {
+      const oldestFirst = datasets
+        .flatMap((each) => each.get(keyDigest) ?? [])
+        .filter(({ isPlaceholder, values }) => !isPlaceholder && values[date] !== null)
+        .map(({ values }) => values)
+        .sort((a, b) => compareValues(a[date]!, b[date]!));
+      const [oldest] = oldestFirst;
+      if (!oldest) return [];
+      const isPostdated = new Random(concatBytes(seed, keyDigest)).chance(POSTDATED_SHARE);
+      return [isPostdated ? oldest.with(date, oldestFirst.at(-1)![date]!) : oldest];
+    });
+    return dataset.update({ records });
   },
 });
 
