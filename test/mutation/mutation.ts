@@ -56,6 +56,7 @@ export type SimulatedCampaign =
 /** Selects the scripted attack that must catch a mutation. */
 export interface ScriptedCampaign {
   readonly campaign:
+    | 'auditor'
     | 'barrier'
     | 'barrier-nodes'
     | 'base'

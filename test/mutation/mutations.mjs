@@ -9,6 +9,7 @@ import { engines } from './mutations/engines.mjs';
 import { fetching } from './mutations/fetching.mjs';
 import { freshness } from './mutations/freshness.mjs';
 import { integrity } from './mutations/integrity.mjs';
+import { latest } from './mutations/latest.mjs';
 import { linearStart } from './mutations/linear-start.mjs';
 import { log } from './mutations/log.mjs';
 import { oprf } from './mutations/oprf.mjs';
@@ -26,6 +27,7 @@ export const MUTATIONS_BY_SUBJECT = {
   Agreement: agreement,
   Integrity: integrity,
   Validity: validity,
+  'The newest value': latest,
   'The reconcile function': resolution,
   Placeholders: placeholders,
   'Unreadable rows': unreadableRows,

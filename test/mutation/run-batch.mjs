@@ -36,6 +36,7 @@ const SCRIPTED = {
 
 /** The attacks on real nodes. Each module exports `attack(title)`, which rejects if a rule is broken. */
 const NODE_ATTACKS = {
+  auditor: '../attacks/auditor.ts',
   'barrier-nodes': '../attacks/barrier-nodes.ts',
   'decision-host': '../extensions/replication/node/decision-attacks.ts',
   feeds: '../attacks/feeds.ts',

@@ -13,10 +13,10 @@ const CLOSED = /^inclusion: .* stays closed for want of a voucher$/;
 export const blindClaims = [
   {
     name: 'blind-claims-count',
-    fault: 'runs protocol 14 without its rules against blind claims',
+    fault: 'runs the newest protocol without its rules against blind claims',
     file: 'consortium/manifest/protocol-version.ts',
-    find: 'closesBlindClaims: true, fetchesResults: true, ...FROM_14',
-    replace: 'closesBlindClaims: false, fetchesResults: true, ...FROM_14',
+    find: 'closesBlindClaims: true',
+    replace: 'closesBlindClaims: false',
     campaign: 'blind-claims',
     attack: 'the leader claims ids',
     alarm: THEFT,

@@ -113,7 +113,7 @@ export const placeholders = [
   {
     name: 'authority-not-awaited',
     fault:
-      "runs protocol 14 without its rule for an authority's withheld version, and seals its field as empty",
+      "runs the newest protocol without its rule for an authority's withheld version, and seals its field as empty",
     file: 'consortium/manifest/protocol-version.ts',
     find: 'awaitsAuthorities: true',
     replace: 'awaitsAuthorities: false',
