@@ -47,7 +47,7 @@ describe('the files of protocol 11 stay untouched, and', () => {
   ])('are of an unknown version to `%s`', async (line) => {
     const { code, stderr } = await concordat(folder.path, ...line.split(' '));
     expect(stderr).toMatch(
-      /version \d+, and this release reads (version \d+|versions 12 to 14): that version was never published/,
+      /version \d+, and this release reads (version \d+|versions 12 to 15): that version was never published/,
     );
     expect(code).toBe(2);
   });

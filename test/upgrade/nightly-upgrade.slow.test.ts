@@ -60,7 +60,7 @@ describe('nightly jobs with the defaults of the previous release', { timeout: 30
     expect(await night(NEW, 1)).toEqual(['changed,2,1']);
   });
 
-  it('move to protocol 14 by the command of node check, and keep their table and their other terms', async () => {
+  it('move to protocol 15 by the command of node check, and keep their table and their other terms', async () => {
     const changing = [];
     for (const bank of BANKS) changing.push(start(NEW, await proposedCommand(bank)));
     for (const run of changing) await until(() => run.output.includes('for the node to switch'));
@@ -69,7 +69,7 @@ describe('nightly jobs with the defaults of the previous release', { timeout: 30
 
     const before = folder.json('north/manifest.json');
     const after = folder.json('north/successors/after-0.manifest.json');
-    expect(after).toMatchObject({ protocol: 14, parameters: before.parameters });
+    expect(after).toMatchObject({ protocol: 15, parameters: before.parameters });
     expect(sealOf('north', 2).consortiumId).toBe(after.consortiumId);
     // A successor that started empty would have a store of bases of its own.
     expect(readdirSync(folder.at('north/state/from-2'))).not.toContain('bases');
@@ -77,6 +77,6 @@ describe('nightly jobs with the defaults of the previous release', { timeout: 30
 
   it('then have a folder that the previous release refuses', async () => {
     const refused = start(OLD, 'node --config north/node.json --once');
-    expect(await outputOf(refused, 2)).toMatch(/protocol.*14/);
+    expect(await outputOf(refused, 2)).toMatch(/protocol.*15/);
   });
 });

@@ -264,7 +264,7 @@ function useScheduledStory(): void {
   afterAll(() => submitters.abort());
 }
 
-describe('a rolling upgrade, followed by moves to protocol 14 and to the guarded profile', {
+describe('a rolling upgrade, followed by moves to protocol 15 and to the guarded profile', {
   timeout: 300_000,
 }, () => {
   useScheduledStory();
@@ -309,14 +309,14 @@ describe('a rolling upgrade, followed by moves to protocol 14 and to the guarded
         parameters: { delta: 600, statistics: 'on' },
       });
     }
-    expect(await outputOf(start(OLD, protocolLine!, 'east'), 2)).toContain('not protocol 14');
+    expect(await outputOf(start(OLD, protocolLine!, 'east'), 2)).toContain('not protocol 15');
     // A switch of manifest asks for missed seals as a start does, so a restart right after it would be a quick double one.
     await expectService(NEW, NEW, OLD, OLD);
   });
 
   it.each(['east', 'west'])('continues under the new terms after the upgrade of %s', upgrade);
 
-  it('moves to protocol 14 as node check proposes, and seals epochs while the banks join in one at a time', async () => {
+  it('moves to protocol 15 as node check proposes, and seals epochs while the banks join in one at a time', async () => {
     expect(await proposedCommand('north')).toBe(protocolLine!.replace('$BANK', 'north'));
     const switches = logged('listening').length;
     const changing: Run[] = [];
@@ -331,7 +331,7 @@ describe('a rolling upgrade, followed by moves to protocol 14 and to the guarded
     changing.push(start(NEW, protocolLine!, BANKS.at(-1)));
     await Promise.all(changing.map((run) => outputOf(run)));
     await awaitSwitches(switches);
-    expect(logged('listening', nodes.values()).filter(({ protocol }) => protocol === 14)).toHaveLength(
+    expect(logged('listening', nodes.values()).filter(({ protocol }) => protocol === 15)).toHaveLength(
       BANKS.length,
     );
     await expectService(NEW, NEW, NEW, NEW);

@@ -28,7 +28,7 @@ import {
 } from './story.js';
 
 const OLD = bundled(CANDIDATE);
-const CURE = 'node change --config $BANK/node.json --protocol 14 --max-unreadable-rows 20';
+const CURE = 'node change --config $BANK/node.json --protocol 15 --max-unreadable-rows 20';
 
 /** Gives all banks an export with these balances of the accounts 1 to 3, and lets that hour come. */
 async function beginHour(hour: number, balances: readonly string[]): Promise<void> {
@@ -72,7 +72,7 @@ describe('four nodes of the last candidate', { tags: 'long', timeout: 300_000 },
     const hasHalted = (node: Run) => logged('epoch halted', [node]).length > 0;
     await vi.waitUntil(() => [...nodes.values()].every(hasHalted), { timeout: 240_000 });
     const checked = await outputOf(start(NEW, 'node check --config north/node.json'), 2);
-    expect(checked).toContain('--protocol 14 --max-unreadable-rows 20');
+    expect(checked).toContain('--protocol 15 --max-unreadable-rows 20');
   });
 
   it('seal the other rows of that epoch after one change, which keeps the table and the OPRF key', async () => {
@@ -86,7 +86,7 @@ describe('four nodes of the last candidate', { tags: 'long', timeout: 300_000 },
 
     const { oprf } = folder.json('north/manifest.json');
     const successor = folder.json('north/successors/after-0.manifest.json');
-    expect(successor).toMatchObject({ protocol: 14, oprf, parameters: { maxUnreadableRows: 20 } });
+    expect(successor).toMatchObject({ protocol: 15, oprf, parameters: { maxUnreadableRows: 20 } });
     // A successor that started empty would have a store of bases of its own.
     expect(readdirSync(folder.at('north/state/from-1'))).not.toContain('bases');
   });

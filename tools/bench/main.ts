@@ -10,7 +10,7 @@
 // `npm run bench -- truth` prints the figures of docs/explanation/how-it-works.md.
 // `npm run bench -- sweep [COMMIT]` compares the processor time of a sweep with that of separate simulations.
 // `npm run bench -- sweep-estimate` compares the processor time that a sweep estimates with the time that it takes.
-// `npm run bench -- protocols` compares the rounds, bytes and processor time of protocols 14 and 13.
+// `npm run bench -- protocols` compares the rounds, bytes and processor time of protocols 15 and 14.
 // `npm run bench -- camt [COMMIT]` compares the processor time of reading a camt.053 file with that of an earlier build.
 // `npm run bench -- report [COMMIT]` measures opening and searching a report of 100,000 breaks.
 // `npm run bench -- infer [TABLE…]` compares the processor time and memory of `schema infer` with those of `reconcile`.

@@ -212,7 +212,7 @@ describe.each([
   });
 
   it.each([
-    { bad: 1, limit: 0, protocol: 13, options: '--protocol 14 --max-unreadable-rows 20' },
+    { bad: 1, limit: 0, protocol: 13, options: '--protocol 15 --max-unreadable-rows 20' },
     { bad: 3, limit: 2, protocol: 14, options: '--max-unreadable-rows 20' },
     { bad: 25, limit: 20, protocol: 14, options: '--max-unreadable-rows 25' },
   ])('proposes $options for $bad bad rows, and logs no cell', async ({ bad, limit, protocol, options }) => {

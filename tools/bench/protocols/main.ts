@@ -1,11 +1,11 @@
-// Compares honest epochs under protocols 14 and 13, which take turns on the same records. Protocol 14 allows
+// Compares honest epochs under protocols 15 and 14, which take turns on the same records. Both allow
 // unreadable rows, but no bank has one.
 //
 //   npm run bench -- protocols
 //
 // Each protocol has other sketch keys, so chance decides whether a leader asks for more symbols. Rounds and messages are therefore
 // the fewest of several seeds. The ratio of the bytes is that of the medians. That of the times is the median over the seeds,
-// whose two runs follow each other, because a shared machine's speed drifts. The command exits with 1 if protocol 14 takes more rounds
+// whose two runs follow each other, because a shared machine's speed drifts. The command exits with 1 if protocol 15 takes more rounds
 // or messages, over 1.01 times the bytes, or over 1.03 times the processor time.
 import { loadSuite } from '../../../src/consortium/manifest/load-suite.js';
 import { describeHost } from '../machine.js';
@@ -13,8 +13,8 @@ import { datasetsOf, type EpochCost, runEpoch, type Workload } from './run.js';
 
 const MAX_BYTES = 1.01;
 const MAX_TIME = 1.03;
-const OLDER = 13;
-const NEWER = 14;
+const OLDER = 14;
+const NEWER = 15;
 
 const WORKLOADS: readonly (Workload & { readonly seeds: number })[] = [
   { banks: 4, records: 1000, seeds: 81 },
