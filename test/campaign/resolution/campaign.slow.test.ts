@@ -6,8 +6,12 @@ import { resolutionCampaign } from './run.js';
 import { drawResolutionScenario } from './scenario.js';
 
 const campaign = await resolutionCampaign();
-/** Returns a scenario as it was when it failed. Its leaders depend on the protocol. */
-const pinned = (seed: number) => ({ protocol: 13, ...drawResolutionScenario(seed) });
+
+/** Returns a scenario as it was when it failed, under protocol 13 at most. Its leaders depend on the protocol. */
+function pinned(seed: number) {
+  const drawn = drawResolutionScenario(seed);
+  return { ...drawn, protocol: Math.min(drawn.protocol ?? 13, 13) };
+}
 
 describe('epochs with a reconcile function', () => {
   it('are drawn with every behaviour of a function and every strategy against it', () => {
