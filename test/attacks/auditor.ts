@@ -130,5 +130,8 @@ export const AUDITOR_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
     expectUnconfirmed('false evidence', successorOfFour('abde'), (folder) => ['--evidence', frameC(folder)]),
 };
 
-/** Runs the attack whose title begins so. */
+/**
+ * Runs the attack whose title begins so.
+ * @public test/mutation/run-batch.mjs loads it at run time
+ */
 export const attack = (title: string): Promise<void> => attackTitled(AUDITOR_ATTACKS, title)();
