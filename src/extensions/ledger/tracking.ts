@@ -40,6 +40,17 @@ export const debtorsOf = ({ observation, overdue }: TrackedBreak): string[] => [
   ...overdue,
 ];
 
+const hasEnded = ({ observation }: TrackedBreak): boolean => observation.endedIn !== undefined;
+
+/** Returns whether another form can take the place of a break that the last epoch did not have. */
+function canStandFor(form: TrackedBreak, entry: TrackedBreak): boolean {
+  const isLater = form.last > entry.last || !form.observation.fate;
+  if (!isLater || form.cleared !== null) return false;
+  if (!hasEnded(entry)) return !hasEnded(form);
+  // A wrong value that has lapsed needs its own resolution. That of a missing or extra row does not cover it.
+  return form.observation.field !== '(existence)';
+}
+
 /**
  * Returns whether every bank that owes a correction for a break owes one for a later form too. Suppose that
  * north and south have wrong records, and an epoch without south discloses north's. The break of the whole
@@ -47,11 +58,9 @@ export const debtorsOf = ({ observation, overdue }: TrackedBreak): string[] => [
  */
 function isCoveredByLaterForms(entry: TrackedBreak, tracked: ReadonlyMap<string, TrackedBreak>): boolean {
   if (!entry.observation.fate) return false;
-  const hasEnded = ({ observation }: TrackedBreak): boolean => observation.endedIn !== undefined;
   const covered = [...entry.otherForms]
     .map((id) => tracked.get(id)!)
-    .filter((form) => form.last > entry.last || !form.observation.fate)
-    .filter((form) => form.cleared === null && (hasEnded(entry) || !hasEnded(form)))
+    .filter((form) => canStandFor(form, entry))
     .flatMap(debtorsOf);
   const debtors = debtorsOf(entry);
   return debtors.length > 0 && debtors.every((bank) => covered.includes(bank));

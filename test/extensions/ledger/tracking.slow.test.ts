@@ -150,6 +150,18 @@ it('an earlier form stays listed while it alone stands for a bank that is away',
   ]);
 });
 
+it.each([
+  ['keeps the row longer', ['1,y', '', '', '']],
+  ['drops the row sooner', ['', '1,x', '1,x', '1,x']],
+])('a wrong value that lapses stays listed, although its bank %s than the others', async (_, rows) => {
+  const { seal } = consortium('abcd');
+  await seal('1,y', '1,x', '1,x', '1,x');
+  expect(summaryOf(await seal(...rows))).toEqual(['(existence) open 2 null']);
+  const ledger = await seal('', '', '', '');
+  expect(summaryOf(ledger)).toEqual(['(existence) lapsed 3 null', 'v lapsed 3 null']);
+  expect(statusesOf(ledger)).toEqual(['lapsed, listed', 'lapsed, listed']);
+});
+
 it('a break stays while its own key is hidden, but not while another key is', async () => {
   const { seal } = consortium('abc');
   await seal('1,x', '1,x', '1,y');
