@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { withoutRepeatedAdvice } from '../../../src/node/operator/repeated-advice.js';
 import { ServedCluster } from '../bank/served-cluster.js';
 
 const textOf = (markup: string) => markup.replaceAll(/(<[^>]*>|\s)+/g, ' ');
@@ -125,4 +126,10 @@ it('tells the truth about a lone request, a stale export, a full disk, an outage
   await cluster.seal(6);
   await cluster.seal(7);
   for (const bank of 'ad') expect(await stateOf(cluster, bank), bank).toMatchObject(HEALTHY);
+});
+
+it('a fact stays whole without its advice, although it quotes a name with a full stop', () => {
+  const fact = 'the export has an invalid row at line 3, column “Acct. No”';
+  const message = `${fact}. Run \`concordat node check\` for the details.`;
+  expect(withoutRepeatedAdvice(message, [message])).toBe(`${fact}.`);
 });
