@@ -5,6 +5,7 @@ import { readSnapshots } from '../../examples/bank-branches/snapshots.mjs';
 import { maxFaults } from '../../src/consortium/manifest/quorum.js';
 import { Dataset, parseSchema } from '../../src/index.js';
 import { adversaries } from '../../src/sim/adversaries/adversaries.js';
+import { ChangesCounter } from '../../src/sim/baseline/changes-counter.js';
 import { runCompressedNaive } from '../../src/sim/baseline/naive-compressed.js';
 import { generate } from '../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../src/sim/network/presets.js';
@@ -52,4 +53,12 @@ export function broadcastBytes({ datasets }: DayCase): number {
   const banks = datasets.length;
   const network = networkPreset('synchronous', { banks });
   return runCompressedNaive({ datasets, faults: maxFaults(banks), network, random: new Random(1) })!.bytes;
+}
+
+/** Returns the bytes of the second day's messages in a broadcast of compressed changes. */
+export function changesBytes({ datasets }: DayCase): number {
+  const counter = new ChangesCounter();
+  counter.add(datasets);
+  counter.add(datasets);
+  return counter.count()!.compressed!;
 }

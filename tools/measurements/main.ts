@@ -1,4 +1,4 @@
-// Renews the measured passages of the page on costs, and the README's headlines.
+// Renews the measured passages of the page on costs and of the simulator's guide, and the README's headlines.
 //
 //   npm run measure [-- [--trial] NAME…]
 //
@@ -11,7 +11,7 @@ import { parseArgs } from 'node:util';
 import { buildOf } from '../bench/epochs/build.js';
 import { describeHostBriefly } from '../bench/machine.js';
 import { COSTS_PAGE, HEADLINES, originComment, README, withOrigins, withPassage } from './passages.js';
-import { SECTIONS, type Section } from './sections.js';
+import { SECTIONS, type Section, sectionsIn } from './sections.js';
 
 /** A section that takes longer has hung, and must not keep the others from running. */
 const TIMEOUT_MS = 20 * 60_000;
@@ -55,7 +55,8 @@ for (const [index, [name, section]] of chosen.entries()) {
   const start = performance.now();
   try {
     const passage = measure(section);
-    rewrite(COSTS_PAGE, (page) => withOrigins(withPassage(page, name, passage), Object.keys(SECTIONS)));
+    rewrite(section.page ?? COSTS_PAGE, (page) => withPassage(page, name, passage));
+    rewrite(COSTS_PAGE, (page) => withOrigins(page, sectionsIn(COSTS_PAGE)));
     const headlineOf = HEADLINES[name];
     if (headlineOf) rewrite(README, (page) => withPassage(page, name, headlineOf(passage)));
     console.error(`measure: ${name} took ${Math.round((performance.now() - start) / 1000)} s`);

@@ -1,4 +1,6 @@
-// The measured sections of the page on costs.
+// The measured sections of the documents.
+
+import { COSTS_PAGE, SIMULATOR_GUIDE } from './passages.js';
 
 /** A program whose output is a passage of the page. It prints its progress to standard error. */
 export interface Section {
@@ -12,6 +14,8 @@ export interface Section {
   readonly trial?: string;
   /** The method, unless the program prints it. */
   readonly legend?: string;
+  /** The document that has the passage. The default is the page on costs. */
+  readonly page?: string;
 }
 
 const timed = (benchmark: string) =>
@@ -41,7 +45,14 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
     ...counted('whole-day'),
     trial: '--trial',
     legend:
-      'Whole nodes run as services on simulated computers, under `shared`, with default settings and one epoch a day. Their messages are replayed over the real link layer on a fake clock. The bytes are those of all banks, with the headers of TLS, TCP, IPv4 and Ethernet, and without the first handshakes. The generated tables have an error at one bank on 1% of the keys, and no table changes. "Compressed" counts only the messages of one broadcast, with no header or heartbeat. The ratio is that of the second day.',
+      'Whole nodes run as services on simulated computers, under `shared`, with default settings and one epoch a day. Their messages are replayed over the real link layer on a fake clock. The bytes are those of all banks, with the headers of TLS, TCP, IPv4 and Ethernet, and without the first handshakes. The generated tables have an error at one bank on 1% of the keys, and no honest bank\'s table changes. "Compressed" counts only the messages of one broadcast, with no header, heartbeat or attacker. The ratio is that of the second day. "Compressed changes" is that day\'s broadcast if banks send only their changed rows.',
+  },
+  'later-epochs': {
+    ...counted('later-epochs'),
+    page: SIMULATOR_GUIDE,
+    trial: '--trial',
+    legend:
+      'Each row is the second epoch of `simulate --epochs 2` among honest banks. 1% of the rows change, and the errors move to another 1%. `npm run measure -- later-epochs` repeats it.',
   },
   banks: {
     ...counted('simulations'),
@@ -77,3 +88,9 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
       'Seven banks run 20 epochs on data that is easy to guess. The columns count records by the number of honest banks that hold them.',
   },
 };
+
+/** Returns the names of the sections whose passages stand in a document. */
+export const sectionsIn = (file: string): string[] =>
+  Object.entries(SECTIONS)
+    .filter(([, { page = COSTS_PAGE }]) => page === file)
+    .map(([name]) => name);

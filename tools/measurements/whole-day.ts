@@ -1,11 +1,11 @@
-// Prints the bytes on the wire of whole days with one epoch, beside those of one compressed broadcast.
+// Prints the bytes on the wire of whole days with one epoch, beside those of two compressed broadcasts.
 //
 //   node tools/run.mjs tools/measurements/whole-day.ts [--trial]
 //
 // With `--trial`, it runs only four banks.
 
 import { byteSize, grouped } from '../../src/report/text/numbers.js';
-import { bankBranches, broadcastBytes, daysOf, generated } from './day-cases.js';
+import { bankBranches, broadcastBytes, changesBytes, daysOf, generated } from './day-cases.js';
 import { printHeader, printRow } from './markdown.js';
 import { shareKeyProofs } from './shared-key-proofs.js';
 
@@ -19,11 +19,21 @@ const CASES = [
 ];
 
 shareKeyProofs();
-printHeader(['banks', 'table', 'first day', 'second day', 'of which its epoch', 'compressed', 'ratio']);
+printHeader([
+  'banks',
+  'table',
+  'first day',
+  'second day',
+  'of which its epoch',
+  'compressed',
+  'ratio',
+  'compressed changes',
+]);
 for (const { table, create } of process.argv.includes('--trial') ? CASES.slice(0, 1) : CASES) {
   const consortium = create();
   const { firstDay, secondDay, epoch } = await daysOf(consortium);
   const broadcast = broadcastBytes(consortium);
   const sizes = [firstDay, secondDay, epoch, broadcast].map(byteSize);
-  printRow([consortium.datasets.length, table, ...sizes, (secondDay / broadcast).toFixed(2)]);
+  const ratio = (secondDay / broadcast).toFixed(2);
+  printRow([consortium.datasets.length, table, ...sizes, ratio, byteSize(changesBytes(consortium))]);
 }
