@@ -242,6 +242,22 @@ describe('the check of anchors', () => {
       expect.stringContaining('notes.md: it opens raw Markdown'),
     ]);
   });
+
+  it('finds links that download a source file, and accepts those to pictures and sample data', async () => {
+    const files = ['bank.ts', 'node.service', 'plot.svg', 'a.csv'];
+    for (const file of files) write(`site/media/${file}`, '');
+    write(
+      'site/a/c.html',
+      page(
+        [],
+        files.map((file) => `../media/${file}`),
+      ),
+    );
+    expect(await broken()).toEqual([
+      'a/c.html: ../media/bank.ts: it downloads a source file',
+      'a/c.html: ../media/node.service: it downloads a source file',
+    ]);
+  });
 });
 
 describe('the summary beside a name', () => {

@@ -1,8 +1,9 @@
 // A TypeDoc plugin that checks that every link in the generated site leads to an existing file and anchor, and not
-// to a directory or to raw Markdown. TypeDoc itself checks only the links between declarations.
+// to a directory, raw Markdown or a raw source file. TypeDoc itself checks only the links between declarations.
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Renderer } from 'typedoc';
+import { isSourceFile } from './source-pages.mjs';
 
 /** Runs the check after TypeDoc has written the pages. Any warning fails the run. */
 export function load(app) {
@@ -37,6 +38,8 @@ function linkProblem(folder, pages, name, link) {
   if (!existsSync(join(folder, target))) return `${name}: ${link}: there is no ${target}`;
   if (statSync(join(folder, target)).isDirectory()) return `${name}: ${link}: it opens a directory`;
   if (target.endsWith('.md')) return `${name}: ${link}: it opens raw Markdown; add that file to the contents`;
+  if (target.startsWith('media/') && isSourceFile(target))
+    return `${name}: ${link}: it downloads a source file`;
   const anchor = decodeURIComponent(hash.slice(1));
   if (anchor === '' || !pages.has(target) || pages.get(target).ids.has(anchor)) return null;
   return `${name}: ${link}: no such anchor`;

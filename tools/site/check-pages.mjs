@@ -159,6 +159,29 @@ test('the first result for "getting started", "tutorial" and "quick start" is th
   }
 });
 
+test('the search finds the playground, and opens it', async () => {
+  await openSearch('documents/docs_guides_runbook.html');
+  for (const query of ['demo', 'playgr', 'playground'])
+    assert.equal((await search(query))[0], 'playground/index.html', query);
+  await page.keyboard.press('Enter');
+  await page.waitForURL(/playground\/index\.html$/);
+  // The playground computes for as long as it is open.
+  await page.goto('about:blank');
+});
+
+test('a document’s links to source files open their pages', async () => {
+  for (const [from, file] of [
+    ['docs_explanation_architecture', 'src/virtual/world.ts'],
+    ['docs_guides_simulator', 'examples/prudent-amount.mjs'],
+  ]) {
+    await open(`documents/${from}.html`);
+    await page.locator(`.tsd-typography a[href$="${file}.html"]`).first().click();
+    await page.locator('.source h1', { hasText: file }).waitFor();
+    const [firstLine] = readFileSync(resolve(import.meta.dirname, '../..', file), 'utf8').split('\n');
+    assert.equal(await page.textContent('#L1'), `1${firstLine}`);
+  }
+});
+
 test('the first result for an error code is the section that explains it', async () => {
   const errorsPage = 'documents/docs_generated_errors.html';
   const rows = readFileSync(resolve(import.meta.dirname, '../../docs/generated/errors.md'), 'utf8');

@@ -25,6 +25,16 @@ const ERRORS_PAGE = 'docs/generated/errors';
 /** The contents have the title of every page, so only their own title is indexed. */
 const CONTENTS_ENTRY = { url: 'documents/docs_contents.html', title: 'Contents', place: 'Home', weight: 1 };
 
+/** The playground is a program and no document, so its entry describes it. */
+const PLAYGROUND_ENTRY = {
+  url: 'playground/index.html',
+  title: 'Playground',
+  synonyms: ['demo', 'animation'],
+  place: 'Home',
+  text: 'Watch attacks by Byzantine banks in your browser.',
+  weight: 1,
+};
+
 export function load({ renderer }) {
   let declarations;
   renderer.on(IndexEvent.PREPARE_INDEX, (event) => {
@@ -35,6 +45,7 @@ export function load({ renderer }) {
     const entries = [
       ...documentEntries((url) => articleOf(readFileSync(join(outputDirectory, url), 'utf8'))),
       CONTENTS_ENTRY,
+      PLAYGROUND_ENTRY,
       ...declarations.map((declaration) => declarationEntry(declaration, renderer.router)),
     ];
     const packed = deflateSync(JSON.stringify(buildIndex(entries))).toString('base64');
