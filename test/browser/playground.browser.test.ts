@@ -68,6 +68,7 @@ describe('the playground, in one visit by keyboard', () => {
     await expect.poll(() => page.workers().length).toBe(1);
     await shows('#row-concordat', '✔');
     await shows('#row-raft', 'Honest banks disagree');
+    await shows('#later-day', /2 changed payments.*× more than a broadcast of compressed changes/);
     expect(await page.inputValue('#position')).toBe('0');
     expect(await page.locator('.caught, .done').count()).toBe(0);
   });
@@ -183,6 +184,41 @@ describe('the playground, in one visit by keyboard', () => {
     await page.evaluate(`location.hash = 'banks=4&byzantine=1&strategy=slow-leader&lead=last&records=10'`);
     await shows('#summary', 'never happened');
     expect(await page.textContent('#who')).toBe('Nobody.');
+  });
+
+  it('names only the silent bank if its accomplice finds nothing to attack', async () => {
+    await page.evaluate(`location.hash = 'banks=7&byzantine=2&strategy=dead-row&second=silent'`);
+    await shows('#summary-verdict', 'one attack never happened');
+    const [leader] = /Bank \d(?= is drawn to lead)/.exec((await page.textContent('#story'))!)!;
+    expect(await page.textContent('#who')).toMatch(
+      new RegExp(`^(?!${leader})Bank \\d, with “silent”\\. The others hold no proof\\.$`),
+    );
+    expect(await page.textContent('#what')).toContain(`“dead-row” did nothing: ${leader} sent exactly`);
+    expect(await page.textContent('#story')).not.toContain('delays');
+    expect(await page.locator('#summary .sound').count()).toBe(0);
+  });
+
+  it('says that a straggler that leads did nothing, and links to the run in which it attacks', async () => {
+    const honestKilobytes = async () =>
+      Number(/sent ([\d.]+) kB/.exec((await page.textContent('#bytes'))!)![1]);
+    await page.evaluate(`location.hash = 'banks=4&byzantine=1&strategy=straggler'`);
+    await shows('#what', '“straggler” did nothing');
+    await shows('#summary-verdict', 'the attack never happened');
+    const idle = await honestKilobytes();
+
+    await page.click('#what a');
+    await shows('#what', 'stays out of every draft');
+    await shows('#story', 'without the dataset of');
+    await shows('#summary .sound', '✔');
+    expect(await honestKilobytes()).toBeGreaterThan(10 * idle);
+  });
+
+  it('has a partition that is chosen in the form in its summary', async () => {
+    await page.fill('[name=byzantine]', '0');
+    await page.fill('[name=records]', '10');
+    await page.selectOption('[name=network]', 'partition');
+    await page.press('form button', 'Enter');
+    await shows('#what', /^All banks are honest\. From .* torn into 2 parts: Banks 1 and 2; Banks 3 and 4/);
   });
 
   it('has fetched nothing, and nothing has failed', () => expect(troubles).toEqual([]));

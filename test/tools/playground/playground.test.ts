@@ -4,6 +4,7 @@ import { servePage } from '../../../src/cli/commands/playground.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { OFFERED } from '../../../tools/playground/page/markup.js';
 import { GALLERY } from '../../../tools/playground/play/gallery.js';
+import { laterDay } from '../../../tools/playground/play/later-day.js';
 import { NEEDS, NEEDS_LATER_EPOCH, unmetNeeds } from '../../../tools/playground/play/needs.js';
 import { play } from '../../../tools/playground/play/play.js';
 import type { RecordedTrace } from '../../../tools/playground/play/recorded-trace.js';
@@ -133,6 +134,27 @@ describe('whether an attack happened', () => {
     expect(trace.grade).toBe('untested');
   });
 
+  it.each([
+    ['dead-row', 'silent'],
+    ['silent', 'dead-row'],
+  ])(
+    'is not laid on an idle bank by a silent one, which has no start barrier: %s, %s',
+    (strategy, second) => {
+      const trace = runOf(read(`banks=7&byzantine=2&strategy=${strategy}&second=${second}&records=10`));
+      const active = trace.attacks!.filter(({ departures }) => departures.length > 0);
+      expect(active.map((attack) => attack.strategy)).toEqual(['silent']);
+      expect(trace.grade).toBe('untested');
+    },
+  );
+
+  it('is denied for a straggler that leads, and so cannot stay out of the draft', () => {
+    const scenario = read('byzantine=1&strategy=straggler&records=10');
+    expect(runOf(scenario)).toMatchObject({ grade: 'untested', attacks: [{ departures: [] }] });
+    const trace = runOf(withNeeds(scenario));
+    expect(trace.grade).toBe('sound');
+    expect(storyOf(trace)).toContain(`without the dataset of Bank ${trace.byzantine[0]! + 1}`);
+  });
+
   it('is judged for each bank, so that a leader’s attack does not count for its accomplice', () => {
     const trace = runOf(read('banks=7&byzantine=2&strategy=wrong-rank&records=50'));
     const leaders = trace.story.flatMap(({ leader }) => leader ?? []);
@@ -160,6 +182,20 @@ describe('whether an attack happened', () => {
       expect.arrayContaining([...NEEDS.keys(), ...NEEDS_LATER_EPOCH]),
     );
   });
+});
+
+it('compares a later day with a broadcast of its changes, which has only digests to send if nothing changes', () => {
+  const dayOf = (fragment: string) => laterDay(read(fragment), bls, () => {});
+  const quiet = dayOf('records=10&errors=0&byzantine=1&strategy=flood');
+  const busy = dayOf('records=200&errors=0');
+  expect([quiet.changed, busy.changed]).toEqual([0, 2]);
+  // Each of 12 links carries a digest of 32 bytes, and each changed payment of about 100.
+  expect(quiet.compressedChangesBytes / 12).toBeGreaterThan(32);
+  expect(quiet.compressedChangesBytes / 12).toBeLessThan(64);
+  expect((busy.compressedChangesBytes - quiet.compressedChangesBytes) / 12 / 2).toBeGreaterThan(70);
+  expect((busy.compressedChangesBytes - quiet.compressedChangesBytes) / 12 / 2).toBeLessThan(120);
+  expect(quiet.bytes).toBeGreaterThan(quiet.compressedChangesBytes);
+  expect(quiet.bytes).toBeLessThan(busy.bytes!);
 });
 
 it('lists each group of strategies in one piece, and sorted', () => {

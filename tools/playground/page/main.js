@@ -6,7 +6,7 @@ import { counted, duration } from '../../../src/report/text/numbers.js';
 import { unmetNeeds } from '../play/needs.js';
 import { DEFAULT_SCENARIO, fragmentOf, readScenario } from '../play/scenario.js';
 import { $ } from './dom.js';
-import { showComparison } from './panels.js';
+import { showComparison, showLaterDay } from './panels.js';
 import { load } from './player.js';
 import { showSummary } from './summary.js';
 
@@ -103,8 +103,9 @@ function compute(scenario) {
     stop('');
     $('#problem').textContent = `The simulator failed: ${message}`;
   };
-  worker.onmessage = ({ data: { progress, trace, done } }) => {
+  worker.onmessage = ({ data: { progress, trace, day, done } }) => {
     if (progress) $('#progress').textContent = `${progress} …`;
+    if (day) showLaterDay(day);
     if (done) setStatus(`All four protocols ran in your browser, in ${duration(performance.now() - began)}.`);
     if (!trace) return;
     traces.set(trace.protocol, trace);
@@ -122,6 +123,7 @@ function run() {
   traces.clear();
   shown = null;
   showResults();
+  showLaterDay(null);
   load(null);
   for (const note of ['#problem', '#shared', '#adjusted']) $(note).textContent = '';
 

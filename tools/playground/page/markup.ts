@@ -15,7 +15,7 @@ const RUNNABLE = STRATEGY_TARGETS.filter(
 function strategyOption({ name, description, target }: (typeof RUNNABLE)[number]): Option {
   const group = `Against ${target}`;
   if (!NEEDS_LATER_EPOCH.has(name)) return [name, name, description, group];
-  const hint = `${description}. It needs a later day, and this page runs only the first.`;
+  const hint = `${description}. It needs a later day, and this page attacks only the first.`;
   return [name, `${name} (idle here)`, hint, group];
 }
 
@@ -160,10 +160,15 @@ ${rows('Reconciling the same datasets', PROTOCOLS.slice(0, 2))}${rows('Another j
 A Byzantine bank’s bytes include its share of the ordinary work, which is large for a leader. Naive broadcast is not compressed here, which would about halve its bytes. Besides the records disclosed, every bank gets the whole agreed table. PBFT and Raft, in this project’s implementations, order as many small
 transfers as a dataset has payments, among as many banks, on links of 50 ms of their own, not counting the messages that hand transfers to the leader. They do not meet your Byzantine banks, but a fault of their own: <strong id="fault"></strong>.</p>
 </section>
+<section><h2>A later day, against sending only the changes</h2>
+<p id="later-day"></p>
+<p class="hint">Nobody would broadcast a whole table twice. Here your banks run two days, all honest and on reliable links, and make new slips on the second.
+In the broadcast, each sends only its changed payments, compressed with deflate. But every bank then sees every other’s raw payments, and nothing is agreed or sealed.</p>
+</section>
 <section><h2>What is real here</h2><ul class="notes">
 <li><strong>Real:</strong> the code of a bank, every byte of every message, and all signatures. Nothing stands in for the cryptography; it runs in plain JavaScript, so 31 banks can take minutes.</li>
 <li><strong>Remembered:</strong> when several banks check or add up the very same signatures or commitments, that is computed once. Keys come from a public seed, are kept between runs, and their proofs of possession are not checked.</li>
 <li><strong>Simulated:</strong> payments, network and clock; computing takes no simulated time. A run is computed first and then played back slowly, long waits shortened. A lost or held message is drawn on its last way only, and of more than 2,000 at once a sample.</li>
-<li><strong>Left out:</strong> later days, restarts and zero-knowledge proofs, so strategies aimed at those find nothing to attack. To see which banks attacked, the run is repeated with honest banks in the attackers’ places, and their messages are compared. One run shows what can happen, not that nothing else can. Nothing leaves your browser.</li>
+<li><strong>Left out:</strong> attacks on later days, restarts and zero-knowledge proofs, so strategies aimed at those find nothing to attack. To see which banks attacked, the run is repeated with honest banks in the attackers’ places, and their messages are compared. One run shows what can happen, not that nothing else can. Nothing leaves your browser.</li>
 </ul></section>
 </main>`;

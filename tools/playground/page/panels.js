@@ -1,6 +1,6 @@
 // The panels around the stage. Each `…Panel` function builds its elements for a recorded trace, and returns a
 // function that updates them for a moment.
-import { byteSize, duration, grouped } from '../../../src/report/text/numbers.js';
+import { byteSize, comparedWith, counted, duration, grouped } from '../../../src/report/text/numbers.js';
 import { bankName, honestBytes } from '../play/recorded-trace.js';
 import { $, element, update } from './dom.js';
 import { momentOf } from './moment.js';
@@ -129,4 +129,15 @@ export function showComparison(traces) {
       for (const [column, content] of cells.entries()) rows[i].cells[column + 1].replaceChildren(...content);
     }
   }
+}
+
+/** Says what a later day costs beside a broadcast of compressed changes. Null means that it has not been run. */
+export function showLaterDay(day) {
+  $('#later-day').textContent = day ? laterDayInWords(day) : 'Not run yet.';
+}
+
+function laterDayInWords({ changed, bytes, compressedChangesBytes }) {
+  if (bytes === null) return 'The banks did not seal both days, so nothing is compared.';
+  const compared = comparedWith(bytes, compressedChangesBytes, 'a broadcast of compressed changes');
+  return `With ${counted(changed, 'changed payment')}, Concordat sends ${byteSize(bytes)}: ${compared} (${byteSize(compressedChangesBytes)}).`;
 }

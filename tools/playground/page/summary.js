@@ -1,4 +1,4 @@
-// The summary at the top of a run: who lied, what it did, and the bytes against naive broadcast.
+// The summary at the top of a run: who lied, what it and the network did, and the bytes against naive broadcast.
 import { byteSize, comparedWith, duration } from '../../../src/report/text/numbers.js';
 import { NEEDS_LATER_EPOCH, unmetNeeds } from '../play/needs.js';
 import { bankNames, honestBytes } from '../play/recorded-trace.js';
@@ -31,8 +31,14 @@ function whatItDid(attack, scene) {
 
   const fact = `“${strategy}” did nothing: ${ofIdle}`;
   return NEEDS_LATER_EPOCH.has(strategy)
-    ? `${fact} It needs a later day, and this page runs only the first.`
+    ? `${fact} It needs a later day, and this page attacks only the first.`
     : fact;
+}
+
+/** Says which banks a partition has kept apart, and for how long. */
+function partitionInWords({ fromMs, untilMs, groups }) {
+  const parts = groups.map(bankNames).join('; ');
+  return `From ${duration(fromMs)} to ${duration(untilMs)}, the network is torn into ${groups.length} parts: ${parts}.`;
 }
 
 /** Returns a link to the scenario with the settings that an idle strategy lacks, if there are any. */
@@ -72,9 +78,13 @@ export function showSummary(traces, scenario, scene) {
   $('#summary').hidden = !trace;
   if (!trace) return;
 
-  const deeds = trace.attacks.map((attack) => whatItDid(attack, scene)).join(' ');
+  const deeds = trace.attacks.map((attack) => whatItDid(attack, scene));
+  const tears = trace.partitions.map(partitionInWords);
+  const withoutAttackers =
+    scene ?? (tears.length > 0 ? 'All banks are honest.' : 'None: all banks are honest.');
+  const events = [...(deeds.length > 0 ? deeds : [withoutAttackers]), ...tears];
   $('#summary-verdict').replaceChildren(verdictOf(trace));
   $('#who').textContent = whoLied(trace);
-  $('#what').replaceChildren(deeds || (scene ?? 'None: all banks are honest.'), ' ', remedy(trace, scenario));
+  $('#what').replaceChildren(events.join(' '), ' ', remedy(trace, scenario));
   $('#bytes').textContent = bytesInWords(trace, traces.get('naive'));
 }

@@ -1,6 +1,7 @@
-// The simulator's worker. It receives a scenario, and posts progress and four recorded traces. The page stops
-// it by terminating it.
+// The simulator's worker. It receives a scenario, and posts progress, four recorded traces and the bytes of a later day.
+// The page stops it by terminating it.
 import { nobleBls } from '../../../src/crypto/bls/noble.js';
+import { laterDay } from '../play/later-day.js';
 import { play } from '../play/play.js';
 
 const PROGRESS_MS = 200;
@@ -18,5 +19,5 @@ addEventListener('message', ({ data: scenario }) => {
       { trace },
       [trace.stops, ...Object.values(trace.flights)].map(({ buffer }) => buffer),
     );
-  postMessage({ done: true });
+  postMessage({ day: laterDay(scenario, nobleBls, onProgress), done: true });
 });

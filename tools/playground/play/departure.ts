@@ -4,7 +4,7 @@
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import { duration } from '../../../src/report/text/numbers.js';
-import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
+import { disarmed } from '../../../src/sim/hosts/disarmed.js';
 import type { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { type PreparedScenario, simulationOf } from './prepare.js';
 import { bankName, bankNames, type Departure } from './recorded-trace.js';
@@ -16,17 +16,6 @@ export interface Send {
   readonly to: number;
   readonly bytes: Uint8Array;
 }
-
-/**
- * Returns an adversary that follows the protocol. It keeps the hooks that change how the simulator hosts a
- * bank: with `attack`, drafts and seals are sent in full, and with `core`, there is no start barrier.
- */
-const disarmed = ({ name, attack, trigger, core }: Adversary): Adversary => ({
-  name,
-  ...(attack && { attack: (outgoing) => outgoing }),
-  ...(trigger && { trigger }),
-  ...(core && { core: ({ bank }) => bank }),
-});
 
 const isSameMessage = (a: Send, b: Send): boolean =>
   a.from === b.from && a.to === b.to && equalBytes(a.bytes, b.bytes);

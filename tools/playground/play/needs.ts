@@ -6,6 +6,7 @@ import type { Scenario } from './scenario.js';
 type Needs = Partial<Scenario>;
 
 const DISPUTES: Needs = { records: 200, disputes: 5 };
+const MANY_ERRORS: Needs = { records: 200, errors: 10 };
 const OPEN_TOTALS: Needs = { statistics: 'on', profile: 'shared' };
 const TWO_BYZANTINE: Needs = { banks: 7, byzantine: 2 };
 
@@ -27,6 +28,7 @@ const GROUPS: readonly (readonly [needs: Needs, strategies: readonly string[]])[
       'silent-asker',
       'split-brain',
       'stale-run',
+      'straggler',
     ],
   ],
   // Only disputed records travel in slices.
@@ -35,15 +37,32 @@ const GROUPS: readonly (readonly [needs: Needs, strategies: readonly string[]])[
     [
       'bad-shares',
       'corrupt-slices',
+      'early-release-request',
       'evidence-bomb',
       'false-reveal',
       'frame-dealer',
       'heavy-slices',
       'open-selectively',
+      'serve-nothing',
       'split-slices',
       'withdraw',
       'withhold-slices',
       'wrong-key',
+    ],
+  ],
+  [{ ...DISPUTES, lead: 'last' }, ['reticent']],
+  // These need a certain bank to lack a record, or to hold a rare one.
+  [
+    MANY_ERRORS,
+    [
+      'claimant',
+      'compression-bomb',
+      'copycat',
+      'drip',
+      'false-abridgement',
+      'key-lister',
+      'two-new-views',
+      'wrong-rank',
     ],
   ],
   [{ statistics: 'on', profile: 'guarded' }, ['forge-stats']],
@@ -63,7 +82,7 @@ export const NEEDS: ReadonlyMap<string, Needs> = new Map(
   GROUPS.flatMap(([needs, strategies]) => strategies.map((strategy) => [strategy, needs] as const)),
 );
 
-/** The strategies that attack later epochs or banks that catch up. The page runs only a first epoch. */
+/** The strategies that attack later epochs or banks that catch up. The page's attacks meet only a first epoch. */
 export const NEEDS_LATER_EPOCH: ReadonlySet<string> = new Set([
   'dead-row',
   'false-base',

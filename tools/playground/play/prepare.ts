@@ -51,9 +51,18 @@ function keysOf(bls: Bls, bank: number): BankKeys {
   return KEYS[bank];
 }
 
+/** Returns the size and the errors of a scenario's data, as the generator takes them. */
+export const dataOptionsOf = ({ banks, records, errors, disputes }: Scenario) => ({
+  banks,
+  faults: maxFaults(banks),
+  records,
+  divergence: errors / 100,
+  disputed: disputes / 100,
+});
+
 /** Builds the consortium, the network and the data of a scenario that `readScenario` has validated. */
 export function prepare(scenario: Scenario, bls: Bls, onProgress: (text: string) => void): PreparedScenario {
-  const { banks, records, seed, strategy, second, profile, statistics } = scenario;
+  const { banks, seed, strategy, second, profile, statistics } = scenario;
   const all = Array.from({ length: banks }, (_, bank) => bank);
   const keys = all.map((bank) => {
     onProgress(`making the keys of bank ${bank + 1}`);
@@ -90,15 +99,7 @@ export function prepare(scenario: Scenario, bls: Bls, onProgress: (text: string)
     ]),
   );
   const honest = all.filter((bank) => !adversaries.has(bank));
-  const data = generate({
-    banks,
-    faults,
-    records,
-    divergence: scenario.errors / 100,
-    disputed: scenario.disputes / 100,
-    random,
-    honest,
-  });
+  const data = generate({ ...dataOptionsOf(scenario), random, honest });
   const createOrderingConsortium = (): Consortium => createConsortium(setup);
   return { consortium, createOrderingConsortium, suite, network, adversaries, honest, data, seed };
 }

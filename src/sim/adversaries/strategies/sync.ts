@@ -95,7 +95,7 @@ const INVALID_SYMBOL = Uint8Array.of(9, ...new Uint8Array(MIN_SYMBOL_LENGTH - 1)
 export const drip = defineAdversary({
   name: 'drip',
   description:
-    'answers a bank that is catching up with useless sketch symbols and no records, just before it would ask another bank',
+    'sends no records, and answers a bank that is catching up with useless sketch symbols, just before it would ask another bank',
   attack: (outgoing, { decode, encode, received, manifest }) =>
     outgoing.flatMap((send) => {
       const message = decode(send.bytes);
