@@ -6,8 +6,9 @@ import type { SweepOptions } from './grid.js';
 
 /**
  * Simulates one or more epochs for every combination of the given settings, and compares the bytes with naive
- * broadcast, compressed broadcast, a broadcast of changed rows, a trusted hub and the lower bound. The result
- * names the break-even points within the grid, and the epoch in which each run has paid for itself.
+ * broadcast, compressed broadcast, a broadcast of changed rows with and without compression, a trusted hub and
+ * the lower bound. The result names the break-even points within the grid, and the epoch in which each run
+ * has paid for itself.
  *
  * The banks hold copies of generated payments, or of your own `table`. On payments, each row has the figures
  * of {@link simulate} for the same settings and seed. Every run is checked

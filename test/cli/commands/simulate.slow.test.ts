@@ -109,7 +109,7 @@ describe('simulate', () => {
     const page = readFileSync(join(cwd, 'report.html'), 'utf8');
     const command = /<pre>npx concordat (.*)<\/pre>/.exec(page)?.[1]?.split(' ') ?? [];
     expect(command).toEqual(
-      expect.arrayContaining(['simulate', '--banks', '4', '--network', 'wan', '--seed', '1']),
+      expect.arrayContaining(['simulate', '--banks', '4', '--network', 'wan', '--seed', '1', '--report']),
     );
     const again = JSON.parse((await concordat(cwd, ...command, '--json')).stdout);
     expect(page).toContain(again.resultRoot);

@@ -75,7 +75,7 @@ describe('concordat sweep', () => {
     );
     expect(first).toMatch(`4,10,0,true,${expected.rows[0]!.bytes},`);
     expect(folder.text('page.html')).toMatch(
-      /sweep --schema schema.json .*--banks 4 --records 100,10 --divergence 0,0.1.* funds.csv/,
+      /sweep --schema schema.json .*--banks 4 --records 100,10 --divergence 0,0.1.* --csv rows.csv --report page.html funds.csv/,
     );
   });
 
