@@ -18,7 +18,7 @@ const PLAYGROUND_MOMENT = 0.5;
 /** The lines of the plot, with their colours on a light and on a dark background. */
 const LINES = [
   { key: 'naiveBytes', name: 'Naive broadcast', light: '#bd2f2f', dark: '#f07c7c' },
-  { key: 'naiveChangesBytes', name: 'Changed rows', light: '#965b00', dark: '#e3a743' },
+  { key: 'naiveCompressedChangesBytes', name: 'Compressed changes', light: '#965b00', dark: '#e3a743' },
   { key: 'private', name: 'Concordat, private', light: '#7a49bd', dark: '#b190ee' },
   { key: 'guarded', name: 'Concordat, guarded', light: '#b8417f', dark: '#ee86b8' },
   { key: 'shared', name: 'Concordat, shared', light: '#2563b8', dark: '#6ea8f5' },
@@ -85,7 +85,7 @@ svg { font: 17px system-ui, "Segoe UI", Roboto, Helvetica, Arial, sans-serif; co
 text, circle { fill: currentColor } rect { fill: #fff } rect, .grid { stroke: #dedcd4 }
 polyline { fill: none; stroke: currentColor; stroke-width: 2 }
 .shared polyline, .private polyline { stroke-width: 3.5 } .guarded polyline { stroke-width: 11; opacity: .35 } .guarded circle { display: none }
-.naiveBytes polyline, .naiveChangesBytes polyline { stroke-dasharray: 6 5 }
+.naiveBytes polyline, .naiveCompressedChangesBytes polyline { stroke-dasharray: 6 5 }
 .name { font-weight: 600; font-size: 16px } .title { font-weight: 600; font-size: 21px }
 ${colours('light')}
 @media (prefers-color-scheme: dark) {
@@ -111,14 +111,17 @@ function sweepTable(rows) {
   const lines = runsOf(rows)
     .flatMap((run) => [run[0], run.at(-1)])
     .map((row) => {
-      const sizes = [row.bytes, row.naiveBytes, row.naiveCompressedBytes, row.naiveChangesBytes].map(
-        (bytes) => byteSize(bytes),
-      );
+      const sizes = [
+        row.bytes,
+        row.naiveBytes,
+        row.naiveCompressedBytes,
+        row.naiveCompressedChangesBytes,
+      ].map((bytes) => byteSize(bytes));
       const run = `${row.banks} banks, ${grouped(row.records)} records, ${row.profile}, epoch ${row.epoch}`;
       return `| ${[run, ...sizes].join(' | ')} |`;
     });
   return [
-    '| run | Concordat | naive | compressed | changed rows |',
+    '| run | Concordat | naive | compressed | compressed changes |',
     '|---|--:|--:|--:|--:|',
     ...lines,
     '',
