@@ -177,8 +177,12 @@ test('a document’s links to source files open their pages', async () => {
     await open(`documents/${from}.html`);
     await page.locator(`.tsd-typography a[href$="${file}.html"]`).first().click();
     await page.locator('.source h1', { hasText: file }).waitFor();
-    const [firstLine] = readFileSync(resolve(import.meta.dirname, '../..', file), 'utf8').split('\n');
-    assert.equal(await page.textContent('#L1'), `1${firstLine}`);
+    const text = readFileSync(resolve(import.meta.dirname, '../..', file), 'utf8');
+    const lines = text.trimEnd().split('\n');
+    assert.deepEqual(
+      await page.locator('.line').allTextContents(),
+      lines.map((line, i) => `${i + 1}${line}`),
+    );
   }
 });
 
