@@ -283,7 +283,7 @@ describe('output that is interrupted', () => {
       seen.add(`${read('a.csv')} ${read('b.csv')}`);
     });
     writeDirectory(root, filesWith('new'));
-    expect([...seen]).toEqual(['new old', 'new new']);
+    expect([...seen]).toEqual(['old old', 'new old', 'new new']);
   });
 
   it('is replaced, or restored after a failure, on a file system without hard links', () => {
@@ -333,10 +333,20 @@ describe('output that is interrupted', () => {
 });
 
 describe('under the rules of Windows', () => {
-  /** Makes a file behave as if Excel had it open: it can be neither moved nor replaced. */
+  /** Makes a file behave as if Excel had it open: it can be linked, but not moved, replaced or unlinked. */
   function holdOpen(path: string): void {
-    const rename = fs.renameSync;
+    const { renameSync: rename, rmSync: remove } = fs;
     const held = fs.realpathSync(path);
+    const { ino } = fs.statSync(held);
+    const containsHeld = (place: string): boolean => {
+      const stats = fs.statSync(place, { throwIfNoEntry: false });
+      if (!stats?.isDirectory()) return stats?.ino === ino;
+      return readdirSync(place).some((name) => containsHeld(join(place, name)));
+    };
+    vi.spyOn(fs, 'rmSync').mockImplementation((place, options) => {
+      if (!containsHeld(String(place))) return remove(place, options);
+      throw Object.assign(new Error(), { code: 'EBUSY', syscall: 'unlink' });
+    });
     vi.spyOn(fs, 'renameSync').mockImplementation((from, to) => {
       if (from !== held && to !== held) return rename(from, to);
       throw Object.assign(new Error(), { code: from === held ? 'EBUSY' : 'EPERM', syscall: 'rename' });
@@ -352,7 +362,8 @@ describe('under the rules of Windows', () => {
     const advice = /breaks\.csv: .*Excel has it open, close it/;
     expect(() => writeDirectory(join(root, 'out'), filesWith('new'))).toThrow(advice);
     expect(() => writeFile(join(root, 'out/breaks.csv'), 'new')).toThrow(advice);
-    expect(readdirSync(join(root, 'out')).map((name) => read(`out/${name}`))).toEqual(['old', 'old']);
+    expect(readdirSync(join(root, 'out'))).toEqual(['a.csv', 'breaks.csv']);
+    expect([read('out/a.csv'), read('out/breaks.csv')]).toEqual(['old', 'old']);
   });
 
   it('the root of a drive, which cannot be created, can be the parent of an output directory', () => {
