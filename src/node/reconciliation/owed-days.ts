@@ -32,7 +32,7 @@ export function countDays(
   const asOf = data?.asOf;
   const selectsByRun = typeof asOf === 'number';
   const hasSelectedDay = selectsByRun && info?.records !== 0;
-  // A restart during the epoch loses the export's time. The present time errs towards an entry.
+  // If the export's time is unknown, the present time errs towards an entry.
   const exportedAt = isCompared && !hasSelectedDay ? (info?.exported?.getTime() ?? wallTime()) : null;
 
   const sealedRun = { run, exportedAt, selectsByRun };
