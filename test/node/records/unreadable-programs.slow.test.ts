@@ -1,8 +1,9 @@
 // Unreadable rows that a program gives to `reconcile`, to `records` and to `apply`.
 import { expect, it, onTestFinished } from 'vitest';
-import { type ConcordatError, defineSchema, reconcile } from '../../../src/index.js';
-import { readCsv } from '../../../src/sources/index.js';
+import { type ConcordatError, Dataset, defineSchema, reconcile } from '../../../src/index.js';
+import { openSource, readCsv, readSource } from '../../../src/sources/index.js';
 import { createTestConsortium } from '../../../src/testing/index.js';
+import { Folder } from '../../cli/folder.js';
 import { all } from '../../testing/test-consortium-fixture.js';
 
 const schema = defineSchema({
@@ -26,7 +27,7 @@ const TOLD = [
 ];
 
 /** Starts four banks, of which `a` has the rows in `source.rows`, and the others the good ones. */
-async function start(maxUnreadableRows: number, rows: object[]) {
+async function start(maxUnreadableRows: number, rows: object[], build = (own: object[]): unknown => own) {
   const source = { rows, reads: 0, errors: [] as ConcordatError[], log: [] as object[] };
   const write = (fields: object, event: string) => void source.log.push({ event, ...fields });
   const consortium = await createTestConsortium({
@@ -36,7 +37,7 @@ async function start(maxUnreadableRows: number, rows: object[]) {
     parameters: { delta: 100, ...(maxUnreadableRows > 0 && { maxUnreadableRows }) },
     records(bank) {
       if (bank === 'a') source.reads++;
-      return bank === 'a' ? (source.rows as typeof GOOD) : GOOD;
+      return bank === 'a' ? (build(source.rows) as typeof GOOD) : GOOD;
     },
     logger: { debug: write, info: write, warn: write, error: write },
     onError: (error, bank) => void (bank === 'a' && source.errors.push(error)),
@@ -106,6 +107,64 @@ it('apply refuses an invalid value without the term, and names it', async () => 
   const { consortium } = await start(0, GOOD);
   const apply = () => consortium.banks.a.apply([{ upsert: BAD[1]! }], consortium.clock.now);
   expect(apply).toThrow(/"maxUnreadableRows".*node change --max-unreadable-rows 20/);
+});
+
+type Skipping = { skipBadRows?: boolean };
+const withNotes = (rows: object[]) => rows.map((row) => ({ ...row, note: 'ours' })) as [];
+const csvOf = (rows: object[]) =>
+  `account,balance,pin\n${rows.map((row) => `${Object.values(row)}\n`).join('')}`;
+
+/** The ways in which a program builds its dataset itself. */
+const BUILDERS: Record<string, (rows: object[], options: Skipping) => unknown> = {
+  fromObjects: (rows, options) =>
+    Dataset.fromObjects(schema, withNotes(rows), { ignore: ['note'], ...options }),
+  fromAsync: (rows, options) => Dataset.fromAsync(schema, withNotes(rows), { ignore: ['note'], ...options }),
+  readCsv: (rows, options) =>
+    readCsv(schema, Buffer.from(csvOf(rows)), { file: 'a.csv', ...options }).dataset,
+  async readSource(rows, options) {
+    const folder = new Folder();
+    try {
+      const source = await openSource(folder.write('a.csv', csvOf(rows)), { schema });
+      return (await readSource(schema, source, options)).dataset;
+    } finally {
+      folder.remove();
+    }
+  },
+};
+
+it.each(Object.keys(BUILDERS))(
+  'a bank that uses %s takes part once it follows the advice of its refusal',
+  async (way) => {
+    const options: Skipping = {};
+    const { source, runEpoch } = await start(2, BAD, (rows) => BUILDERS[way]!(rows, options));
+    expect((await runEpoch()).notCompared).toEqual([{ bank: 'a', keys: 'all', cause: 'left-out' }]);
+    expect(source.errors[0]!.message).toContain('skipBadRows: true');
+
+    options.skipBadRows = true;
+    const result = await runEpoch();
+    expect(result.notCompared).toEqual([{ bank: 'a', keys: 2, cause: 'unreadable' }]);
+    expect(result.unreadableRows).toMatchObject(TOLD.map(({ key, column }) => ({ key, column })));
+    expect(JSON.stringify([result, source.errors.map(({ message }) => message)])).not.toContain('raw-secret');
+  },
+);
+
+it.each([
+  [0, {}, /skipBadRows: true.*--max-unreadable-rows 20/],
+  [1, { skipBadRows: true }, /row 1, in "balance".*--max-unreadable-rows 20/],
+])(
+  'a bank that builds its dataset under a limit of %i with %j is told to raise it',
+  async (limit, options, advice) => {
+    const { source, runEpoch } = await start(limit, BAD, (rows) => BUILDERS.fromObjects!(rows, options));
+    expect((await runEpoch()).notCompared).toEqual([{ bank: 'a', keys: 'all', cause: 'left-out' }]);
+    expect(source.errors[0]!.message).toMatch(advice);
+  },
+);
+
+it.each([
+  ['an invalid key', [rowOf(1), rowOf(2.5)]],
+  ['the key of a good row', [rowOf(1), rowOf(1, { balance: 'x' })]],
+])('skipBadRows does not skip an object with %s', (_, rows) => {
+  expect(() => BUILDERS.fromObjects!(rows, { skipBadRows: true })).toThrow(/^row 1: /);
 });
 
 const dryRun = (a: unknown, options = {}) =>
