@@ -6,8 +6,10 @@ import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { setupSocket } from '../../host/transport/setup-calls.js';
 import { existsSync } from '../../system/files.js';
+import { firstDetailsOf } from '../results/epoch-notes.js';
+import { sealedEpochs } from '../results/kept-seals.js';
 import type { NodeSetup } from '../service/job.js';
-import type { Exchange } from './exchange.js';
+import { type Exchange, offerManifest } from './exchange.js';
 import { fingerprintIn, type ManifestChange } from './membership.js';
 import type { Partner } from './setup-links.js';
 import { wordingOf } from './wording.js';
@@ -49,6 +51,26 @@ export async function linkMember(
 }
 
 /**
+ * Returns the other banks that may still wait for the last files of the manifest in force. One that the last
+ * epoch compared has finished.
+ * @param change the change that led to that manifest, or null for the first. Only its new banks and keys count,
+ * because the node of any other bank follows by itself.
+ */
+export function possiblyWaiting(
+  { config, consortium: { manifest, chain } }: Pick<Member, 'config' | 'consortium'>,
+  change: Pick<ManifestChange, 'add' | 'rotate'> | null,
+): string[] {
+  const last = sealedEpochs(config.results).at(-1) ?? -1;
+  const notCompared = last < chain.epoch ? null : firstDetailsOf(config.results, last)?.notCompared;
+  const isAbsent = (id: string): boolean =>
+    notCompared?.some(({ bank, cause }) => bank === id && cause === 'left-out') ?? true;
+  const hasNewKeys = (id: string): boolean =>
+    !change || Object.hasOwn(change.add, id) || id === change.rotate?.bank;
+  const others = manifest.banks.map(({ id }) => id).filter((id) => id !== config.bank);
+  return others.filter(hasNewKeys).filter(isAbsent);
+}
+
+/**
  * Offers a member's signatures on the manifest in force again, for a bank that was down when the others left.
  * That bank has all earlier documents, because it has signed too.
  * @param exchange the folder with the files of that setup or change
@@ -60,6 +82,8 @@ export async function offerSignatures(member: Member, secrets: BankSecrets, exch
     const file = join(exchange, `${config.bank}.${kind}.json`);
     if (existsSync(file)) await courier?.send(file);
   }
+  await offerManifest(manifest, { exchange, courier });
+
   const ids = manifest.banks.map(({ id }) => id);
   await linkMember(member, secrets, previous?.manifest, partnersOf(manifest, { add: {} }, ids, config.peers));
 }
@@ -78,6 +102,10 @@ export async function closingLinks<T>({ courier, onStatus }: Reporter, setup: Pr
   const waiting = await links.close(courier.signal);
   if (waiting.length > 0) {
     onStatus(`${listedNames(waiting)} may still lack files. If so, ${wordingOf({ courier }).sendAgain}`);
+  }
+  if (links.unreached.length > 0) {
+    const fact = `this bank has finished, but did not reach ${listedNames(links.unreached)}`;
+    onStatus(`${fact}. If files are still missing there, repeat this step while that bank waits`);
   }
   return result;
 }
