@@ -55,9 +55,9 @@ it('a halt that outlasts the next export is listed with its day, also after its 
 });
 
 it.each([
-  // The restart loses the time of the export, unless the bank has stored the data of its result.
-  ['ab', 0.3, undefined],
-  ['a', 0.6, '2030-01-03T17:00:00.000Z'],
+  // The time of the read stands for that of the export, unless the bank has stored the data of its result.
+  ['ab', 0.3, /^2030-01-03T17:0[01]/],
+  ['a', 0.6, /^2030-01-03T17:00:00.000Z$/],
 ])(
   'the day of a halt is listed although %s restart after %d of its epoch',
   async (banks, share, exported) => {
@@ -70,7 +70,7 @@ it.each([
     cluster.kill(banks);
     await cluster.start(banks);
     await cluster.until('ab', (bank) => cluster.about(bank, 1));
-    expect(cluster.about('a', 1).exported).toBe(exported);
+    expect(cluster.about('a', 1).exported).toMatch(exported);
 
     await play(cluster, [[3, '18:30']]);
     for (const bank of cluster.banks) expect(await keysOf(cluster, bank)).toEqual(['day 2030-01-02']);

@@ -1,12 +1,12 @@
 // The age of an export is judged by the time of the last seal, although the node may have written that much later.
 import { describe, expect, it } from 'vitest';
-import { at, DailyCluster } from './daily-cluster.js';
+import { at, EveningCluster } from './evening-cluster.js';
 
-const killBeforeResult = (cluster: DailyCluster) =>
+const killBeforeResult = (cluster: EveningCluster) =>
   cluster.killAt('d', (path) => /results.*000000/.test(path));
 
 /** Ways to interrupt the bank d in an epoch that still compares its records. */
-const INTERRUPTIONS: Record<string, (cluster: DailyCluster) => Promise<void>> = {
+const INTERRUPTIONS: Record<string, (cluster: EveningCluster) => Promise<void>> = {
   async 'is killed before it writes the result'(cluster) {
     killBeforeResult(cluster);
   },
@@ -25,8 +25,8 @@ const INTERRUPTIONS: Record<string, (cluster: DailyCluster) => Promise<void>> = 
 
 describe.each(Object.entries(INTERRUPTIONS))('a bank that %s', (_, interrupt) => {
   /** Seals exports that come ten minutes after the scheduled time, and brings d back at a later time. */
-  async function firstNight(returnAt: number, meanwhile = async (_cluster: DailyCluster) => {}) {
-    const cluster = new DailyCluster();
+  async function firstNight(returnAt: number, meanwhile = async (_cluster: EveningCluster) => {}) {
+    const cluster = new EveningCluster();
     cluster.network.maxLatencyMs = 200;
     await cluster.start();
     await cluster.reach(at(1, 18, 30));

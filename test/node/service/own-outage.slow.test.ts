@@ -1,13 +1,13 @@
 // A bank that was left out advises a longer wait only if that could have helped.
 import { expect, it } from 'vitest';
-import { at, DailyCluster } from './daily-cluster.js';
+import { at, EveningCluster } from './evening-cluster.js';
 
 /** Runs an epoch without d, and returns what d advises. `begin` returns the function that ends the trouble. */
 async function adviceAfter(
-  begin: (cluster: DailyCluster) => () => unknown,
+  begin: (cluster: EveningCluster) => () => unknown,
   lastsMs: number,
 ): Promise<string> {
-  const cluster = new DailyCluster();
+  const cluster = new EveningCluster();
   cluster.exportAt('abcd', 'first');
   await cluster.start();
   await cluster.reach(at(1, 18, 30) - 1000);
@@ -23,14 +23,14 @@ async function adviceAfter(
 it.each([
   [
     'down',
-    (cluster: DailyCluster) => {
+    (cluster: EveningCluster) => {
       cluster.kill('d');
       return () => cluster.start('d');
     },
   ],
   [
     'out of disk',
-    (cluster: DailyCluster) => {
+    (cluster: EveningCluster) => {
       const { computer } = cluster.node('d');
       computer.isDiskFull = true;
       return () => Object.assign(computer, { isDiskFull: false });
@@ -43,7 +43,7 @@ it.each([
 });
 
 it('a node whose link is too slow still advises raising Δ', async () => {
-  const throttle = ({ network }: DailyCluster) => {
+  const throttle = ({ network }: EveningCluster) => {
     network.setRate('d', { up: 1 });
     return () => network.setRate('d', {});
   };

@@ -1,14 +1,14 @@
 // A node without work wakes rarely, and is still on time. Timers stand for processor time here.
 import { expect, it } from 'vitest';
 import { timeSource } from '../../../src/system/time.js';
-import { at, DailyCluster } from './daily-cluster.js';
+import { at, EveningCluster } from './evening-cluster.js';
 
 const REST_MS = 150_000;
 /** The time in which busy nodes begin an epoch on this network. */
 const PROMPT_MS = 600;
 
-async function restingCluster(): Promise<DailyCluster> {
-  const cluster = new DailyCluster();
+async function restingCluster(): Promise<EveningCluster> {
+  const cluster = new EveningCluster();
   await cluster.start();
   await cluster.reach(at(1, 12), REST_MS);
   cluster.exportAt('abcd', 'first');
@@ -17,7 +17,7 @@ async function restingCluster(): Promise<DailyCluster> {
 
 /** Returns the time from now until the bank a logs an event. */
 async function delayOf(
-  cluster: DailyCluster,
+  cluster: EveningCluster,
   event: string,
   cause: () => unknown = () => {},
 ): Promise<number> {
@@ -28,7 +28,7 @@ async function delayOf(
   return line()!.time - since;
 }
 
-it('an idle node sets at most two timers a second', async () => {
+it('an idle node sets at most one timer a second', async () => {
   const cluster = await restingCluster();
   const { process } = cluster.node('a').computer;
   const time = process.enter(timeSource);
@@ -42,7 +42,7 @@ it('an idle node sets at most two timers a second', async () => {
   });
   await cluster.scheduler.advance(100_000);
   expect(timers).toBeGreaterThan(0);
-  expect(timers).toBeLessThanOrEqual(200);
+  expect(timers).toBeLessThanOrEqual(100);
 });
 
 it.each([10_100, 10_800, 11_500])(

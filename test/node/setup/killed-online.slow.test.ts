@@ -238,7 +238,7 @@ it('a program that dies just after signing joins through one member’s repeated
 
   // A manifest with a false signature must not end the wait.
   const signed = JSON.parse(world.text('a/exchange/in/add-e/signed-manifest.json'));
-  signed.manifest = signed.manifest.replace(/.(?=.{40}$)/, (digit: string) => (digit === '0' ? '1' : '0'));
+  signed.canonical = signed.canonical.replace(/.(?=.{40}$)/, (digit: string) => (digit === '0' ? '1' : '0'));
   world.write('e/exchange/in/add-e/signed-manifest.json', signed);
   const second = new MortalProcess(join);
   await until(() => /ask any one member/.test(said.join()));

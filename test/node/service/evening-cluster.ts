@@ -6,7 +6,7 @@ import { BANKS, TableCluster } from '../bank/table-cluster.js';
 /** Returns a time in January 2026. */
 export const at = (day: number, hour: number, minute = 0): number => Date.UTC(2026, 0, day, hour, minute);
 
-export class DailyCluster extends TableCluster {
+export class EveningCluster extends TableCluster {
   readonly lines: (LogFields & { bank: string; event: string; time: number })[] = [];
   onEvent = (_bank: string, _event: string): void => {};
 
