@@ -216,6 +216,7 @@ describe('banks whose folders share nothing', { timeout: 600_000 }, () => {
     sites.remove(
       'central',
       'exchange/add-central/south.signature.json',
+      'exchange/add-central/signed-manifest.json',
       'exchange/add-central/reconfiguration.json',
     );
     // Its stored copy of the succession is another member's, and so has other bytes.
@@ -242,6 +243,7 @@ describe('banks whose folders share nothing', { timeout: 600_000 }, () => {
       'north/manifest.json',
       'north/state',
       'exchange/south.signature.json',
+      'exchange/signed-manifest.json',
     );
     const late = sites.repeat(created[0]!);
     await said([late], 'no setup or change takes calls');
