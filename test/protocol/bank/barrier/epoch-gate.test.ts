@@ -283,6 +283,17 @@ describe('the records of a bank', () => {
     expect(pausesOf(bank, 200, 3 * pause).slice(0, 2)).toEqual([pause, pause]);
   });
 
+  it.each([
+    ['at once for a later scheduled time', NOON + 130_000, 1],
+    ['only after the pause for a retry of the run', NOON + 1, 0],
+  ])('are read again %s', (_, run, reads) => {
+    const bank = unreadable();
+    expect(pausesOf(bank, 3, 127).at(-1)).toBe(60);
+    const before = bank.emitted('read').length;
+    bank.hear(thrice(waiting(run))).tick();
+    expect([bank.status.run, bank.emitted('read').length - before]).toEqual([run, reads]);
+  });
+
   it('are read again at once after an abandoned read, which clears an earlier failure', () => {
     const bank = unreadable()
       .at(NOON + 3000)
