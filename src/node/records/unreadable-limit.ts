@@ -20,11 +20,19 @@ export const placeholderIndex = ({ banks }: LimitTerms, bank: string): number =>
 const BEFORE_FIRST_SEAL =
   'That change needs a first seal: see "The first epoch of a manifest is halted" in docs/guides/runbook.md';
 
-/**
- * Returns the limit of a manifest. Its advice quotes nothing of a row, so it may be logged.
- * @param isFirstEpoch whether the manifest has yet to seal an epoch, and so cannot be changed
- */
-export function unreadableRowLimit(terms: LimitTerms, isFirstEpoch = false): UnreadableRowLimit {
+/** The facts about a node on which the way to change a term depends. */
+interface ChangeContext {
+  /** Whether the manifest has yet to seal an epoch, and so cannot be changed. */
+  readonly isFirstEpoch?: boolean;
+  /** The `transport` of `node.json`. Only `tls` can carry the files of a change. */
+  readonly transport?: string | undefined;
+}
+
+/** Returns the limit of a manifest. Its advice quotes nothing of a row, so it may be logged. */
+export function unreadableRowLimit(
+  terms: LimitTerms,
+  { isFirstEpoch = false, transport }: ChangeContext = {},
+): UnreadableRowLimit {
   const { schema, banks = [], parameters, rules } = terms;
   const rows = parameters?.maxUnreadableRows ?? 0;
   const adviceFor = (needed: number): string => {
@@ -34,8 +42,10 @@ export function unreadableRowLimit(terms: LimitTerms, isFirstEpoch = false): Unr
 
     const config = schema.partition ? ' with the --config of partition 0' : '';
     const protocol = rules?.allowsPlaceholders ? '' : ` --protocol ${PROTOCOL_VERSION}`;
-    const command = `concordat node change${protocol} --max-unreadable-rows ${proposedLimit(needed)}`;
-    const action = `To compare the other rows meanwhile, all banks run \`${command}\`${config}`;
+    const online = transport === 'tls' ? ' --online' : '';
+    const listen = online && ', and add --listen HOST:PORT if their node is not running';
+    const command = `concordat node change${protocol} --max-unreadable-rows ${proposedLimit(needed)}${online}`;
+    const action = `To compare the other rows meanwhile, all banks run \`${command}\`${config}${listen}`;
     return [fact, action, ...(isFirstEpoch ? [BEFORE_FIRST_SEAL] : [])].join('. ');
   };
   return { rows, adviceFor };

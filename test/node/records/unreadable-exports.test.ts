@@ -9,6 +9,7 @@ import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { reportOfRow, toRejectedRow } from '../../../src/data/records/unreadable.js';
 import { decodeClaimed } from '../../../src/data/schema/placeholder.js';
+import { readRecords } from '../../../src/node/records/data-source.js';
 import { ExportReader } from '../../../src/node/records/export-reader.js';
 import { describeReadFailure } from '../../../src/node/records/read-failure.js';
 import { RecordReader } from '../../../src/node/records/record-reader.js';
@@ -247,4 +248,15 @@ describe.each([
     await expect(reader.read(6, 0, base)).rejects.toThrow(/rows 20`\. That change needs a first seal/);
     await expect(reader.read(7, 0, base)).rejects.toThrow(/rows 20`$/);
   });
+});
+
+it.each([
+  ['tls', /--max-unreadable-rows 20 --online`.*--listen/],
+  ['custom', /--max-unreadable-rows 20`$/],
+])('proposes a command that works under the transport %s', async (transport, command) => {
+  folder.write('b.dialect.json', {});
+  folder.write('b.csv', fileOf(['1,x,1', '2,x,2O']));
+  const settings = { bank: 'b', data: { source }, transport };
+  const error = await readRecords(settings, manifestOf(0), 1).catch((error) => error);
+  expect(describeReadFailure(error, false).reason).toMatch(command);
 });
