@@ -79,7 +79,7 @@ async function restore(archive: string, flags: JsonFlag & { out: string }): Prom
   }
   warn(
     [
-      'the write-ahead log is marked as lost, so this bank abstains at first;',
+      'the write-ahead log is marked as lost, so this bank signs nothing until the others have answered it;',
       `if more than f = ${restored.faults} banks are restored at once, the consortium needs a recovery:`,
       'see docs/guides/runbook.md',
     ].join(' '),

@@ -95,6 +95,7 @@ class Attempt {
   /** The time of success on the monotonic clock, or null. */
   doneAt: number | null = null;
   failure: unknown = null;
+  readonly startedAt = monotonicTime();
 
   constructor(call: Promise<void>, wake: () => void) {
     call
@@ -163,13 +164,15 @@ export class LogReconfiguration {
       };
       this.#move = new Attempt(this.replica.reconfigure(manifest, options ?? undefined), this.wake);
     }
-    const { doneAt, failure } = this.#move;
+    const { startedAt, doneAt, failure } = this.#move;
     if (failure) {
       this.#move = null;
       throw failure;
     }
-    if (doneAt === null) return false;
     const { manifest: old } = this.node.consortium;
+    // Once an honest bank has left, the log is closed. Nobody sends the final checkpoint to a bank that was removed,
+    // or under a successor that has been replaced in turn.
+    if (doneAt === null) return this.node.links.isLeftBehind && monotonicTime() >= startedAt + lingerMs(old);
     // The session's end disconnects the callers, so their submissions get a moment to finish under the
     // successor.
     if (stays) {
