@@ -90,8 +90,7 @@ describe('the example of a whole life', () => {
     const { stdout, stderr } = await run('main.mjs', ...(await freeAddresses(5)));
 
     expect(stdout).toBe(textOf('test/package/lifecycle-output.txt'));
-    // The restored bank reports the epochs that the others seal without it.
-    expect(stderr).toMatch(/^((RECORDS_LATE|RECORDS_LEFT_OUT): .*\n)+$/);
+    expect(stderr).toBe('');
   });
 });
 
