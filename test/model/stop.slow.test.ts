@@ -7,9 +7,10 @@ const ONE_VIEW = { banks: 4, faults: 1, views: 1, slots: 2 };
 describe('a stop beside a draft, in every state with locks, restarts and withdrawn consents', () => {
   it('needs consents, excludes a seal, and never blocks an honest leader', () => {
     expect(searchStop(ONE_VIEW)).toEqual({
-      states: 26_081,
+      states: 30_676,
       found: null,
       outcomes: [
+        'draft, consents earlier',
         'draft, consents given',
         'draft, consents none',
         'draft, consents withdrawn',

@@ -3,7 +3,8 @@
  *
  * It builds on the model of consensus: the network is the set of certificates that can be formed, every leader may be
  * Byzantine, and each step restores a bank from its log, as after a restart. The real `View` says when a bank
- * proposes STOP and vouches for it, and the real log says what it may sign at the end.
+ * proposes STOP and vouches for it, and the real log says what it may sign at the end. The real start barrier of
+ * protocol 15 says which consents make a bank want to stop, and whether a consent touches its epoch.
  */
 
 import type { TimeoutCertificate } from '../../../src/consortium/consensus/certificate.js';
@@ -14,6 +15,7 @@ import type { Statement } from '../../../src/consortium/signing/statement.js';
 import { WriteAheadLog } from '../../../src/protocol/effects/write-ahead-log.js';
 import type { EpochContext } from '../../../src/protocol/steps/shared/context.js';
 import { View, type ViewParts } from '../../../src/protocol/steps/view.js';
+import { Driver, EPOCH, statusOf, successorId } from '../../protocol/bank/barrier/driver.js';
 import { breadthFirst, type Search } from '../base/breadth-first.js';
 import { BankMachine, type BankState } from '../consensus/bank-machine.js';
 import { type Bounds, Space } from '../consensus/bounds.js';
@@ -28,6 +30,10 @@ const DRAFT = 1;
 
 /** The choices of an honest bank about a stop. */
 export interface StopRules {
+  /** Returns whether a bank wants to stop if a quorum has announced its consents in this epoch, or in an earlier one. */
+  wantsStop(announced: 'here' | 'earlier'): boolean;
+  /** Returns whether a bank stores that it has touched the epoch before it announces a consent in it. */
+  touchesByConsent(): boolean;
   /** @param lock the value that the leader's timeout certificate requires, or null */
   proposesStop(lock: number | null, wantsStop: boolean): boolean;
   /** Returns whether the bank may vote for STOP in a view that does not require it. */
@@ -58,6 +64,11 @@ function viewOf(
 }
 
 const REAL_RULES: StopRules = {
+  wantsStop(announced) {
+    const status = statusOf({ epoch: announced === 'here' ? EPOCH : EPOCH - 1, pending: successorId(1) });
+    return new Driver({ touchesEpochs: true }).hear([status, status, status]).barrier.wantsStop;
+  },
+  touchesByConsent: () => new Driver({ touchesEpochs: true }).consentTo(successorId(1)).saved !== undefined,
   proposesStop(lock, wantsStop) {
     const sent: string[] = [];
     viewOf(
@@ -88,8 +99,13 @@ const REAL_RULES: StopRules = {
   },
 };
 
+/** After a lost log, a bank would take such an epoch for one in which it has signed nothing. */
+const UNTOUCHED = 'integrity: STOP is prepared in an epoch that no honest bank has touched';
+
 /** Weaker rules, each with the violation that the search must find. */
 export const STOP_WEAKENINGS: readonly (readonly [string, Partial<StopRules>, string])[] = [
+  ['consents of any epoch count', { wantsStop: () => true }, UNTOUCHED],
+  ['a consent touches nothing', { touchesByConsent: () => false }, UNTOUCHED],
   [
     'a bank votes for any proposal to stop',
     { vouchesForStop: () => true },
@@ -142,9 +158,17 @@ class StopWorld extends World {
 
 /**
  * The consents of q − f honest operators, with which Byzantine banks can make any bank see a quorum at any time.
- * They may be given again after a withdrawal.
+ * They may be given again after a withdrawal. Consents of an `earlier` epoch are those of statuses that a bank still
+ * holds, although their senders are slow or have lost their disks.
  */
-type Consents = 'none' | 'given' | 'withdrawn';
+type Consents = 'none' | 'earlier' | 'given' | 'withdrawn';
+
+const NEXT_CONSENTS: Readonly<Record<Consents, readonly Consents[]>> = {
+  none: ['earlier', 'given'],
+  earlier: ['given'],
+  given: ['withdrawn'],
+  withdrawn: ['given'],
+};
 
 const RESULT: Statement = { type: 'result', epoch: 0, slot: null, body: new Uint8Array(1) };
 const SUCCESSOR: Statement = { ...RESULT, type: 'succession' };
@@ -209,11 +233,20 @@ export function searchStop(
   const [unwilling, willing] = stances.map(({ world }) => world) as [StopWorld, StopWorld];
   const checkedBanks = new Set<BankState>();
   const outcomes = new Set<string>();
+  const isWanted = {
+    none: false,
+    earlier: rules.wantsStop('earlier'),
+    given: rules.wantsStop('here'),
+    withdrawn: false,
+  };
+  const touchesByConsent = rules.touchesByConsent();
 
   function violationOf(state: State, consents: Consents, signed: Certificates): string | null {
     if (signed.decisions.length > 1) return 'agreement: STOP and a draft are decided';
     if (consents === 'none' && signed.preparedValues.includes(STOP))
       return 'validity: STOP is prepared without consents';
+    const isTouched = touchesByConsent && (consents === 'given' || consents === 'withdrawn');
+    if (!isTouched && signed.preparedValues.includes(STOP)) return UNTOUCHED;
     const unchecked = unwilling.banks(state).filter((bank) => !checkedBanks.has(bank));
     for (const bank of unchecked) checkedBanks.add(bank);
     const violations = [
@@ -225,11 +258,11 @@ export function searchStop(
 
   function* successors({ state, consents }: { state: State; consents: Consents }) {
     // A bank that does not see the quorum casts no vote that one which sees it would refuse.
-    const world = consents === 'given' ? willing : unwilling;
+    const world = isWanted[consents] ? willing : unwilling;
     const signed = world.signed(state);
     const violation = violationOf(state, consents, signed);
     if (violation) yield violation;
-    yield { state, consents: consents === 'given' ? ('withdrawn' as const) : ('given' as const) };
+    for (const next of NEXT_CONSENTS[consents]) yield { state, consents: next };
     for (const [place, bank] of world.banks(state).entries()) {
       if (state[place - 1] === bank.id) continue;
       for (const move of world.moves(signed)) {
