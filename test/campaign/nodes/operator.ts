@@ -34,8 +34,6 @@ export class Operator {
   readonly #armed = new Map<Fault, number>();
   /** The position in `generations` of the manifest under which each bank has last listened. */
   readonly #generations = new Map<string, number>();
-  /** The furthest such position of each bank, which a restored backup does not set back. */
-  readonly #reached = new Map<string, number>();
   /** The banks that have logged that their feed is late. */
   readonly #lateFeeds = new Set<string>();
   /** The removed banks that have logged that they have left. */
@@ -98,7 +96,6 @@ export class Operator {
     if (event === 'listening') {
       const ids = this.cluster.generations.map(({ manifest }) => toHex(manifest.consortiumId));
       this.#generations.set(bank, ids.indexOf(fields.consortiumId as string));
-      this.#reached.set(bank, Math.max(this.#reached.get(bank) ?? 0, this.#generations.get(bank)!));
     }
     if (event === 'manifest changed' && !fields.member) this.#departed.add(bank);
     if (event === 'rejected by peers') this.#onRejected(bank);
@@ -107,15 +104,21 @@ export class Operator {
   }
 
   /**
-   * Nodes forward only the latest reconfiguration, and retire the old keys once every bank has arrived. So a bank is
-   * given the files if it is further behind, or has fallen back after its arrival.
+   * Gives a bank the files that no honest peer can forward, because all have new keys. A bank that is only one change
+   * behind gets that one from the peers that have kept theirs.
    */
   #onRejected(bank: string): void {
-    const { scheduler, nodes } = this.cluster;
+    const { scheduler, nodes, generations } = this.cluster;
     const own = this.#generations.get(bank)!;
-    const forwarded = own < this.#reached.get(bank)! ? own : own + 1;
-    const [ahead] = [...this.#generations].find(([, at]) => at > forwarded) ?? [];
-    if (ahead) scheduler.after(0, () => nodes.get(bank)!.copyReconfigurations(nodes.get(ahead)!));
+    const ahead = [...this.#generations].filter(([, at]) => at > own);
+    const canForward = ([peer, at]: [string, number]): boolean =>
+      !nodes.get(peer)!.adversary &&
+      this.#downUntil.get(nodes.get(peer)!) !== Number.POSITIVE_INFINITY &&
+      generations[own]!.keyNames.has(peer) &&
+      generations[own]!.keyNames.get(peer) === generations[at]!.keyNames.get(peer);
+    if (ahead.some(canForward)) return;
+    const [source] = ahead.find(([, at]) => at > own + 1) ?? [];
+    if (source) scheduler.after(0, () => nodes.get(bank)!.copyReconfigurations(nodes.get(source)!));
   }
 
   /** A feed reaches a scheduled time only when its bank's clock does, so a slow clock keeps the bank out until it is set. */

@@ -18,17 +18,26 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
   'the banks go on after the only one with the seal has crashed before sending it': () => runSeed(196),
   'a bank starts after a power failure has left its old share half erased': () => runSeed(1111),
   'a late bank does not wait for signatures from banks that have left the manifest': () => runSeed(1285, 5),
-  'a bank that has missed two manifests says so, and follows once it is given the files': () => runSeed(1531),
+  'a bank that has missed two manifests follows them': () => runSeed(1531),
   'a power failure while a lost log is replaced does not return a bank to the previous manifest': async () =>
     interruptRecovery(await cryptography()),
   'a restored bank reaches its saved epoch after an earlier one has replaced the stored records': () =>
     runSeed(201928, 5),
-  'a bank whose backup predates the manifest says so, and follows once it is given the files': () =>
-    runSeed(501187),
+  'a bank whose backup predates the manifest follows it': () => runSeed(501187),
   'a removed bank restarts to help close the log': () => runSeed(202067),
   'a stated loss reaches a replica that only opens under the next manifest': () => runSeed(710240),
   'a bank that repeats an epoch whose folder it has written keeps the base of that epoch': () =>
     runSeed(730091),
+  'a bank that is restored in an open epoch signs nothing more there, whatever a Byzantine bank answers':
+    () =>
+      runScenario(
+        {
+          ...calmScenario(),
+          byzantine: { bank: 'c', strategy: 'false-untouched' },
+          restore: { bank: 'd', afterSignatures: 1 },
+        },
+        15,
+      ),
   'a request passes over an epoch that a blackout interrupted last night': () =>
     runNight({ type: 'blackout', share: 0.6, hours: 24 }),
   'a request passes over an epoch that a network cut interrupted last night': () =>
@@ -56,20 +65,20 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
 const runSeed = (seed: number, timingSeed = seed): Promise<void> =>
   runScenario({ ...drawNodeScenario(seed), seed: timingSeed });
 
+const calmScenario = (): NodeScenario => ({
+  ...drawNodeScenario(1),
+  source: 'function',
+  trigger: 'requests',
+  replicates: false,
+  skewsMs: [],
+  byzantine: null,
+  mistaken: null,
+  changes: [],
+  faults: [],
+});
+
 /** Runs a night. It must come so late in an epoch that its draft is sealed in the morning, but before the seal. */
-const runNight = (night: Night): Promise<void> =>
-  runScenario({
-    ...drawNodeScenario(1),
-    source: 'function',
-    trigger: 'requests',
-    replicates: false,
-    skewsMs: [],
-    byzantine: null,
-    mistaken: null,
-    changes: [],
-    faults: [],
-    night,
-  });
+const runNight = (night: Night): Promise<void> => runScenario({ ...calmScenario(), night });
 
 /** Runs some nights of a bank that starts before the schedule of three services. */
 async function runAmongServices(
@@ -93,8 +102,8 @@ async function runAmongServices(
 }
 
 /** Runs a scenario under the protocol with which it was found, because its leaders depend on that. */
-async function runScenario(scenario: NodeScenario): Promise<void> {
-  const { violations } = await runNodes({ ...scenario, protocol: 13 }, await cryptography());
+async function runScenario(scenario: NodeScenario, protocol = 13): Promise<void> {
+  const { violations } = await runNodes({ ...scenario, protocol }, await cryptography());
   if (violations.length > 0) throw new Error(violations[0]);
 }
 

@@ -7,6 +7,7 @@ import type { ManifestChange } from '../../../src/testing/types.js';
 import { Random } from '../../../src/virtual/random.js';
 import type { DeadEnd } from './dead-end.js';
 import type { Night } from './night.js';
+import type { Restore } from './restores.js';
 import { RESULT_ADVERSARIES, type ResultStrategy } from './result-attacks.js';
 import { SEAL_ADVERSARIES, type SealStrategy } from './seal-attacks.js';
 import { smallerWeeks, type Week } from './week-scenario.js';
@@ -71,7 +72,13 @@ export interface NodeScenario {
   readonly skewsMs: readonly number[];
   readonly byzantine: {
     readonly bank: string;
-    readonly strategy: BuiltInName | ResultStrategy | SealStrategy | 'forge-stop' | 'retired-keys';
+    readonly strategy:
+      | BuiltInName
+      | ResultStrategy
+      | SealStrategy
+      | 'forge-stop'
+      | 'retired-keys'
+      | 'false-untouched';
   } | null;
   /** The honest bank that has a wrong value in epoch 1, if any. */
   readonly mistaken: string | null;
@@ -90,6 +97,8 @@ export interface NodeScenario {
   readonly faults: readonly Fault[];
   /** The time at which all faults have ended. */
   readonly healMs: number;
+  /** A restore that follows once the banks have overcome those faults. */
+  readonly restore?: Restore | undefined;
   readonly deadEnd?: DeadEnd | undefined;
   /** A night that follows all other faults and checks. It needs the source `function`. */
   readonly night?: Night | undefined;
@@ -229,14 +238,15 @@ export function withTornAppend(scenario: NodeScenario): NodeScenario {
 }
 
 /**
- * Gives one scenario in five protocol 12, and some protocol 13. From 13 on, half of the Byzantine banks attack the fetching of results, and
+ * Gives one scenario in five protocol 12, and some protocol 13 or 14. From 13 on, half of the Byzantine banks attack the fetching of results, and
  * an honest bank is then down for long enough to need it.
  */
 export function withProtocol(drawn: NodeScenario): NodeScenario {
   const { seed, banks, byzantine, faults, healMs } = drawn;
   const random = new Random(seed).fork('protocol');
   if (random.chance(0.2)) return { ...drawn, protocol: 12 };
-  const scenario = new Random(seed).fork('protocol 13').chance(0.15) ? { ...drawn, protocol: 13 } : drawn;
+  const protocol = [13, 14].find((each) => new Random(seed).fork(`protocol ${each}`).chance(0.15));
+  const scenario = protocol ? { ...drawn, protocol } : drawn;
   if (!byzantine || !random.chance(0.5)) return scenario;
   const strategy = random.pick(Object.keys(RESULT_ADVERSARIES) as ResultStrategy[]);
   const victim = random.pick(banks.filter((bank) => bank !== byzantine.bank));
@@ -377,6 +387,7 @@ export function* smallerNodeScenarios(scenario: NodeScenario): Iterable<NodeScen
     slowLinks: undefined,
     hasLinearStart: undefined,
     night: undefined,
+    restore: undefined,
   };
   for (const [name, value] of Object.entries(plain))
     if (scenario[name as keyof typeof plain] !== value) yield { ...scenario, [name]: value };

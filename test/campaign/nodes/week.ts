@@ -50,7 +50,7 @@ const GATHER_MS = 2 * SPREAD_MS + 70 * DELTA;
 const OFF_TIME_MS = GATHER_MS + 2 * SPREAD_MS;
 /** The time after its start within which a program or a job must end. */
 const LIMIT_MS = 600_000;
-/** The number of epochs from which a restored bank abstains. */
+/** The number of epochs from which a restored bank abstains below protocol 15. From then on it may miss one. */
 const ABSTENTIONS = 3;
 const POLL_MS = 1000;
 /** The error of a `records` function on a night with a failed read. */
@@ -434,7 +434,8 @@ class WeekSimulation {
 
     const isVictimAway = ['missed', 'late', 'crash', 'failed-read', 'full-disk'].includes(type);
     const isExcused = type === 'blackout' || (isVictimAway && (bank === victim || size === quorum));
-    const abstains = bank === victim && this.#night < this.#restoredAt + ABSTENTIONS;
+    const abstentions = this.cluster.generations[0]!.manifest.rules.touchesEpochs ? 1 : ABSTENTIONS;
+    const abstains = bank === victim && this.#night < this.#restoredAt + abstentions;
     if (abstains && !this.#hasKeptUp(bank, report)) {
       this.#violate('termination', bank, 'does not keep up while it abstains');
     }

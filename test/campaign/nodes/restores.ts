@@ -1,0 +1,68 @@
+/** A restore that follows a scenario's ordinary faults, and a Byzantine bank that wants the restored one to sign twice. */
+
+import { answerIn, askingNonce, isAsking, withAnswer } from '../../../src/protocol/bank/sync/untouched.js';
+import type { Message } from '../../../src/protocol/wire/messages.js';
+import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
+import { rewriteMessages } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
+import type { SimulatedNode } from '../../../src/testing/cluster.js';
+import { type DiskDirectory, findEntry } from '../../../src/testing/disk.js';
+import { Random } from '../../../src/virtual/random.js';
+import { loseFiles } from './files.js';
+import type { NodeScenario } from './scenario.js';
+
+/** The return of a bank to the backup that it made when the scenario began, and so before every change of manifest. */
+export interface Restore {
+  readonly bank: string;
+  /** The number of signed messages after which the bank loses its disk, so that an epoch is under way unless it is 0. */
+  readonly afterSignatures: number;
+}
+
+/** Returns an empty history that calls every epoch untouched, in place of any answer to that question. */
+function denyEverything(message: Message): Message {
+  if (message.type !== 'history-response' && message.type !== 'pruned') return message;
+  const question = askingNonce(message.incarnation);
+  if (!isAsking(message.incarnation) && answerIn(message, question) === null) return message;
+  const echo = withAnswer({ epoch: message.epoch, incarnation: question }, 0);
+  return { type: 'history-response', ...echo, epochs: [] };
+}
+
+/** Tells a bank that has lost its log that nothing more is sealed, and that no epoch is touched. It is otherwise honest. */
+export const falseUntouched = defineAdversary({
+  name: 'false-untouched',
+  attack: (outgoing, context) => rewriteMessages(outgoing, context, denyEverything),
+});
+
+/** Replaces a node's disk by a backup, which lacks the reconfigurations that the node has stored since. */
+export function restoreBackup(node: SimulatedNode, backup: DiskDirectory): void {
+  node.replaceDisk(backup);
+  for (const epoch of node.reconfigurations) {
+    if (findEntry(backup, `/successors/${epoch}.succession.json`)) continue;
+    loseFiles(node, RegExp(`^successors/${epoch}\\.succession\\.json`));
+  }
+}
+
+/**
+ * Adds a restore to the scenarios in which a bank loses its log. From protocol 15, it strikes another bank, and takes
+ * fewer epochs than the first loss saves. Many of those scenarios also get a Byzantine bank, which otherwise follows
+ * the protocol. Under an older protocol, it replaces the drawn loss if the manifest changes.
+ */
+export function withRestore(scenario: NodeScenario): NodeScenario {
+  const { seed, banks, changes, faults, protocol, deadEnd } = scenario;
+  const loss = faults.find(({ type }) => type === 'lost-disk' || type === 'restored-backup');
+  if (!loss || banks.length > 7) return scenario;
+  const random = new Random(seed).fork('restore');
+  const others = random.shuffle(banks.filter((bank) => bank !== loss.bank));
+  // A backup from before a rotation lacks the bank's present keys.
+  const unfit = changes.flatMap(({ rotate = [], remove = [] }) => [...rotate, ...remove]);
+  const bank = others.find((each) => !unfit.includes(each))!;
+  const restore = { bank, afterSignatures: random.pick([0, 1, 1, 2, 4, 7]) };
+
+  if (protocol !== undefined) {
+    if (changes.length === 0) return scenario;
+    return { ...scenario, restore, faults: faults.filter((fault) => fault !== loss) };
+  }
+  // A dead end has chosen its own faulty bank.
+  if (deadEnd || !random.chance(0.7)) return { ...scenario, restore };
+  const attacker = others.find((each) => each !== bank)!;
+  return { ...scenario, restore, byzantine: { bank: attacker, strategy: 'false-untouched' } };
+}
