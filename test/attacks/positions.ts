@@ -122,8 +122,13 @@ export const POSITION_ATTACKS: Readonly<Record<string, (cluster: Cluster) => Pro
     await expectProposal('marked as restored', 'a', 1000);
     await runNodes(cluster, { banks: ['a'] });
     await expectProposal('alone since its loss', 'a', 1000);
+    // A pending consent has touched the epoch, so the bank abstains from it.
+    cluster.nodes.get('c')!.consentTo(cluster.prepareSuccessor({}));
+    await runNodes(cluster, { banks: ['c'] });
     await runNodes(cluster);
     await expectProposal('while it abstains', 'a', 1000);
+    await runNodes(cluster, { seals: true });
+    await expectProposal('after its abstention', 'a', 3);
     loseFiles(cluster.nodes.get('b')!, /^state\/from-0\/log$/);
     await expectProposal('missing its log', 'b', 1000);
   },

@@ -68,6 +68,7 @@ export interface ScriptedCampaign {
     | 'fetching'
     | 'inheritance'
     | 'log'
+    | 'lost-logs'
     | 'nodes'
     | 'oprf-epoch'
     | 'oprf-protocol'

@@ -11,6 +11,7 @@ import { freshness } from './mutations/freshness.mjs';
 import { integrity } from './mutations/integrity.mjs';
 import { linearStart } from './mutations/linear-start.mjs';
 import { log } from './mutations/log.mjs';
+import { lostLogs } from './mutations/lost-logs.mjs';
 import { oprf } from './mutations/oprf.mjs';
 import { placeholders } from './mutations/placeholders.mjs';
 import { recovery } from './mutations/recovery.mjs';
@@ -36,6 +37,7 @@ export const MUTATIONS_BY_SUBJECT = {
   'Fetching results': fetching,
   'Retired keys': retiredKeys,
   'Recovery and reconfiguration': recovery,
+  'A lost log': lostLogs,
   'The stop for a change of manifest': stop,
   'The checks of a recovery': recoveryChecks,
   'The OPRF': oprf,

@@ -40,6 +40,7 @@ const NODE_ATTACKS = {
   'decision-host': '../extensions/replication/node/decision-attacks.ts',
   feeds: '../attacks/feeds.ts',
   fetching: '../attacks/fetching.ts',
+  'lost-logs': '../attacks/lost-logs.ts',
   nodes: '../campaign/nodes/regressions.ts',
   'recovery-checks': '../attacks/recovery-checks.ts',
   restart: '../node/restart-attacks.ts',

@@ -329,7 +329,7 @@ it('an agreed epoch gets the later run that its seal needs, although all banks w
 });
 
 it('a bank that has lost its log consents as soon as its abstention has ended', async () => {
-  const cluster = await afterFirstEpoch();
+  const cluster = await afterFirstEpoch({ protocol: 14 });
   cluster.node('c').replaceDisk(cluster.node('c').backUp());
   await cluster.start('c');
   cluster.propose('abc', {});
