@@ -125,7 +125,7 @@ export class LossWorld {
     return (this.logged(banks[0]!, 'epoch sealed').at(-1)!.inputs as string[]).join('');
   }
 
-  /** Lets these banks put a successor in force. The successors are named `v1`, `v2` and so on. */
+  /** Lets these banks put a successor in force. */
   async change(banks: string, change: Parameters<Cluster['prepareSuccessor']>[0] = {}): Promise<void> {
     const successor = this.cluster.prepareSuccessor(change, { name: `v${this.cluster.generations.length}` });
     for (const bank of banks) this.node(bank).consentTo(successor);
@@ -341,7 +341,8 @@ export const LOST_LOG_ATTACKS: Readonly<Record<string, (world: LossWorld) => Pro
     await world.wait(30);
 
     const sent = world.frames.slice(before).filter(({ channel }) => channel === 'succession');
-    const isLeaked = sent.some(({ bytes }) => Buffer.from(bytes).includes('"v2"'));
+    const { succession } = JSON.parse(world.node('a').read('successors/2.succession.json')!);
+    const isLeaked = sent.some(({ bytes }) => Buffer.from(bytes).includes(succession));
     ensure(!isLeaked, 'confidentiality: a retired key is sent a later manifest');
     ensure(
       `${world.node('d').reconfigurations}` === '1',

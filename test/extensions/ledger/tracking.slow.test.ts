@@ -227,17 +227,13 @@ it('a restored bank lists the epoch in which it was outvoted, until two people r
   cluster.node('a').replaceDisk(backup);
   await cluster.sealRows([null, '3,x', '3,x', '3,x']);
   const ledger = await seal('4,x', '4,x', '4,x', '4,x');
-  // The bank was down in epoch 2, and abstained in epoch 3.
-  expect(entriesOf(ledger)).toEqual([
-    'epoch 1 (no result) lapsed',
-    'epoch 2 (left out) lapsed',
-    'epoch 3 (left out) lapsed',
-  ]);
+  // The bank was down in epoch 2, and is an input of epoch 3.
+  expect(entriesOf(ledger)).toEqual(['epoch 1 (no result) lapsed', 'epoch 2 (left out) lapsed']);
   expect(ledger.breaks()[0]).toMatchObject({
     isCurrent: true,
     advice: expect.stringContaining('`concordat export --epoch 1`,'),
   });
-  expect(ledger.verify()).toMatchObject({ missing: 0, missed: 3 });
+  expect(ledger.verify()).toMatchObject({ missing: 0, missed: 2 });
   act(ledger, 'nora', { type: 'propose', reason: 'own-error' });
   const { id } = ledger.breaks().find(({ key }) => key === 'epoch 1')!;
   act(ledger, 'nils', { type: 'approve', break: id });
