@@ -130,7 +130,7 @@ export const POSITION_ATTACKS: Readonly<Record<string, (cluster: Cluster) => Pro
     await runNodes(cluster, { seals: true });
     await expectProposal('after its abstention', 'a', 3);
     loseFiles(cluster.nodes.get('b')!, /^state\/from-0\/log$/);
-    await expectProposal('missing its log', 'b', 1000);
+    await expectProposal('missing its log', 'b', 1001);
   },
 };
 

@@ -6,8 +6,8 @@ it('a restored bank is an input without its share, and its page says what that c
   const cluster = new ServedCluster({ profile: 'private', oprf: {} });
   await cluster.start();
   await cluster.seal(0);
-  cluster.node('d').replaceDisk();
   loseFiles(cluster.node('d'), /^shares/);
+  cluster.node('d').replaceDisk();
   await cluster.start('d');
   await cluster.until('d', (bank) => cluster.lastLine(bank, 'recovered'));
 

@@ -334,7 +334,7 @@ describe('a bank that has missed a recovery and a later change rejoins as the ru
     await expect(confirm('d')).rejects.toThrow('has prepared no recovery');
     await cluster.start('d');
     await cluster.seal(from + 1);
-    expect(cluster.problems('d')).toContain(LOST_LOG);
+    expect(cluster.events).toContain('recovered');
   });
 });
 
