@@ -70,6 +70,7 @@ export interface ScriptedCampaign {
     | 'fetching'
     | 'inheritance'
     | 'log'
+    | 'lost-logs'
     | 'nodes'
     | 'oprf-epoch'
     | 'oprf-protocol'

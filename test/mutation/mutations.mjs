@@ -13,6 +13,7 @@ import { integrity } from './mutations/integrity.mjs';
 import { latest } from './mutations/latest.mjs';
 import { linearStart } from './mutations/linear-start.mjs';
 import { log } from './mutations/log.mjs';
+import { lostLogs } from './mutations/lost-logs.mjs';
 import { oprf } from './mutations/oprf.mjs';
 import { placeholders } from './mutations/placeholders.mjs';
 import { recovery } from './mutations/recovery.mjs';
@@ -40,6 +41,7 @@ export const MUTATIONS_BY_SUBJECT = {
   'Fetching results': fetching,
   'Retired keys': retiredKeys,
   'Recovery and reconfiguration': recovery,
+  'A lost log': lostLogs,
   'The stop for a change of manifest': stop,
   'The checks of a recovery': recoveryChecks,
   'The OPRF': oprf,
