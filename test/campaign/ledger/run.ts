@@ -48,6 +48,8 @@ class Run {
         schema: defineSchema({ name: 'table', version: 1, absence, key: ['k'], fields }),
         parameters: { delta: 200, statistics: 'none' },
         profile,
+        // The scenario expects a restored bank to abstain for three epochs.
+        ...(scenario.outages.includes('r') && { protocol: 14 }),
         ...(profile === 'private' && { oprf: { allowances: banks.map(() => 100_000) } }),
       },
       configOf: () => ({ data: { source: 'export.csv' }, minRows: 0, epochs: { gatherMs: 2000 } }),
