@@ -32,7 +32,7 @@ export async function reservePort(): Promise<number> {
 /** Reserves consecutive ports, as the partitions of a bank need, and returns the first. */
 export async function reservePorts(count: number): Promise<number> {
   let first = await reservePort();
-  for (let last = first; last < first + count - 1; ) {
+  for (let last = first; last < first + count - 1;) {
     const port = await reservePort();
     if (port !== last + 1) first = port;
     last = port;

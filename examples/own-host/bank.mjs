@@ -53,7 +53,7 @@ function append(entries) {
 function readLog(file) {
   const entries = [];
   const bytes = existsSync(file) ? readFileSync(file) : Buffer.alloc(0);
-  for (let at = 0; at + 4 <= bytes.length; ) {
+  for (let at = 0; at + 4 <= bytes.length;) {
     const end = at + 4 + bytes.readUInt32BE(at);
     if (end > bytes.length) break;
     entries.push(new Uint8Array(bytes.subarray(at + 4, end)));

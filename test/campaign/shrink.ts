@@ -25,7 +25,7 @@ export async function shrink<S>(
   let left = mostRuns;
   const fails = async (candidate: S): Promise<boolean> =>
     left-- > 0 && (await violations(candidate)).some((violation) => wanted.has(guaranteeOf(violation)));
-  for (let smallest = scenario; ; ) {
+  for (let smallest = scenario; ;) {
     let found: S | null = null;
     for (const candidate of smaller(smallest))
       if (await fails(candidate)) {

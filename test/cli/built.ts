@@ -20,7 +20,7 @@ export function build({ types = false } = {}): void {
   // packing.
   if (isBuilt(types ? TYPES : MAIN) && !existsSync(LOCK)) return;
   mkdirSync(join(ROOT, 'dist'), { recursive: true });
-  for (const deadline = Date.now() + 100_000; ; ) {
+  for (const deadline = Date.now() + 100_000; ;) {
     try {
       mkdirSync(LOCK);
       break;

@@ -51,7 +51,7 @@ async function time({ run }: Contestant, calls: number): Promise<number> {
 /** Warms a contestant up. Returns the number of calls in a sample, and their time. */
 async function warmUp(contestant: Contestant): Promise<{ calls: number; ms: number }> {
   let spent = 0;
-  for (let calls = 1; ; ) {
+  for (let calls = 1; ;) {
     const ms = await time(contestant, calls);
     spent += ms;
     if (ms < SAMPLE_MS) calls *= 2;

@@ -86,7 +86,7 @@ export class DigestIndex {
 
   /** Returns the numbers of the rows with the greatest prefix below this one. */
   belowPrefix(prefix: number): number[] {
-    for (let limit = prefix; limit > 0; ) {
+    for (let limit = prefix; limit > 0;) {
       const node = bucketOf(limit - 1, this.buckets);
       const bucket = this.read(this.firstPage + node);
       const at = lowerBound(bucket, limit);

@@ -31,7 +31,7 @@ export function sortByKey(store: Keys, rows: Uint32Array): Uint32Array {
     .sort();
   const prefixAt = (i: number): number => Math.floor(keys[i]! / positions);
   const sorted = rows.map((_, i) => rows[keys[i]! - positions * prefixAt(i)]!);
-  for (let from = 0; from < sorted.length; ) {
+  for (let from = 0; from < sorted.length;) {
     let to = from + 1;
     while (to < sorted.length && prefixAt(to) === prefixAt(from)) to++;
     if (to > from + 1) {

@@ -90,7 +90,7 @@ class BucketTree {
 
   #changed(before: Uint32Array, rows: Uint32Array): StaleBuckets {
     const stale: StaleBuckets = { buckets: [], bounds: [] };
-    for (let old = 0, position = 0; old < before.length || position < rows.length; ) {
+    for (let old = 0, position = 0; old < before.length || position < rows.length;) {
       if (before[old] === rows[position]) {
         old++;
         position++;

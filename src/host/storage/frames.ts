@@ -67,7 +67,7 @@ export class FrameChain {
  * @param bytes the end of the file, from `position` on
  */
 export function wasNeverWritten(bytes: Uint8Array, position: number): boolean {
-  for (let start = 0; start < bytes.length; ) {
+  for (let start = 0; start < bytes.length;) {
     const end = Math.min(bytes.length, start + SECTOR - ((position + start) % SECTOR));
     if (end - start >= MIN_ZEROS && isZero(bytes.subarray(start, end))) return true;
     start = end;

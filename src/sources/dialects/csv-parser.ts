@@ -138,7 +138,7 @@ export function* parseCsv(
   const quotedCell = (): string => {
     const opened = line;
     let cell = '';
-    for (let from = ++at; ; ) {
+    for (let from = ++at; ;) {
       if (at >= text.length) {
         cell += text.slice(from);
         text = nextChunk() ?? throwMalformed(opened, 'a quoted cell opens here and does not end');

@@ -135,7 +135,7 @@ export class BudgetConsortium {
   guess(): void {
     for (const [index, { server }] of this.honest.entries())
       for (let client = this.honest.length; client < this.allowances.length; client++)
-        for (let left = 1; left > 0; ) {
+        for (let left = 1; left > 0;) {
           left = server.usage()[client]!.left;
           const blinded = this.#freshElements(Math.min(Math.max(1, left), OPRF_BATCH_SIZE));
           const request = { client, server: index, version: 1, sequence: this.#sequence, blinded };

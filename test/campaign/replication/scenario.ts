@@ -124,7 +124,7 @@ export function drawReplicationScenario(
 function drawPartitions(replicas: number, healsAtMs: number, pace: number, random: Random): Partition[] {
   const partitions: Partition[] = [];
   const share = random.pick([0, 0.5, 0.9]);
-  for (let fromMs = 0; fromMs < healsAtMs; ) {
+  for (let fromMs = 0; fromMs < healsAtMs;) {
     const untilMs = Math.min(
       healsAtMs,
       fromMs + 100 + random.int(Math.floor(random.pick([4, 15]) * SECOND * pace)),

@@ -46,7 +46,7 @@ export function identifyBanks(world: World, steps: readonly Step[]): Action[] {
 /** Shortens a violating run until no action, and no learning of a certificate, can be left out. */
 export function shortenRun(world: World, actions: readonly Action[]): Action[] {
   let run = [...actions];
-  for (let changed = true; changed; ) {
+  for (let changed = true; changed;) {
     changed = false;
     for (let at = run.length - 1; at >= 0; at--) {
       const { bank, move } = run[at]!;

@@ -118,7 +118,7 @@ class Banks {
 
   /** Lets time pass in steps of half a second. */
   async pass(milliseconds: number): Promise<void> {
-    for (const end = this.#now + milliseconds; this.#now < end; ) {
+    for (const end = this.#now + milliseconds; this.#now < end;) {
       this.#now += 500;
       for (const timer of [...this.#timers])
         if (timer.at <= this.#now && this.#timers.delete(timer)) timer.callback();

@@ -43,7 +43,7 @@ export class Api {
   /** Returns all items with a prefix, from as many pages as it takes. */
   async scan(prefix: string, limit = 100): Promise<unknown[]> {
     const items: unknown[] = [];
-    for (let after: string | null = ''; after !== null; ) {
+    for (let after: string | null = ''; after !== null;) {
       const { body } = await this.request(
         `/log/state?${new URLSearchParams({ prefix, after, limit: String(limit) })}`,
       );

@@ -132,7 +132,7 @@ export class RaftWal {
       { type: 'hard-state', term, vote },
       { type: 'start', start: log.start },
     ];
-    for (let previous = log.start.index; previous < log.last.index; ) {
+    for (let previous = log.start.index; previous < log.last.index;) {
       const entries = log.after(previous, 1 << 20).slice(0, MAX_ENTRIES);
       records.push({ type: 'entries', previous, entries });
       previous += entries.length;

@@ -181,7 +181,7 @@ export class SnapshotInstaller {
    * @param key a string with the digits that lead to the link, up to and including the one at `depth`
    */
   #reuseOrRequest(link: NodeLink, position: string, key: string, depth: number): void {
-    for (let own = this.#own?.top; own; ) {
+    for (let own = this.#own?.top; own;) {
       if (equalBytes(own.digest!, link.digest!)) {
         link.address = own.address;
         this.#reused.add(nodeName(own.address!));

@@ -77,7 +77,7 @@ export class StateTree {
 
   /** Returns the value of a key, or null. */
   get(key: string): Uint8Array | null {
-    for (let link: NodeLink | null = this.#top; link; ) {
+    for (let link: NodeLink | null = this.#top; link;) {
       const node = this.read(link);
       if (node.type === 'leaf') {
         const item = node.items[lowerBound(node.items, key)];
