@@ -5,9 +5,10 @@
 
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
-import { asOutput, throwInputError } from '../../system/errors.js';
-import { existsSync, statSync, writeFileSync } from '../../system/files.js';
+import { throwInputError } from '../../system/errors.js';
+import { existsSync, statSync } from '../../system/files.js';
 import { readInput } from '../../system/input.js';
+import { createFiles, SECRET_FILE } from '../../system/output.js';
 import { randomBytes } from '../../system/random.js';
 
 /** The lifetime of a download ticket. */
@@ -20,9 +21,8 @@ export const TICKET_MS = 60_000;
  */
 export function readToken(file: string): string {
   if (!existsSync(file)) {
-    asOutput(file, () =>
-      writeFileSync(file, `${randomBytes(32).toString('hex')}\n`, { flag: 'wx', mode: 0o600 }),
-    );
+    // An empty file, as a power failure could leave after a plain write, would keep the node from starting.
+    createFiles([{ path: file, text: `${randomBytes(32).toString('hex')}\n`, mode: SECRET_FILE }]);
   }
   const token = new TextDecoder().decode(readInput(file, 1024)).trim();
   if (process.platform !== 'win32' && statSync(file).mode & 0o007) {

@@ -133,3 +133,12 @@ it('a fact stays whole without its advice, although it quotes a name with a full
   const message = `${fact}. Run \`concordat node check\` for the details.`;
   expect(withoutRepeatedAdvice(message, [message])).toBe(`${fact}.`);
 });
+
+it('starts with the same token after a power failure that follows its first start', async () => {
+  const cluster = new ServedCluster();
+  await cluster.start('a');
+  const token = cluster.node('a').read('token');
+  cluster.node('a').computer.crash('power');
+  await cluster.start('a');
+  expect(cluster.node('a').read('token')).toBe(token);
+});
