@@ -51,8 +51,8 @@ export async function linkMember(
 }
 
 /**
- * Returns the other banks that may still wait for the last files of the manifest in force. One that the last
- * epoch compared has finished.
+ * Returns the other banks that may still wait for the last files of the manifest in force. One that has taken
+ * part in any epoch under it has finished.
  * @param change the change that led to that manifest, or null for the first. Only its new banks and keys count,
  * because the node of any other bank follows by itself.
  */
@@ -60,14 +60,15 @@ export function possiblyWaiting(
   { config, consortium: { manifest, chain } }: Pick<Member, 'config' | 'consortium'>,
   change: Pick<ManifestChange, 'add' | 'rotate'> | null,
 ): string[] {
-  const last = sealedEpochs(config.results).at(-1) ?? -1;
-  const notCompared = last < chain.epoch ? null : firstDetailsOf(config.results, last)?.notCompared;
-  const isAbsent = (id: string): boolean =>
-    notCompared?.some(({ bank, cause }) => bank === id && cause === 'left-out') ?? true;
+  const epochs = sealedEpochs(config.results).filter((epoch) => epoch >= chain.epoch);
+  const wasAbsent = (id: string, epoch: number): boolean => {
+    const notCompared = firstDetailsOf(config.results, epoch)?.notCompared;
+    return notCompared?.some(({ bank, cause }) => bank === id && cause === 'left-out') ?? true;
+  };
   const hasNewKeys = (id: string): boolean =>
     !change || Object.hasOwn(change.add, id) || id === change.rotate?.bank;
   const others = manifest.banks.map(({ id }) => id).filter((id) => id !== config.bank);
-  return others.filter(hasNewKeys).filter(isAbsent);
+  return others.filter(hasNewKeys).filter((id) => epochs.every((epoch) => wasAbsent(id, epoch)));
 }
 
 /**
