@@ -1,5 +1,6 @@
 // A node without work wakes rarely, and is still on time. Timers stand for processor time here.
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { StartBarrier } from '../../../src/protocol/bank/barrier/start-barrier.js';
 import { timeSource } from '../../../src/system/time.js';
 import { at, EveningCluster } from './evening-cluster.js';
 
@@ -60,6 +61,20 @@ it.each(['bcd', 'abcd'])('begins an epoch at once that %s request', async (banks
     for (const bank of banks) await cluster.node(bank).handle!.requestEpoch();
   };
   expect(await delayOf(cluster, 'epoch begun', request)).toBeLessThan(PROMPT_MS);
+});
+
+it('ends its rest with a request, although no other bank has answered yet', async () => {
+  const cluster = await restingCluster();
+  const step = vi.spyOn(StartBarrier.prototype, 'step');
+  onTestFinished(() => step.mockRestore());
+  await cluster.node('a').handle!.requestEpoch();
+  await cluster.scheduler.advance(PROMPT_MS);
+  // The linear start waits for its relay with these ticks, and a silent relay causes no other.
+  const pauses = step.mock.calls.flatMap(([input]) =>
+    input.type === 'tick' && input.isRequested ? [input.pollMs!] : [],
+  );
+  expect(pauses).not.toEqual([]);
+  expect(Math.max(...pauses)).toBeLessThan(PROMPT_MS);
 });
 
 it('notices a consent within five seconds, and stops at once', async () => {
