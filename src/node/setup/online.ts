@@ -2,14 +2,19 @@
 
 import { join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
+import { unlessRefused } from '../../errors/error.js';
 import { setupSocket } from '../../host/transport/setup-calls.js';
 import { existsSync } from '../../system/files.js';
+import { readJson } from '../../system/input.js';
 import { firstDetailsOf } from '../results/epoch-notes.js';
 import { sealedEpochs } from '../results/kept-seals.js';
 import type { NodeSetup } from '../service/job.js';
+import { type ConsortiumConfiguration, nextConfiguration } from '../service/reconfiguration.js';
 import { type Exchange, offerManifest } from './exchange.js';
+import { admissionFile } from './invitation.js';
 import { fingerprintIn, type ManifestChange } from './membership.js';
 import type { Partner } from './setup-links.js';
 import { wordingOf } from './wording.js';
@@ -87,6 +92,19 @@ export async function offerSignatures(member: Member, secrets: BankSecrets, exch
 
   const ids = manifest.banks.map(({ id }) => id);
   await linkMember(member, secrets, previous?.manifest, partnersOf(manifest, { add: {} }, ids, config.peers));
+}
+
+/**
+ * Returns the manifest of a valid admission in the folder of a change, or null. It has all signatures, so it
+ * also helps a bank that was down in the last round.
+ */
+export function admittedManifest(
+  inForce: ConsortiumConfiguration,
+  exchange: string,
+  suite: Suite,
+): Manifest | null {
+  const file = admissionFile(exchange);
+  return unlessRefused(() => nextConfiguration(inForce, readJson(file), file, suite).manifest);
 }
 
 /** Waits for a setup or a change, and then closes its links, if it has any. */

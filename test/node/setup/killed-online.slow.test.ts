@@ -204,6 +204,22 @@ it('a new bank that dies just after signing needs one member, whose command fail
   expect(await needless.ended).toBe(0);
 });
 
+it('a new bank that dies just after signing also joins with the admission that a member is told to send', async () => {
+  const { world, lines } = await joining('ab');
+  const run = (bank: string, kill?: Kill) => new MortalProcess(() => world.spawn(lines[bank]!), kill);
+  const members = [run('a'), run('b')];
+  await run('e', afterSigning('e')).ended;
+  await until(() => members.every(hasWritten('reconfiguration.json')));
+  await dismiss(...members);
+
+  const second = run('e');
+  await until(() => /ask any one member/.test(world.printed));
+  world.write('exchange-e/add-e/reconfiguration.json', world.json('exchange-a/add-e/reconfiguration.json'));
+  await until(() => hasWritten('node.json')(second));
+  await dismiss(second);
+  expect(await second.ended).toBe(0);
+});
+
 it('a program that dies just after signing joins through one member’s repeated call, with the members’ schedule', async () => {
   const world = await runningWorld('ab');
   const { address, fingerprint, id, inviter } = await introduce(world);
