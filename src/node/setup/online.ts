@@ -2,14 +2,19 @@
 
 import { join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
+import { unlessRefused } from '../../errors/error.js';
 import { setupSocket } from '../../host/transport/setup-calls.js';
 import { existsSync } from '../../system/files.js';
+import { readJson } from '../../system/input.js';
 import { firstDetailsOf } from '../results/epoch-notes.js';
 import { sealedEpochs } from '../results/kept-seals.js';
 import type { NodeSetup } from '../service/job.js';
+import { type ConsortiumConfiguration, nextConfiguration } from '../service/reconfiguration.js';
 import { type Exchange, offerManifest } from './exchange.js';
+import { admissionFile } from './invitation.js';
 import { fingerprintIn, type ManifestChange } from './membership.js';
 import type { Partner } from './setup-links.js';
 import { wordingOf } from './wording.js';
@@ -51,8 +56,8 @@ export async function linkMember(
 }
 
 /**
- * Returns the other banks that may still wait for the last files of the manifest in force. One that the last
- * epoch compared has finished.
+ * Returns the other banks that may still wait for the last files of the manifest in force. One that has taken
+ * part in any epoch under it has finished.
  * @param change the change that led to that manifest, or null for the first. Only its new banks and keys count,
  * because the node of any other bank follows by itself.
  */
@@ -60,14 +65,15 @@ export function possiblyWaiting(
   { config, consortium: { manifest, chain } }: Pick<Member, 'config' | 'consortium'>,
   change: Pick<ManifestChange, 'add' | 'rotate'> | null,
 ): string[] {
-  const last = sealedEpochs(config.results).at(-1) ?? -1;
-  const notCompared = last < chain.epoch ? null : firstDetailsOf(config.results, last)?.notCompared;
-  const isAbsent = (id: string): boolean =>
-    notCompared?.some(({ bank, cause }) => bank === id && cause === 'left-out') ?? true;
+  const epochs = sealedEpochs(config.results).filter((epoch) => epoch >= chain.epoch);
+  const wasAbsent = (id: string, epoch: number): boolean => {
+    const notCompared = firstDetailsOf(config.results, epoch)?.notCompared;
+    return notCompared?.some(({ bank, cause }) => bank === id && cause === 'left-out') ?? true;
+  };
   const hasNewKeys = (id: string): boolean =>
     !change || Object.hasOwn(change.add, id) || id === change.rotate?.bank;
   const others = manifest.banks.map(({ id }) => id).filter((id) => id !== config.bank);
-  return others.filter(hasNewKeys).filter(isAbsent);
+  return others.filter(hasNewKeys).filter((id) => epochs.every((epoch) => wasAbsent(id, epoch)));
 }
 
 /**
@@ -86,6 +92,19 @@ export async function offerSignatures(member: Member, secrets: BankSecrets, exch
 
   const ids = manifest.banks.map(({ id }) => id);
   await linkMember(member, secrets, previous?.manifest, partnersOf(manifest, { add: {} }, ids, config.peers));
+}
+
+/**
+ * Returns the manifest of a valid admission in the folder of a change, or null. It has all signatures, so it
+ * also helps a bank that was down in the last round.
+ */
+export function admittedManifest(
+  inForce: ConsortiumConfiguration,
+  exchange: string,
+  suite: Suite,
+): Manifest | null {
+  const file = admissionFile(exchange);
+  return unlessRefused(() => nextConfiguration(inForce, readJson(file), file, suite).manifest);
 }
 
 /** Waits for a setup or a change, and then closes its links, if it has any. */
