@@ -74,13 +74,19 @@ describe('nodes under the private profile', () => {
     expect([...status.silent]).toEqual([BANKS[2]]);
   });
 
+  it('pass the check without their share, and are told what that costs', async () => {
+    await world.configure({});
+    world.write('a/manifest.json', manifestDocument(manifest));
+    const onNotice = vi.fn();
+    const options = { log: 'new', thorough: true, onNotice } as const;
+    const { problems, setup } = await inspectNode(world.at('a/node.json'), options);
+    expect(problems).toEqual([]);
+    expect(onNotice).toHaveBeenCalledWith(expect.stringMatching(/one fault fewer.*--lost-share/s));
+    setup!.keyring.erase();
+  });
+
   it('prefetch OPRF outputs, wait for a bank that is evaluating, and change the key without stopping', async () => {
     await world.configure({ oprfThreads: 0, epochs: { gatherMs: 0, evaluationMs: 900_000 } });
-    world.write('a/manifest.json', manifestDocument(manifest));
-    const { problems } = await inspectNode(world.at('a/node.json'), { log: 'new', thorough: true });
-    expect(problems.map(({ reason }) => reason)).toEqual([
-      expect.stringContaining('share of the OPRF key is missing'),
-    ]);
     const second = found(first, true);
     install(first, 'manifest.json');
     install(second, 'successors/after-0.manifest.json');
