@@ -45,9 +45,13 @@ export class ServedCluster extends TableCluster {
     return this.#lines.get(`${bank} ${event}`);
   }
 
-  async get(bank: string, path: string): Promise<{ status: number; body: string }> {
+  fetch(bank: string, path: string): Promise<Response> {
     const headers = { authorization: `Bearer ${this.node(bank).read('token')!.trim()}`, connection: 'close' };
-    const response = await fetch(`${this.lastLine(bank, 'page served')!.url}${path}`, { headers });
+    return fetch(`${this.lastLine(bank, 'page served')!.url}${path}`, { headers });
+  }
+
+  async get(bank: string, path: string): Promise<{ status: number; body: string }> {
+    const response = await this.fetch(bank, path);
     return { status: response.status, body: await response.text() };
   }
 
