@@ -25,12 +25,13 @@ async function toArray<T>(items: AsyncIterable<T>): Promise<T[]> {
 /** Replaces the streams of a result by arrays. */
 async function readStreams(result: EpochResult) {
   if (result.state !== 'complete') return result;
-  const { rows, changes, corrections, tree } = result;
+  const { rows, changes, corrections, overwrites, tree } = result;
   return {
     ...result,
     rows: await toArray(rows),
     changes: await toArray(changes),
     corrections: corrections && (await toArray(corrections)),
+    overwrites: overwrites && (await toArray(overwrites)),
     tree: await toArray(tree),
   };
 }
