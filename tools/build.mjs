@@ -123,10 +123,10 @@ async function addCodePages() {
   const { getEncodings } = await import('iconv-lite');
   const { encodingNamed } = await import('../dist/sources/encodings/encodings.js');
   const { decodeStrictly } = await import('../dist/sources/encodings/decoder.js');
-  const pageOf = (encoding) =>
-    Array.from({ length: 256 }, (_, byte) => decodeStrictly(encoding, Uint8Array.of(byte)) ?? '\ufffd').join(
-      '',
-    );
+  const pageOf = (encoding) => {
+    const codeOf = (_, byte) => (decodeStrictly(encoding, Uint8Array.of(byte)) ?? '\ufffd').charCodeAt(0);
+    return Array.from({ length: 256 }, codeOf).map((code, byte, codes) => code - (codes[byte - 1] ?? 0));
+  };
   const numbered = getEncodings().filter((name) => /^(cp[478]\d\d|windows125\d)$/.test(name));
   const encodings = [...numbered, 'iso-8859-1'].map(encodingNamed);
   const pages = encodings.map((encoding) => [encoding, pageOf(encoding)]);
