@@ -281,13 +281,15 @@ class WeekSimulation {
     await scheduler.advance(POLL_MS);
   }
 
-  /** Dates a bank's export to the moment before its last result, so that it is under a day old tonight. */
+  /** Dates the export that a bank last compared to the moment before that result, so that it is under a day old tonight. */
   #delayLastExport(node: SimulatedNode): void {
     const { computer } = node;
     const { clockOffset } = computer;
     const last = epochFolder('results', this.#epochsOf(node).at(-1)!);
-    const { written } = JSON.parse(node.read(`${last}/epoch.json`)!);
-    computer.clockOffset += Date.parse(written) - 1 - computer.wallTime;
+    const details = JSON.parse(node.read(`${last}/epoch.json`)!);
+    const exported = new Date(Date.parse(details.written) - 1);
+    node.write(`${last}/epoch.json`, JSON.stringify({ ...details, exported }));
+    computer.clockOffset += exported.getTime() - computer.wallTime;
     node.write('export.csv', node.read('export.csv')!);
     computer.clockOffset = clockOffset;
   }
