@@ -58,12 +58,14 @@ function canStandFor(form: TrackedBreak, entry: TrackedBreak): boolean {
  */
 function isCoveredByLaterForms(entry: TrackedBreak, tracked: ReadonlyMap<string, TrackedBreak>): boolean {
   if (!entry.observation.fate) return false;
-  const covered = [...entry.otherForms]
+  const forms = [...entry.otherForms]
     .map((id) => tracked.get(id)!)
-    .filter((form) => canStandFor(form, entry))
-    .flatMap(debtorsOf);
+    .filter((form) => canStandFor(form, entry));
+  const covered = forms.flatMap(debtorsOf);
   const debtors = debtorsOf(entry);
-  return debtors.length > 0 && debtors.every((bank) => covered.includes(bank));
+  // A break on which nothing is owed any more waits only for the later form to end.
+  if (debtors.length === 0) return forms.length > 0 && entry.observation.fate === 'waiting';
+  return debtors.every((bank) => covered.includes(bank));
 }
 
 /** Decides anew which forms of the breaks with these ids are superseded. */

@@ -92,7 +92,7 @@ it('a break that gets worse keeps its age and its owner, also under a sensitive 
   ]);
 });
 
-it('a correction clears its break while another bank lacks the row, or differs in another field', async () => {
+it('a correction clears its break while another bank lacks the row, and leaves it to an undisclosed one', async () => {
   const fields = { k, v: { type: 'string' }, w: { type: 'string' } };
   const { open, cluster } = consortium('abcd', schemaWith({ fields }));
   await cluster.start();
@@ -110,12 +110,7 @@ it('a correction clears its break while another bank lacks the row, or differs i
     return (await open()).breaks().map(({ field, status }) => `${field} ${status}`);
   };
   expect((await sealWith(0, 'y')).sort()).toEqual(['(existence) open', 'v open', 'v open', 'w open']);
-  expect((await sealWith(1, 'x')).sort()).toEqual([
-    '(existence) open',
-    '(record) open',
-    'v cleared',
-    'v cleared',
-  ]);
+  expect((await sealWith(1, 'x')).sort()).toEqual(['(existence) open', '(record) open', 'v cleared']);
 });
 
 it('a break is listed once whichever form it has, and what people signed on a form keeps its meaning', async () => {
