@@ -8,9 +8,10 @@ import { BOUNDS, type Choice, DEFAULT_SCENARIO, fragmentOf } from '../play/scena
 
 type Option = readonly [value: string, label: string, hint?: string, group?: string];
 
-const RUNNABLE = STRATEGY_TARGETS.filter(
-  ({ description }) => !/^(with proofs|with a reconcile function|private profile)/.test(description),
-);
+/** The conditions of a strategy that the playground's consortium and table never meet. */
+const UNMET = /^(with proofs|with a reconcile function|private profile|if a field has the rule latest)/;
+
+const RUNNABLE = STRATEGY_TARGETS.filter(({ description }) => !UNMET.test(description));
 
 function strategyOption({ name, description, target }: (typeof RUNNABLE)[number]): Option {
   const group = `Against ${target}`;
