@@ -1,5 +1,5 @@
 // Four real nodes go from the last release with protocol 14 to this one, and move to protocol 15. One of them then loses
-// its disk, and follows the runbook.
+// its disk, and follows docs/guides/backup.md.
 
 import { rmSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
@@ -30,7 +30,7 @@ import {
 
 const OLD = bundled(BEFORE_PROTOCOL_15);
 const commandsIn = (section: string): string[] =>
-  blocksOf(textOf(`docs/guides/runbook.md#${section}`)).map(({ code }) =>
+  blocksOf(textOf(`docs/guides/backup.md#${section}`)).map(({ code }) =>
     code.trim().replace('npx concordat ', ''),
   );
 

@@ -1,4 +1,4 @@
-// Follows docs/reference/compatibility.md with four real nodes, from a build of the previous release to this one.
+// Follows docs/guides/upgrade.md with four real nodes, from a build of the previous release to this one.
 // Each suite is a story whose tests run in order: the guide as it is written, an upgrade with faults and a rollback,
 // missed days, and a recovery.
 

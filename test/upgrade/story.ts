@@ -43,7 +43,7 @@ setInterval(() => (offset = read()), 20).unref();
 Date.now = () => now() + offset;`;
 
 export const guideLines = (language: string): string[] =>
-  blocksOf(textOf('docs/reference/compatibility.md#upgrade-concordat'))
+  blocksOf(textOf('docs/guides/upgrade.md'))
     .filter((block) => block.language === language)
     .flatMap(({ code }) => code.trim().replaceAll('npx concordat ', '').split('\n'));
 const [, startLine] = guideLines('sh');

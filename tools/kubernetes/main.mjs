@@ -1,4 +1,4 @@
-// Follows docs/guides/deploy.md with examples/kubernetes. North runs in the example's pods, and south beside them.
+// Follows docs/guides/kubernetes.md with examples/kubernetes. North runs in the example's pods, and south beside them.
 // Start it with `.ci/nightly kubernetes`, which makes it root in network and process namespaces of its own.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
@@ -31,7 +31,7 @@ const get = (name) => JSON.parse(kubectl(`-n concordat get -o json ${name}`));
 const bootMachine = () => new Machine(folder, (name) => get(`secret/${name}`));
 let machine = bootMachine();
 
-const guide = fs.readFileSync(join(ROOT, 'docs/guides/deploy.md'), 'utf8');
+const guide = fs.readFileSync(join(ROOT, 'docs/guides/kubernetes.md'), 'utf8');
 /** Returns the arguments of the guide's only `kubectl` command that contains a text. */
 function guideCommand(text) {
   const lines = guide.match(/(?<=^kubectl ).*/gm).filter((line) => line.includes(text));

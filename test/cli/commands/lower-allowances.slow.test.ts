@@ -7,7 +7,7 @@ import { build } from '../built.js';
 import { addFingerprints } from '../fingerprints.js';
 import { openShell, outputOf, type Run, said, withCarriedFiles } from '../shell.js';
 
-const advice = withCarriedFiles(textOf('docs/guides/privacy.md#operate-under-the-private-profile'))
+const advice = withCarriedFiles(textOf('docs/guides/private-profile.md'))
   .split(/^## /m)
   .find((section) => section.startsWith('Lower the allowances'))!;
 const members = withCarriedFiles(textOf('docs/guides/changes.md#change-the-members-or-the-schema'));

@@ -18,7 +18,7 @@ import { Folder } from '../folder.js';
 import { banks, password, schema } from './setup-fixture.js';
 
 const suite = defaultSuite(await loadBls());
-const guide = textOf('docs/guides/privacy.md#operate-under-the-private-profile');
+const guide = textOf('docs/guides/private-profile.md');
 const VERIFY = guide.match(/(?<=^concordat )verify .*/gm)!;
 const created = new Folder();
 const folders = [created];

@@ -13,14 +13,9 @@ import { createTokens, hasSoftHsm, MODULE, PIN } from './softhsm.js';
 
 const world = new World();
 const children: ChildProcess[] = [];
-const [ENROL, ENROL_NEW, KEYGEN, INIT] = blocksOf(
-  textOf('docs/guides/deploy.md#keep-the-keys-in-a-hardware-token'),
-).flatMap(({ code }) => code.trim().replaceAll('concordat ', '').split('\n')) as [
-  string,
-  string,
-  string,
-  string,
-];
+const [ENROL, ENROL_NEW, KEYGEN, INIT] = blocksOf(textOf('docs/guides/hardware-token.md')).flatMap(
+  ({ code }) => code.trim().replaceAll('concordat ', '').split('\n'),
+) as [string, string, string, string];
 const LOGIN = 'token login north/north.keystore.json --pin-file pin';
 
 const wordsOf = (line: string, bank = ''): string[] =>

@@ -51,7 +51,7 @@ it('two programs and two commands create a consortium, seal three epochs under t
   folder.write('west.csv', 'id,balance\n1,12.50\n2,7.10\n');
   replaceFile(folder.at('password'), PASSWORD, { mode: 0o600 });
   // The operators follow the guide to production, with their own names and paths.
-  const [keygenLine, initLine] = blocksOf(textOf('docs/guides/run-a-node.md#run-a-node-in-production'));
+  const [keygenLine, initLine] = blocksOf(textOf('docs/guides/deploy.md#4-create-the-consortium'));
   const follow = async (line: string, bank: string, ...more: string[]) => {
     const words = line
       .replace('north', bank)

@@ -113,11 +113,9 @@ describe('the one result of a bank', () => {
       code: 'EPOCH_HALTED',
     });
     const minutes = Math.round((cluster.scheduler.now - startedAt) / 60_000);
-    expect(
-      textOf('docs/guides/run-a-node.md#run-a-node-in-production').match(
-        /fails after about (\d+) minutes/,
-      )?.[1],
-    ).toBe(`${minutes}`);
+    expect(textOf('docs/guides/nightly-jobs.md').match(/fails after about (\d+) minutes/)?.[1]).toBe(
+      `${minutes}`,
+    );
   });
 
   it('is neither replaced nor pruned if the services seal further epochs while the bank lingers', async () => {

@@ -1,4 +1,4 @@
-// Runs generated weeks of a daily table that is set up as "Daily tables" in docs/guides/run-a-node.md says. The verdict comes
+// Runs generated weeks of a daily table that is set up as docs/guides/daily-tables.md says. The verdict comes
 // from what was written into the exports, and shares no code with the node's calendar.
 import { describe, expect, it } from 'vitest';
 import type { LedgerBreak } from '../../../src/extensions/ledger/contract.js';

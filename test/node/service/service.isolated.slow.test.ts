@@ -382,7 +382,7 @@ describe('node check', () => {
 });
 
 describe('the tutorial with four nodes', () => {
-  const guide = textOf('docs/guides/run-a-node.md#run-four-nodes-on-one-machine');
+  const guide = textOf('docs/guides/run-a-node.md');
 
   // On free ports, with a cheap keystore, and in one process. The installation is that of test/package.
   it('leads four banks to the second epoch in sixteen commands', async ({ onTestFinished }) => {
