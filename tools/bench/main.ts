@@ -7,7 +7,7 @@
 //   npm run bench -- kept-epochs        the disk and start-up of a node that keeps 10,000 epochs
 //
 // `npm run bench -- --against COMMIT` compares simulated epochs with those of another build; see --help.
-// `npm run bench -- truth` prints the figures of docs/explanation/how-it-works.md.
+// `npm run bench -- truth` prints the figures of docs/explanation/comparison.md.
 // `npm run bench -- sweep [COMMIT]` compares the processor time of a sweep with that of separate simulations.
 // `npm run bench -- sweep-estimate` compares the processor time that a sweep estimates with the time that it takes.
 // `npm run bench -- protocols` compares the rounds, bytes and processor time of protocols 15 and 14.

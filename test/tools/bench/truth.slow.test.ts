@@ -13,7 +13,7 @@ describeWithExternalData('the benchmark of accuracy', () => {
     const total = table.split('\n').find((row) => row.includes('all held-out days'))!;
     const [cells, voting, , , rules, , decided, votingOnDecided] = figuresIn(total);
 
-    const paragraphs = paragraphsOf(textOf('docs/explanation/how-it-works.md#compared-with-other-tools'));
+    const paragraphs = paragraphsOf(textOf('docs/explanation/comparison.md#accuracy-against-plain-voting'));
     const paragraph = paragraphs.find((each) => each.includes('npm run bench -- truth'))!;
     expect(figuresIn(paragraph).slice(-5)).toEqual([
       count(decided!),
