@@ -43,7 +43,7 @@ async function run(program: string): Promise<unknown> {
   return JSON.parse(stdout);
 }
 
-const reference = textOf('docs/guides/library.md#what-to-import');
+const reference = textOf('docs/reference/library.md#what-to-import');
 
 /** Returns the entry points in the passages of the reference that match a pattern, and throws if there are none. */
 function entryPointsIn(passage: RegExp): string[] {

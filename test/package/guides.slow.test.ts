@@ -69,13 +69,13 @@ it('the first tutorial gives the files that it shows', async () => {
 });
 
 describe('the programs of the guides', () => {
-  /** A program is a `ts` block that a `text` block follows: what it prints. */
+  /** A program is an untitled `ts` block that a `text` block follows: what it prints. */
   const pages = markdownFiles().filter((file) => /^docs\/(tutorials|guides|reference)\//.test(file));
   const programs = pages.flatMap((file) => {
     const blocks = blocksOf(textOf(file));
     return blocks.flatMap((block, i): { name: string; code: string; printed: string }[] => {
       const next: Block | undefined = blocks[i + 1];
-      if (block.language !== 'ts' || next?.language !== 'text') return [];
+      if (block.language !== 'ts' || block.title !== '' || next?.language !== 'text') return [];
       return [{ name: `${file}:${block.line}`, code: block.code, printed: next.code }];
     });
   });

@@ -1,4 +1,4 @@
-// Installs the package with npm itself, in both ways that the README names. npm runs different scripts for
+// Installs the package with npm itself, in both ways that the documents name. npm runs different scripts for
 // each. A git install has the last commit, without uncommitted changes.
 
 import { execFile, spawnSync } from 'node:child_process';

@@ -72,18 +72,24 @@ const schema = defineSchema({
   fields: { id: { type: 'integer' }, balance: { type: 'integer' } },
 });
 
-/** Returns the block of the tutorial on embedding that has this text. */
-const tutorialCodeWith = (text: string): string =>
-  blocksOf(textOf('docs/tutorials/embedding.md#embed-a-bank-in-your-service')).find(({ code }) =>
-    code.includes(text),
-  )!.code;
+const NIGHTLY = 'docs/guides/lifecycle.md#run-only-at-night';
+const MIRROR = 'docs/tutorials/embedding.md#mirror-the-agreed-table';
 
-it('the tutorial’s test of a nightly program has a clean night, and one that leaves the bank out', async () => {
+/** Returns the block of a section that has this text. */
+const codeWith = (section: string, text: string): string =>
+  blocksOf(textOf(section)).find(({ code }) => code.includes(text))!.code;
+
+it('the guide’s test of a nightly program has a clean night, and one that leaves the bank out', async () => {
   const banks = ['north', 'south', 'east', 'west'] as const;
   const consortium = await createTestConsortium({ schema, banks, records: [{ id: 1, balance: 1 }] });
   onTestFinished(() => consortium.close());
   const results: EpochResult[] = [];
-  const test = new AsyncFunction('consortium', 'north', 'handleResult', tutorialCodeWith('consortium.crash'));
+  const test = new AsyncFunction(
+    'consortium',
+    'north',
+    'handleResult',
+    codeWith(NIGHTLY, 'consortium.crash'),
+  );
   await test(consortium, consortium.banks.north, (result: EpochResult) => results.push(result));
   expect(results).toMatchObject([
     { epoch: 0, isClean: true },
@@ -91,7 +97,7 @@ it('the tutorial’s test of a nightly program has a clean night, and one that l
   ]);
 });
 
-it('the tutorial’s recipe gives a crashed program its sealed rows once, while the other banks are gone', async () => {
+it('the guide’s recipe gives a crashed program its sealed rows once, while the other banks are gone', async () => {
   const world = new EmbeddedWorld();
   onTestFinished(() => world.remove());
   await world.configure();
@@ -108,7 +114,7 @@ it('the tutorial’s recipe gives a crashed program its sealed rows once, while 
       for await (const row of rows ?? []) handled.push({ epoch, ...row });
     },
   };
-  const code = tutorialCodeWith('lastHandledEpoch').replace(/^import .*/, '');
+  const code = codeWith(NIGHTLY, 'lastHandledEpoch').replace(/^import .*/, '');
   const recipe = new AsyncFunction('lastHandledEpoch', ...Object.keys(scope), code);
 
   // A crash on the first night leaves a log, but no result.
@@ -124,11 +130,10 @@ it('the tutorial’s recipe gives a crashed program its sealed rows once, while 
 });
 
 it('the tutorial’s mirror trusts only sealed rows after its bank was restored from an older snapshot', async () => {
-  const [source] = /^async function mirror.*?^}/ms.exec(transpiled(tutorialCodeWith('function mirror')))!;
+  const [source] = /async function mirror.*?^}/ms.exec(transpiled(codeWith(MIRROR, 'function mirror')))!;
   const table = new Map<bigint, { id: bigint }>();
   const doubtful = new Set<bigint>();
-  const quiet = { warn() {} };
-  const mirror = new Function('table', 'doubtful', 'console', `return ${source}`)(table, doubtful, quiet);
+  const mirror = new Function('table', 'doubtful', `return ${source}`)(table, doubtful);
   let rows = [{ id: 1, balance: 1 }];
   const cluster = new TableCluster({ schema, records: () => rows });
   const node = cluster.node('d');

@@ -16,7 +16,7 @@ import {
   transpiled,
   typeErrors,
 } from './consumer.js';
-import { examplesIn, figuresIn, paragraphsOf, snippets, textOf } from './documents.js';
+import { blocksOf, examplesIn, figuresIn, paragraphsOf, snippets, textOf } from './documents.js';
 import { Installed, PACKAGE } from './installed.js';
 
 const run = promisify(execFile);
@@ -120,6 +120,12 @@ const FAULTS = {
   missing: `import { verifySeal } from 'concordat'; const { nothing } = await verifySeal({}, {}); void nothing;`,
 };
 
+/** Writes the files that the programs of the embedding tutorial import into a folder of the project. */
+function writeTutorialFiles(folder: string): void {
+  for (const { title, code } of blocksOf(textOf('docs/tutorials/embedding.md')))
+    if (title !== '') project.write(`${folder}/${title}`, code);
+}
+
 describe('in a strict project of somebody else, declarations of packages checked', () => {
   it.each(Object.entries(CONSUMERS))(
     'that resolves as %s, all examples type-check, and no wrong program does',
@@ -130,6 +136,7 @@ describe('in a strict project of somebody else, declarations of packages checked
         [project.write('all.ts', all.join('\n')), 'entry points'],
         ...(consumer.onNode ? [] : [[project.write('globals.d.ts', GLOBALS), 'globals'] as const]),
       ]);
+      writeTutorialFiles('snippets');
       for (const [i, snippet] of snippets().entries()) {
         const code = asModule(snippet);
         if (consumer.onNode || !isForNode(code))
@@ -251,6 +258,7 @@ it('accepts only its own transports for a bank, and hides what is not promised',
 });
 
 it('type-checks the programs of the tutorials in a project on Node.js that resolves as a bundler does', () => {
+  writeTutorialFiles('tutorials');
   const files = snippets()
     .filter(({ place }) => /^docs.tutorials/.test(place))
     .map((snippet, i) => project.write(`tutorials/${i}.ts`, asModule(snippet)));

@@ -1,0 +1,78 @@
+// Runs the files of the embedding tutorial, side by side as a reader saves them.
+
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { build } from '../cli/built.js';
+import { Folder } from '../cli/folder.js';
+import { freeAddresses } from '../node/service/world.js';
+import { transpiled } from './consumer.js';
+import { blocksOf, textOf } from './documents.js';
+import { installForShell } from './shell.js';
+
+const blocks = blocksOf(textOf('docs/tutorials/embedding.md'));
+const env = { ...process.env, CONCORDAT_PASSWORD: 'only for this test' };
+
+let folder: Folder;
+beforeAll(() => {
+  build();
+  folder = new Folder();
+  installForShell(folder);
+  for (const { title, code } of blocks)
+    if (title !== '') folder.write(title.replace(/mts$/, 'mjs'), transpiled(code));
+});
+afterAll(() => folder.remove());
+
+const run = (file: string) => promisify(execFile)(process.execPath, [file], { cwd: folder.path, env });
+
+it('the service passes its test, and prints what the page says', async () => {
+  const { stdout } = await run('service.test.mjs');
+  expect(stdout).toBe(blocks.find(({ language }) => language === 'text')!.code);
+});
+
+const MIRRORING = `
+import { createTestConsortium } from 'concordat/testing';
+import { mirror, table } from './mirror.mjs';
+import { schema } from './service.mjs';
+
+let records = [{ id: 1, balance: '12.50' }, { id: 2, balance: '7.00' }];
+const banks = ['north', 'south', 'east', 'west'];
+const consortium = await createTestConsortium({ schema, banks, profile: 'shared', records: () => records });
+const mirroring = mirror(consortium.banks.north);
+await consortium.runEpoch();
+records = [{ id: 1, balance: '13.00' }];
+await consortium.runEpoch();
+while (table.size > 1) await consortium.clock.advance(100);
+await consortium.close();
+await mirroring;
+console.log(JSON.stringify([...table.values()]));
+`;
+
+it('the mirror follows a changed and a removed row', async () => {
+  const { stdout } = await run(folder.write('mirroring.mjs', MIRRORING));
+  expect(JSON.parse(stdout)).toEqual([{ id: '1', balance: '13.00' }]);
+});
+
+it('four real banks are set up, print what the page says, and stop on SIGTERM', async () => {
+  const setup = folder
+    .text('setup.mjs')
+    .replace(/address = .*/, `address = ${JSON.stringify(await freeAddresses(4))}[banks.length];`)
+    .replace('createKeys(own(bank))', 'createKeys({ ...own(bank), kdfCost: 10 })');
+  await run(folder.write('setup.mjs', setup));
+
+  const banks = ['north', 'south', 'east', 'west'].map((bank) =>
+    spawn(process.execPath, ['main.mjs', `${bank}/node.json`], { cwd: folder.path, env }),
+  );
+  onTestFinished(() => {
+    for (const bank of banks) bank.kill('SIGKILL');
+  });
+  const firstLines = await Promise.all(banks.map(({ stdout }) => once(createInterface(stdout), 'line')));
+  const [, promised] = /prints `(.+?)`/.exec(textOf('docs/tutorials/embedding.md#open-the-bank'))!;
+  expect(firstLines.flat()).toEqual(banks.map(() => promised));
+
+  const exits = banks.map((bank) => once(bank, 'exit'));
+  for (const bank of banks) bank.kill('SIGTERM');
+  expect(await Promise.all(exits)).toEqual(banks.map(() => [0, null]));
+});
