@@ -159,10 +159,11 @@ describe('the pages of a sample package', () => {
       alwaysCreateEntryPointModule: true,
       readme: write(
         'shop/README.md',
-        '# Shop\n\nIt sells `things`.\n\n```\ninstall\n```\n\n```ts\nusage\n```\n\nIt works.\n\n## History\n\nIt is old.\n',
+        '# Shop\n\nIt sells `things`.\n\nIt is small.\n\n## Use\n\n```\ninstall\n```\n\n```ts\nusage\n```\n\nIt works.\n\n## History\n\nIt is old.\n',
       ),
       tsconfig: write('shop/tsconfig.json', '{ "compilerOptions": { "noLib": true, "types": [] } }'),
       plugin: [plugin('landing-page.mjs')],
+      startWith: ['close'],
       theme: 'sample',
       highlightLanguages: ['typescript' as const],
       skipErrorChecking: true,
@@ -179,9 +180,9 @@ describe('the pages of a sample package', () => {
     await app.generateDocs((await app.convert())!, join(folder, 'shop/site'));
   });
 
-  it('begin with the commands and the example of the README, and then list the entry points with their stability', () => {
+  it('begin with the README’s sentence, command and example, and then list the first names and the entry points', () => {
     expect(textOfPage('index.html')).toContain(
-      'It sells things . install Copy usage Copy It works. Main entry points import from what it is for shop Opens shops. open trial experimental Tries things. History It is old.',
+      'It sells things . install Copy usage Copy start with from what it does close shop Closes a shop. It works. Main entry points import from what it is for shop Opens shops. open trial experimental Tries things. Overview It is small. History It is old.',
     );
   });
 

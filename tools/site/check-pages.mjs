@@ -58,22 +58,31 @@ async function navigatedDocuments() {
   return links.map((link) => ({ ...link, url: pageOf(link.url) }));
 }
 
-test('the navigation begins with "Start here"', async () => {
+test('the navigation begins with "Use the library"', async () => {
   await open('index.html');
-  assert.equal((await page.locator('#tsd-nav-container summary').first().innerText()).trim(), 'Start here');
+  assert.equal(
+    (await page.locator('#tsd-nav-container summary').first().innerText()).trim(),
+    'Use the library',
+  );
 });
 
-test('the home page has the problem and the commands before the table of entry points', async () => {
+test('the home page has one sentence, the line that installs, an example and the six first names', async () => {
   await open('index.html');
-  const text = await page.innerText('.col-content');
-  const positions = ['Several banks keep', 'npm start', 'concordat sweep', 'import from'].map((words) =>
-    text.indexOf(words),
-  );
-  assert.ok(positions[0] >= 0);
-  assert.deepEqual(
-    positions,
-    positions.toSorted((a, b) => a - b),
-  );
+  const [, sentence, install, example, names] = await page
+    .locator('.col-content .tsd-typography > *')
+    .allInnerTexts();
+  assert.match(sentence, /^Concordat [^.]+\.$/);
+  assert.match(install, /^npm install /);
+  assert.match(example, /^import /);
+  assert.deepEqual(names.match(/^\w+(?=\tconcordat)/gm), [
+    'defineSchema',
+    'reconcile',
+    'openBank',
+    'createTestConsortium',
+    'verifyTable',
+    'simulate',
+  ]);
+  assert.match(await page.innerText('.col-content'), /import from.*npm start.*concordat sweep/s);
 });
 
 test('the tables of entry points list the first calls of a real bank, and no experimental name', async () => {

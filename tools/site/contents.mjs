@@ -5,7 +5,7 @@ import { posix, resolve } from 'node:path';
 const readPage = () => readFileSync(resolve(import.meta.dirname, '../../docs/contents.md'), 'utf8');
 
 /** Matches a link to a document that begins an item of a list. */
-const LISTED_LINK = /^- \[(.+?)\]\(([^)]+)\.md\)/gm;
+const LISTED_LINK = /^(?:-|\d+\.) \[(.+?)\]\(([^)]+)\.md\)/gm;
 /** Matches a link to a generated page that does not begin an item of a list. */
 const AUDIT_TABLE_LINK = /(?<!^- )\[([^\]]+)\]\((generated\/[^)]+)\.md\)/gm;
 
