@@ -1,6 +1,6 @@
 import { checksPage } from '../../test/checks/page.js';
 import { commandsPage } from './commands.js';
-import { errorsPage } from './errors.js';
+import { errorsPage, otherErrorsPage } from './errors.js';
 import { featuresPage } from './features.js';
 import { mutationsPage } from './mutations.js';
 import { packagesPage } from './packages.js';
@@ -13,6 +13,7 @@ export const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   errors: errorsPage,
   features: featuresPage,
   mutations: mutationsPage,
+  'other-errors': otherErrorsPage,
   packages: packagesPage,
   routing: routingPage,
 };
