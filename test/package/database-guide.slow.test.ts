@@ -1,4 +1,4 @@
-// Follows docs/reference/results.md with the real psql and duckdb, on the files of a dry run and of a node.
+// Follows docs/guides/database.md with the real psql and duckdb, on the files of a dry run and of a node.
 import { execFileSync } from 'node:child_process';
 import { chmodSync } from 'node:fs';
 import { delimiter, dirname } from 'node:path';
@@ -12,9 +12,7 @@ import { PASSWORD, POSTGRES_BIN, startPostgres } from '../sources/postgres-serve
 import { blocksOf, textOf } from './documents.js';
 
 const block = (title: string): string =>
-  blocksOf(textOf('docs/reference/results.md#load-the-results-into-a-database')).find(
-    (each) => each.title === title,
-  )!.code;
+  blocksOf(textOf('docs/guides/database.md')).find((each) => each.title === title)!.code;
 const example = (file: string): string => textOf(`examples/mirror/${file}`);
 
 const SCHEMA = {
@@ -179,10 +177,7 @@ describe.each([
     const { folder, shell, sql } = await createMirror();
     sql(`CREATE TABLE t AS SELECT 'A' AS account, 'a\\b\n"c"' AS owner, 1 AS balance;`);
     folder.write('schema.json', SCHEMA);
-    folder.write(
-      'a.jsonl',
-      shell(/`(psql -At .*?)`/.exec(textOf('docs/guides/data-sources.md#read-files-and-databases'))![1]!),
-    );
+    folder.write('a.jsonl', shell(/`(psql -At .*?)`/.exec(textOf('docs/guides/data-sources.md'))![1]!));
     await concordat(folder.path, 'reconcile', '--schema', 'schema.json', 'a.jsonl');
     expect(folder.text('out/reconciled.csv')).toContain('A,"a\\b\n""c""",1.00');
   });

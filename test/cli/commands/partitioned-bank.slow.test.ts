@@ -116,12 +116,11 @@ it('the guide to a missed epoch finds a wrong amount in the table of another ban
 });
 
 it('the guide to loading results gives the loader the rows, the epoch and the index of every partition', () => {
-  const whole = blocksOf(textOf('docs/reference/results.md#load-the-results-into-a-database')).find(
-    ({ title }) => title === 'whole',
-  )!;
+  const whole = blocksOf(textOf('docs/guides/database.md')).find(({ title }) => title === 'whole')!;
   world.write('whole.sh', whole.code);
   world.write('load.sh', 'echo "loaded $(tail -n +2 "$1") $2 $3 $4"');
-  expect(
-    follow('docs/reference/results.md#load-the-results-into-a-database', 'partitions').match(/^loaded.*/gm),
-  ).toEqual(['loaded 1,5 0 null 0', 'loaded 2,,amount 0 null 1']);
+  expect(follow('docs/guides/database.md', 'partitions').match(/^loaded.*/gm)).toEqual([
+    'loaded 1,5 0 null 0',
+    'loaded 2,,amount 0 null 1',
+  ]);
 });

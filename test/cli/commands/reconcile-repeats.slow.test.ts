@@ -14,7 +14,7 @@ async function reconcile(schema: object, ...args: string[]) {
 }
 
 describe('a ledger export with the dialect of the guide', () => {
-  const guide = textOf('docs/guides/data-sources.md#reconcile-bank-statements');
+  const guide = textOf('docs/guides/statements.md');
   const fee = '2026-01-02,fee,-0.25\n';
   const ledger = `Date,Text,Amount\n${fee}2026-01-02,b,-34.5\n2026-01-02,c,0.001\n2025-12-31,a,1234.567\n${fee}`;
 
