@@ -31,7 +31,7 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
   infer: { ...timed('infer --no-budget'), full: 'small tall wide', trial: 'small' },
   primitives: timed('primitives'),
   report: { ...timed('report'), trial: '--rows 200' },
-  'busy-days': { ...timed('nodes busy-days'), trial: '--records 10000' },
+  'busy-days': { ...timed('nodes busy-days'), trial: '--records 10000 --pairs 1' },
   reconcile: { ...timed('nodes reconcile'), trial: '--records 8000' },
   differences: { ...timed('nodes differences'), trial: '--records 50000' },
 

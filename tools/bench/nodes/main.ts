@@ -20,6 +20,7 @@ interface Flags {
   readonly records: number;
   readonly profiles: readonly string[];
   readonly privateRecords: number;
+  readonly pairs: number;
   readonly minutes: number;
   readonly keep?: boolean;
 }
@@ -50,6 +51,7 @@ const command = new Command('npm run bench -- nodes')
       .default(PROFILES),
   )
   .option('--private-records <n>', 'the size of the table under the profile `private`', Number, 5000)
+  .option('--pairs <n>', 'the pairs of epochs for each share in the part `busy-days`', Number, 3)
   .option('--minutes <n>', 'the length of the soak', Number, 30)
   .option('--keep', 'keep the folders and logs of the nodes')
   .parse(process.argv.slice(3), { from: 'user' });
@@ -57,6 +59,7 @@ const flags = command.opts<Flags>();
 const { records, privateRecords } = flags;
 if (![records, privateRecords].every((size) => Number.isInteger(size) && size >= 2 * CHANGES))
   command.error(`A table needs at least ${2 * CHANGES} records, because ${CHANGES} change in each epoch.`);
+if (!Number.isInteger(flags.pairs) || flags.pairs < 1) command.error('--pairs must be a positive integer.');
 
 const scratch = mkdtempSync(join(tmpdir(), 'concordat-nodes-'));
 process.on('exit', () => flags.keep || rmSync(scratch, { recursive: true, force: true }));
@@ -142,36 +145,61 @@ async function feedsSection(): Promise<string[]> {
   return epochsTable('input', rows);
 }
 
-/** The percentages of the rows that change before each later epoch. */
+/** The percentages of the rows that change between the two epochs of a pair. */
 const BUSY_PERCENTAGES = [0.1, 1, 5, 20, 100];
+
+/** The costs of a new consortium's first epoch, and of the one that follows it at once. */
+interface EpochPair {
+  readonly first: EpochCost;
+  readonly later: EpochCost;
+}
+
+function measurePair(name: string, setup: Setup, percentage: number): Promise<EpochPair> {
+  return withConsortium(name, setup, async (consortium) => {
+    const first = await consortium.measureEpoch(0);
+    for (const { pid } of consortium.processes) resetPeak(pid!);
+    const later = await consortium.measureEpoch(1, Math.ceil((setup.records * percentage) / 100));
+    return { first, later };
+  });
+}
+
+/** Returns the row for one epoch of these pairs. Each time is divided by that of its own pair's first epoch. */
+function busyDayRow(name: string, pairs: readonly EpochPair[], epoch: keyof EpochPair): string {
+  const kinds = [(cost: EpochCost): Cost => cost, (cost: EpochCost): Cost => cost.job!];
+  const ratios = kinds.map((of) => median(pairs.map((pair) => of(pair[epoch]).ms / of(pair.first).ms)));
+  const peaks = kinds.map((of) => Math.max(...pairs.map((pair) => of(pair[epoch]).peakBytes)));
+  return line(name, String(pairs.length), ...ratios.map(times), ...peaks.map((bytes) => byteSize(bytes)));
+}
 
 async function busyDaysSection(): Promise<string[]> {
   const size = Math.ceil(records / 5);
   const terms = { ...PATIENT, profile: 'guarded' };
   const setup = { build, records: size, input: 'export', hasJob: true, terms } as const;
-  const table = [
-    line('changed rows', 'time of a service', 'time of a job', 'memory of a service', 'memory of a job'),
-    line('---', '--:', '--:', '--:', '--:'),
-  ];
-  await withConsortium('busy-days', setup, async (consortium) => {
-    const first = await consortium.measureEpoch(0);
-    function addRow(name: string, service: EpochCost): void {
-      const job = service.job!;
-      const ratios = [service.ms / first.ms, job.ms / first.job!.ms].map(times);
-      table.push(line(name, ...ratios, byteSize(service.peakBytes), byteSize(job.peakBytes)));
-      console.error(table.at(-1));
-      for (const { pid } of consortium.processes) resetPeak(pid!);
+  const cases = BUSY_PERCENTAGES.map((percentage) => ({ percentage, pairs: [] as EpochPair[] }));
+  // The cases take turns, because a machine's speed drifts.
+  for (let round = 0; round < flags.pairs; round++) {
+    for (const { percentage, pairs } of cases) {
+      pairs.push(await measurePair(`busy-days-${percentage}-${round}`, setup, percentage));
+      console.error(busyDayRow(`${percentage}%`, pairs.slice(-1), 'later'));
     }
+  }
 
-    addRow('the first epoch', first);
-    for (const [day, percentage] of BUSY_PERCENTAGES.entries()) {
-      const updates = Math.ceil((size * percentage) / 100);
-      addRow(`${percentage}%`, await consortium.measureEpoch(day + 1, updates));
-    }
-  });
+  const allPairs = cases.flatMap(({ pairs }) => pairs);
   return [
-    `Four nodes under \`guarded\` read exports of ${grouped(size)} rows. Three are services, which keep running, and the fourth is a job, which runs \`concordat node --once\`. Before each later epoch, a share of the amounts changes at all banks. Processor times are multiples of the first epoch's, and memory is the highest peak.`,
-    table.join('\n'),
+    `Four nodes under \`guarded\` read exports of ${grouped(size)} rows. Three are services, which keep running, and the fourth is a job, which runs \`concordat node --once\`. Each measurement is a pair: a new consortium seals its first epoch, a share of the amounts changes at all banks, and the second epoch follows at once. The shares take turns. A time is the median ratio of the two epochs' processor times, and memory is the highest peak.`,
+    [
+      line(
+        'changed rows',
+        'pairs',
+        'time of a service',
+        'time of a job',
+        'memory of a service',
+        'memory of a job',
+      ),
+      line('---', '--:', '--:', '--:', '--:', '--:'),
+      busyDayRow('the first epoch', allPairs, 'first'),
+      ...cases.map(({ percentage, pairs }) => busyDayRow(`${percentage}%`, pairs, 'later')),
+    ].join('\n'),
   ];
 }
 
