@@ -56,7 +56,7 @@ async function follow(page: string): Promise<string[]> {
 }
 
 it('the first tutorial gives the files that it shows', async () => {
-  const page = 'docs/tutorials/getting-started.md#your-first-reconciliation';
+  const page = 'docs/tutorials/getting-started.md';
   const [, verified] = await follow(page);
   expect(verified).toMatch(/dry run/i);
   expect(folder.text('out/breaks.csv')).toMatch(/^2,balance,.*7\.00.*9000\.00/m);
