@@ -196,20 +196,22 @@ test('a document’s links to source files open their pages', async () => {
 });
 
 test('the first result for an error code is the section that explains it', async () => {
-  const errorsPage = 'documents/docs_generated_errors.html';
-  const rows = readFileSync(resolve(import.meta.dirname, '../../docs/generated/errors.md'), 'utf8');
-  const codes = [...rows.matchAll(/^\| `(\w+)` \|/gm)].map(([, code]) => code);
+  const codes = ['errors', 'other-errors'].flatMap((name) => {
+    const rows = readFileSync(resolve(import.meta.dirname, `../../docs/generated/${name}.md`), 'utf8');
+    const url = `documents/docs_generated_${name}.html`;
+    return [...rows.matchAll(/^\| `(\w+)` \|/gm)].map(([, code]) => ({ code, url }));
+  });
   assert.ok(codes.length > 200);
   await openSearch();
   const missed = [];
   // All codes are indexed alike, and each query takes the browser a while.
-  for (const code of codes.filter((_, i) => i % 10 === 0)) {
-    if ((await search(code))[0] !== errorsPage) missed.push(code);
+  for (const { code, url } of codes.filter((_, i) => i % 10 === 0)) {
+    if ((await search(code))[0] !== url) missed.push(code);
   }
   assert.deepEqual(missed, []);
 
   await search('LOG_LOCKED');
-  assert.match(await page.getAttribute('#tsd-search-results a', 'href'), /#a-nodes-state-folder$/);
+  assert.match(await page.getAttribute('#tsd-search-results a', 'href'), /#opening-a-bank$/);
 });
 
 test('no single character and no operator of lunr makes the search throw', async () => {
@@ -222,11 +224,11 @@ test('no single character and no operator of lunr makes the search throw', async
 });
 
 test('the keyboard opens the section that a result names, also on the open page', async () => {
-  await openSearch('documents/docs_guides_runbook.html');
+  await openSearch('documents/docs_guides_backup.html');
   await search('a disk is lost');
   await page.keyboard.press('ArrowDown');
   await page.keyboard.press('Enter');
-  await page.waitForURL(/docs_guides_runbook\.html#a-disk-is-lost$/);
+  await page.waitForURL(/docs_guides_backup\.html#a-disk-is-lost$/);
   await page.waitForSelector('#tsd-search', { state: 'hidden' });
 });
 

@@ -18,9 +18,12 @@ const ENTRY_WEIGHTS = { guide: 1, background: 0.7, declaration: 0.6, member: 0.3
 const BACKGROUND = /^(docs\/generated\/|CHANGELOG|CONTRIBUTING)/;
 
 /** The names by which readers look for a page, although it does not use them. */
-const SYNONYMS = { 'docs/tutorials/getting-started': ['tutorial', 'tutorials', 'quick start'] };
+const SYNONYMS = {
+  'docs/tutorials/getting-started': ['tutorial', 'tutorials', 'quick start'],
+  'docs/explanation/costs': ['benchmarks', 'performance'],
+};
 
-const ERRORS_PAGE = 'docs/generated/errors';
+const ERROR_PAGES = ['docs/generated/errors', 'docs/generated/other-errors'];
 
 /** The contents have the title of every page, so only their own title is indexed. */
 const CONTENTS_ENTRY = { url: 'documents/docs_contents.html', title: 'Contents', place: 'Home', weight: 1 };
@@ -86,7 +89,7 @@ export function documentEntries(readArticle) {
       ...(level === 1 ? { alias: heading, synonyms: SYNONYMS[name] } : { heading }),
       place,
       text,
-      ...(name === ERRORS_PAGE && { codes: codesIn(html) }),
+      ...(ERROR_PAGES.includes(name) && { codes: codesIn(html) }),
       weight: BACKGROUND.test(name) ? ENTRY_WEIGHTS.background : ENTRY_WEIGHTS.guide,
     })),
   );
