@@ -7,7 +7,7 @@ import { ledgerPanel } from '../../src/extensions/ledger/node/panel.js';
 import { loadPersonKey } from '../../src/extensions/ledger/person-keys.js';
 import { Monitor } from '../../src/node/operator/monitor.js';
 import { serveOperator } from '../../src/node/operator/server.js';
-import { epochsPanel } from '../../src/node/reconciliation/epochs-panel.js';
+import { epochsPanel } from '../../src/node/reconciliation/reporting/epochs-panel.js';
 import { Folder } from '../cli/folder.js';
 import { ledgerAt, worked } from '../extensions/ledger/cli/breaks-fixture.js';
 import { BROWSERS } from './browsers.js';

@@ -12,7 +12,7 @@ import { WithStartWorkflowOperation } from '@temporalio/client';
 import { isConcordatError } from '../../errors/error.js';
 import { nodeFileSystem } from '../../host/storage/file-system.js';
 import { FileLock } from '../../host/storage/lock.js';
-import { readPartitions } from '../../node/jobs/partitioned-result.js';
+import { readPartitions } from '../../node/result-readers/partitioned-result.js';
 import { readProgress } from '../../node/results/node-progress.js';
 import { readConfig } from '../../node/service/config.js';
 import { errorFields, type LogFields, type NodeLog } from '../../node/service/logger.js';

@@ -12,7 +12,7 @@
  * Workers that run a bank's partitions, and the workflow that combines their seals.
  */
 
-export type { TableSummary } from '../../node/jobs/table-summary.js';
+export type { TableSummary } from '../../node/result-readers/table-summary.js';
 export type { PartitionProgress } from './progress.js';
 export { type PartitionedEpoch, type RunEpochOptions, runEpoch } from './run-epoch.js';
 export { type RunWorkerOptions, runWorker } from './run-worker.js';

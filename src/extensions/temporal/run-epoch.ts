@@ -1,9 +1,9 @@
 import { isDate } from 'node:util/types';
 import type { Client } from '@temporalio/client';
 import { ConcordatError, isError } from '../../errors/error.js';
-import { readPartitions, tableReport, tableSummary } from '../../node/jobs/partitioned-result.js';
 import { readNode } from '../../node/jobs/read-node.js';
-import type { TableSummary } from '../../node/jobs/table-summary.js';
+import { readPartitions, tableReport, tableSummary } from '../../node/result-readers/partitioned-result.js';
+import type { TableSummary } from '../../node/result-readers/table-summary.js';
 import { hasSeal } from '../../node/results/kept-seals.js';
 import { partitionConfig, partitionConfigs } from '../../node/service/partition-nodes.js';
 import { batchGatherMs } from '../../node/service/schedule.js';

@@ -3,7 +3,7 @@ import { text } from 'node:stream/consumers';
 import { Monitor, type NodeStatus } from '../../../src/node/operator/monitor.js';
 import type { Panel } from '../../../src/node/operator/panel.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
-import { epochsPanel } from '../../../src/node/reconciliation/epochs-panel.js';
+import { epochsPanel } from '../../../src/node/reconciliation/reporting/epochs-panel.js';
 import { bankError } from '../../../src/node/service/bank-error.js';
 import type { SealedOutput } from '../../../src/protocol/effects/effects.js';
 import type { Evidence } from '../../../src/protocol/model/evidence/format.js';

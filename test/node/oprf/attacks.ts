@@ -11,7 +11,7 @@ import { MAX_QUEUED_OPRF_MESSAGES } from '../../../src/node/epochs/node.js';
 import { OprfElementFile } from '../../../src/node/oprf/element-file.js';
 import { OprfFolder } from '../../../src/node/oprf/folder.js';
 import { orderTopUp } from '../../../src/node/oprf/top-ups.js';
-import { EpochReporter } from '../../../src/node/reconciliation/epoch-reporter.js';
+import { EpochReporter } from '../../../src/node/reconciliation/reporting/epoch-reporter.js';
 import { lockDirectory } from '../../../src/node/storage/store.js';
 import { StragglerTimeout } from '../../../src/protocol/bank/barrier/time.js';
 import { signOprfMessage } from '../../../src/protocol/bank/oprf/messages.js';

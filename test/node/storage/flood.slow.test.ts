@@ -3,7 +3,7 @@ import { genesisChain } from '../../../src/consortium/manifest/chain.js';
 import { MAX_QUEUED_BYTES, MESSAGE_COST } from '../../../src/host/inbox.js';
 import { encodeFrame } from '../../../src/host/transport/channels.js';
 import { Node } from '../../../src/node/epochs/node.js';
-import { EpochReporter } from '../../../src/node/reconciliation/epoch-reporter.js';
+import { EpochReporter } from '../../../src/node/reconciliation/reporting/epoch-reporter.js';
 import { OWN_LABEL, writeStateLabel } from '../../../src/node/storage/state-version.js';
 import { BankStore } from '../../../src/node/storage/store.js';
 import { sleep } from '../../../src/system/time.js';

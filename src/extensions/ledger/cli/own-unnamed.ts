@@ -1,6 +1,6 @@
 import { unlessRefused } from '../../../errors/error.js';
-import { isComplete, isFetched, openEpoch } from '../../../node/jobs/partitioned-result.js';
 import type { readNode } from '../../../node/jobs/read-node.js';
+import { isComplete, isFetched, openEpoch } from '../../../node/result-readers/partitioned-result.js';
 import { breakOutlinesIn } from '../../../node/results/outcome-lines.js';
 import { withRows } from '../../../node/results/stored-result.js';
 import { outlineConcerns } from '../../../report/model/break-outline.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { scheduledTimeOf } from '../../../../src/consortium/signing/run.js';
-import { DelayAccount, describeStall } from '../../../../src/node/reconciliation/diagnosis.js';
+import { DelayAccount, describeStall } from '../../../../src/node/reconciliation/reporting/diagnosis.js';
 import { decodeBarrierStatus, encodeBarrierStatus } from '../../../../src/protocol/bank/barrier/status.js';
 import { requestedRun, Schedule } from '../../../../src/protocol/bank/barrier/time.js';
 import { barrierAttacks } from '../../../attacks/barrier.js';

@@ -3,7 +3,7 @@ import { equalBytes, toHex } from '../../../../src/crypto/encoding/bytes.js';
 import { defineSchema } from '../../../../src/data/definition/schema-json.js';
 import type { ReconcileFunction } from '../../../../src/data/resolve/reconcile-function.js';
 import { keyDigest } from '../../../../src/data/schema/record.js';
-import { typedDifferences } from '../../../../src/node/reconciliation/differences.js';
+import { typedDifferences } from '../../../../src/node/bank/differences.js';
 import { explainFields } from '../../../../src/protocol/model/outcome/explanations.js';
 import { callFunction, inputOf, resultOf } from '../../../../src/protocol/model/outcome/function-call.js';
 import { type Outcome, reconcileByRules } from '../../../../src/protocol/model/outcome/outcome.js';

@@ -14,7 +14,7 @@ import {
 import { Dataset } from '../../../../../src/data/records/dataset.js';
 import { GROTH16 } from '../../../../../src/extensions/zk/node/proof-system.js';
 import type { NodeOptions } from '../../../../../src/node/epochs/node-options.js';
-import { EpochReporter } from '../../../../../src/node/reconciliation/epoch-reporter.js';
+import { EpochReporter } from '../../../../../src/node/reconciliation/reporting/epoch-reporter.js';
 import type { Output } from '../../../../../src/protocol/effects/effects.js';
 import { OwnData, ownDataScope } from '../../../../../src/protocol/model/commitment/own-data.js';
 import type { DecodedDraft } from '../../../../../src/protocol/model/draft/decoded-draft.js';

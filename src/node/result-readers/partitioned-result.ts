@@ -20,6 +20,7 @@ import { tableFindings } from '../../report/model/whole-table.js';
 import type { TableReport } from '../../report/terminal/table-summary.js';
 import { asVerification } from '../../report/text/not-verified.js';
 import { throwInputError } from '../../system/errors.js';
+import { readNode } from '../jobs/read-node.js';
 import { readBestSeal } from '../results/kept-seals.js';
 import type { StoredOutcome } from '../results/outcome-lines.js';
 import { type CompleteResult, type FolderResult, StoredEpochs } from '../results/stored-epochs.js';
@@ -27,7 +28,6 @@ import { expectSealedRows, openRows } from '../results/stored-result.js';
 import type { NodeConfig } from '../service/config.js';
 import { partitionConfig } from '../service/partition-nodes.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
-import { readNode } from './read-node.js';
 import type { TableSummary } from './table-summary.js';
 
 /** A node's verified epoch, with the node's settings. */

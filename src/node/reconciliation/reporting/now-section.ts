@@ -3,17 +3,17 @@
  * and `/ready` do, so that they cannot contradict each other.
  */
 
-import { type Html, html } from '../../report/html/html.js';
-import { counted, duration } from '../../report/text/numbers.js';
-import { time, withCode } from '../operator/components.js';
+import { type Html, html } from '../../../report/html/html.js';
+import { counted, duration } from '../../../report/text/numbers.js';
+import { time, withCode } from '../../operator/components.js';
 import {
   type EpochProgress,
   type Monitor,
   type NodeState,
   PHASES,
   type ProgressPhase,
-} from '../operator/monitor.js';
-import { withoutRepeatedAdvice } from '../operator/repeated-advice.js';
+} from '../../operator/monitor.js';
+import { withoutRepeatedAdvice } from '../../operator/repeated-advice.js';
 import type { EpochStatus } from './epoch-metrics.js';
 
 /** The phases that a bank can tell apart, named after the steps of docs/explanation/how-it-works.md. */

@@ -1,15 +1,15 @@
 /** The Prometheus metrics of epochs, of the feed and of the OPRF. */
 
-import { groupBy } from '../../data/maps.js';
-import type { OprfUsage } from '../../protocol/bank/oprf/server.js';
-import type { Evidence } from '../../protocol/model/evidence/format.js';
-import { METERED_EPOCHS, type PeerDemand } from '../../protocol/wire/response-meter.js';
-import { type Monitor, type NodeStatus, PHASES } from '../operator/monitor.js';
-import { type Scrape, unixSeconds } from '../operator/panel.js';
-import type { PastEpoch } from '../operator/result-reader.js';
-import type { FeedStatus } from '../records/feed.js';
-import type { Collapse } from '../records/row-watch.js';
-import type { OprfStatusTracker } from './oprf-status.js';
+import { groupBy } from '../../../data/maps.js';
+import type { OprfUsage } from '../../../protocol/bank/oprf/server.js';
+import type { Evidence } from '../../../protocol/model/evidence/format.js';
+import { METERED_EPOCHS, type PeerDemand } from '../../../protocol/wire/response-meter.js';
+import { type Monitor, type NodeStatus, PHASES } from '../../operator/monitor.js';
+import { type Scrape, unixSeconds } from '../../operator/panel.js';
+import type { PastEpoch } from '../../operator/result-reader.js';
+import type { FeedStatus } from '../../records/feed.js';
+import type { Collapse } from '../../records/row-watch.js';
+import type { OprfStatusTracker } from '../oprf-status.js';
 
 /** The state of the reconciliation job that the page and the metrics show. */
 export interface EpochDetails {

@@ -3,31 +3,31 @@
  * `/ready`.
  */
 
-import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { toHex } from '../../crypto/encoding/bytes.js';
-import { diskError } from '../../host/storage/sqlite.js';
-import type { Stall } from '../../protocol/bank/barrier/effects.js';
-import type { StartBarrier } from '../../protocol/bank/barrier/start-barrier.js';
-import type { StartOutput } from '../../protocol/bank/machine/effects.js';
-import type { EpochMachine } from '../../protocol/bank/machine/epoch-machine.js';
-import type { Output, SealedOutput } from '../../protocol/effects/effects.js';
-import { evidenceName } from '../../protocol/model/evidence/format.js';
-import { notComparedInWords } from '../../report/text/not-compared.js';
-import { allInWords } from '../../report/text/numbers.js';
-import { now } from '../epochs/node.js';
-import { runFields } from '../results/epoch-file.js';
-import { notComparedOf } from '../results/sealed-result.js';
-import { bankError, type Halt } from '../service/bank-error.js';
-import { errorFields, type LogFields } from '../service/logger.js';
-import { describePendingChange } from '../service/pending-change.js';
-import { type ConsortiumConfiguration, reconfigurationEpochs } from '../service/reconfiguration.js';
-import { writeEvidenceFile } from '../storage/evidence-file.js';
-import type { SessionDependencies } from './connected-bank.js';
+import type { Manifest } from '../../../consortium/manifest/manifest.js';
+import { toHex } from '../../../crypto/encoding/bytes.js';
+import { diskError } from '../../../host/storage/sqlite.js';
+import type { Stall } from '../../../protocol/bank/barrier/effects.js';
+import type { StartBarrier } from '../../../protocol/bank/barrier/start-barrier.js';
+import type { StartOutput } from '../../../protocol/bank/machine/effects.js';
+import type { EpochMachine } from '../../../protocol/bank/machine/epoch-machine.js';
+import type { Output, SealedOutput } from '../../../protocol/effects/effects.js';
+import { evidenceName } from '../../../protocol/model/evidence/format.js';
+import { notComparedInWords } from '../../../report/text/not-compared.js';
+import { allInWords } from '../../../report/text/numbers.js';
+import { now } from '../../epochs/node.js';
+import { runFields } from '../../results/epoch-file.js';
+import { notComparedOf } from '../../results/sealed-result.js';
+import { bankError, type Halt } from '../../service/bank-error.js';
+import { errorFields, type LogFields } from '../../service/logger.js';
+import { describePendingChange } from '../../service/pending-change.js';
+import { type ConsortiumConfiguration, reconfigurationEpochs } from '../../service/reconfiguration.js';
+import { writeEvidenceFile } from '../../storage/evidence-file.js';
+import type { SessionDependencies } from '../connected-bank.js';
+import { describeWait } from '../oprf-status.js';
+import type { FailedRead } from '../read-state.js';
 import { DelayAccount, describeAbsence, describeStall, HaltDetector } from './diagnosis.js';
 import { HaltMemory } from './halt-memory.js';
 import { OUTDATED, UPGRADE } from './halt-text.js';
-import { describeWait } from './oprf-status.js';
-import type { FailedRead } from './read-state.js';
 
 /** The reasons why a bank could not sign for its operator's successor. */
 const OBSTACLES = {

@@ -6,17 +6,17 @@
  * that Byzantine banks alone cannot make a node advise a recovery.
  */
 
-import { getOrInsert } from '../../data/maps.js';
-import { DEAD_LINK_MS } from '../../host/transport/limits.js';
-import type { Stall, StalledBank } from '../../protocol/bank/barrier/effects.js';
-import type { StallDetector } from '../../protocol/bank/barrier/stall.js';
-import type { BarrierStage, BarrierStatus, Losses } from '../../protocol/bank/barrier/status.js';
-import type { Instant } from '../../protocol/bank/barrier/time.js';
-import type { EpochMachine } from '../../protocol/bank/machine/epoch-machine.js';
-import type { Output } from '../../protocol/effects/effects.js';
-import { allInWords } from '../../report/text/numbers.js';
-import type { Halt } from '../service/bank-error.js';
-import type { NodeConfig } from '../service/config.js';
+import { getOrInsert } from '../../../data/maps.js';
+import { DEAD_LINK_MS } from '../../../host/transport/limits.js';
+import type { Stall, StalledBank } from '../../../protocol/bank/barrier/effects.js';
+import type { StallDetector } from '../../../protocol/bank/barrier/stall.js';
+import type { BarrierStage, BarrierStatus, Losses } from '../../../protocol/bank/barrier/status.js';
+import type { Instant } from '../../../protocol/bank/barrier/time.js';
+import type { EpochMachine } from '../../../protocol/bank/machine/epoch-machine.js';
+import type { Output } from '../../../protocol/effects/effects.js';
+import { allInWords } from '../../../report/text/numbers.js';
+import type { Halt } from '../../service/bank-error.js';
+import type { NodeConfig } from '../../service/config.js';
 import { describeHalt, HALT_CAUSES, type HaltFindings } from './halt-text.js';
 
 type NameOf = (bank: number) => string;

@@ -1,6 +1,6 @@
 /** Puts a halt into words for an operator: the fact first, and then the action. */
 
-import { allInWords, counted, fewInWords } from '../../report/text/numbers.js';
+import { allInWords, counted, fewInWords } from '../../../report/text/numbers.js';
 
 /** The length that a halt's text never exceeds, so that it fits an alert. */
 const MAX_HALT_LENGTH = 400;

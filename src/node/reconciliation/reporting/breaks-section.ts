@@ -1,22 +1,26 @@
 /** The section of the operator page that shows the breaks of one epoch. */
 
-import { CORRECTION_FILES, CORRECTIONS_FILE, OVERWRITES_FILE } from '../../report/files/corrections-file.js';
-import { type BreakLink, breakTable } from '../../report/html/breaks/table.js';
-import { type Html, html } from '../../report/html/html.js';
-import type { CorrectionsSummary } from '../../report/model/correction-plan.js';
-import { failureLine } from '../../report/terminal/failure.js';
-import { correctionsInWords } from '../../report/text/corrections.js';
-import { notComparedInWords } from '../../report/text/not-compared.js';
-import { grouped } from '../../report/text/numbers.js';
-import type { BreakExcerpt, BreakGroup } from '../operator/break-excerpt.js';
-import { fileButton, remark, withCode } from '../operator/components.js';
-import type { Listing } from '../operator/panel.js';
+import {
+  CORRECTION_FILES,
+  CORRECTIONS_FILE,
+  OVERWRITES_FILE,
+} from '../../../report/files/corrections-file.js';
+import { type BreakLink, breakTable } from '../../../report/html/breaks/table.js';
+import { type Html, html } from '../../../report/html/html.js';
+import type { CorrectionsSummary } from '../../../report/model/correction-plan.js';
+import { failureLine } from '../../../report/terminal/failure.js';
+import { correctionsInWords } from '../../../report/text/corrections.js';
+import { notComparedInWords } from '../../../report/text/not-compared.js';
+import { grouped } from '../../../report/text/numbers.js';
+import type { BreakExcerpt, BreakGroup } from '../../operator/break-excerpt.js';
+import { fileButton, remark, withCode } from '../../operator/components.js';
+import type { Listing } from '../../operator/panel.js';
 import {
   type PastEpoch,
   type ResultReader,
   ROW_FILES,
   type UnreadableEpoch,
-} from '../operator/result-reader.js';
+} from '../../operator/result-reader.js';
 import { unreadableRowsTable } from './unreadable-section.js';
 
 /** Returns whether an epoch went on without the records of a bank that was a member then. */

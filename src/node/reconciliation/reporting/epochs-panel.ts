@@ -1,13 +1,13 @@
 /** The sections of the operator page that show epochs, and the route for OPRF transcripts. */
 
-import { guessesInWords } from '../../consortium/manifest/profile.js';
-import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
-import { hasSensitive } from '../../data/schema/redaction.js';
-import { type Html, html } from '../../report/html/html.js';
-import { evidenceInWords, profileInWords } from '../../report/text/bank-words.js';
-import { counted, grouped } from '../../report/text/numbers.js';
-import { badge, fileButton, remark, table, time } from '../operator/components.js';
-import type { Monitor } from '../operator/monitor.js';
+import { guessesInWords } from '../../../consortium/manifest/profile.js';
+import { fromHex, toHex } from '../../../crypto/encoding/bytes.js';
+import { hasSensitive } from '../../../data/schema/redaction.js';
+import { type Html, html } from '../../../report/html/html.js';
+import { evidenceInWords, profileInWords } from '../../../report/text/bank-words.js';
+import { counted, grouped } from '../../../report/text/numbers.js';
+import { badge, fileButton, remark, table, time } from '../../operator/components.js';
+import type { Monitor } from '../../operator/monitor.js';
 import {
   type HttpHandler,
   json,
@@ -15,21 +15,21 @@ import {
   type MainPanel,
   orConflict,
   type PageContent,
-} from '../operator/panel.js';
-import { withoutRepeatedAdvice } from '../operator/repeated-advice.js';
+} from '../../operator/panel.js';
+import { withoutRepeatedAdvice } from '../../operator/repeated-advice.js';
 import {
   type EvidenceFile,
   type PastEpoch,
   RESULT_FILES,
   type UnreadableEpoch,
-} from '../operator/result-reader.js';
-import { EPOCHS_PER_PAGE, pager, parseCount, peersSection, tile } from '../operator/view.js';
-import type { ResultIndex } from '../results/result-index.js';
-import { provenFault } from '../storage/evidence-file.js';
+} from '../../operator/result-reader.js';
+import { EPOCHS_PER_PAGE, pager, parseCount, peersSection, tile } from '../../operator/view.js';
+import type { ResultIndex } from '../../results/result-index.js';
+import { provenFault } from '../../storage/evidence-file.js';
+import { describeWait } from '../oprf-status.js';
 import { breaksSection, countOwnBreaks, describeAbsence, isLeftOut } from './breaks-section.js';
 import { type EpochDetails, type EpochStatus, measureEpochs } from './epoch-metrics.js';
 import { describeNow, nowSection } from './now-section.js';
-import { describeWait } from './oprf-status.js';
 
 /** The parts of the reconciliation job that its panel uses. */
 interface PanelSource {

@@ -1,10 +1,10 @@
 /** The part of the operator's page that lists the rows which the bank could not read in an epoch. */
 
-import { type Html, html } from '../../report/html/html.js';
-import { dataTable } from '../../report/html/table.js';
-import { counted, grouped } from '../../report/text/numbers.js';
-import { clipped } from '../../report/text/printable.js';
-import type { PastEpoch } from '../operator/result-reader.js';
+import { type Html, html } from '../../../report/html/html.js';
+import { dataTable } from '../../../report/html/table.js';
+import { counted, grouped } from '../../../report/text/numbers.js';
+import { clipped } from '../../../report/text/printable.js';
+import type { PastEpoch } from '../../operator/result-reader.js';
 
 /** The most rows that the page lists. */
 const MAX_LISTED = 50;

@@ -1,4 +1,4 @@
-import type { Halt } from '../service/bank-error.js';
+import type { Halt } from '../../service/bank-error.js';
 
 /** The time for which a new finding must hold. A bank that leaves first says that it offers no records. */
 const SETTLE_MS = 5000;
