@@ -3,7 +3,7 @@
 import { sep } from 'node:path';
 import { StateFile } from '../../host/storage/state-file.js';
 import { observationsFolder } from '../results/observed-epochs.js';
-import { breaksFolder } from '../results/stored-result.js';
+import { breaksFolder } from '../results/row-store.js';
 import type { NodeConfig } from '../service/config.js';
 import { basesPath } from '../storage/store.js';
 import { storeFolder } from '../storage/store-folder.js';

@@ -3,8 +3,8 @@
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { SOFTWARE_VERSION } from '../../system/software.js';
 import type { Monitor } from './monitor.js';
+import type { PageResults } from './page-results.js';
 import { type MetricValue, type Panel, type Scrape, unixSeconds } from './panel.js';
-import type { ResultReader } from './result-reader.js';
 
 /** The upper bounds of the buckets for epoch durations, in seconds. */
 const DURATION_BUCKETS = [0.25, 1, 2.5, 5, 10, 30, 60, 300, 900, 3600];
@@ -17,7 +17,7 @@ const DURATION_BUCKETS = [0.25, 1, 2.5, 5, 10, 30, 60, 300, 900, 3600];
 export function metricsRenderer(
   monitor: Monitor,
   panels: readonly Panel[],
-  results: ResultReader,
+  results: PageResults,
 ): () => Promise<string> {
   const durations = new Histogram({
     name: 'concordat_epoch_duration_seconds',

@@ -8,7 +8,7 @@ import type { Html } from '../../report/html/html.js';
 import type { Section } from '../../report/html/page-shell.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { printableJson } from '../../system/json-file.js';
-import type { ResultReader } from './result-reader.js';
+import type { PageResults } from './page-results.js';
 
 /** A response, without the headers that all responses share. */
 export interface HttpResponse {
@@ -100,7 +100,7 @@ export const unixSeconds = (date?: Date | null): number | undefined =>
 
 /** The results that the page lists, and the other panels' sections about them. */
 export interface Listing {
-  readonly results: ResultReader;
+  readonly results: PageResults;
   /** The numbers of all epochs, newest first. */
   readonly all: readonly number[];
   /** The index in `all` of the first one to list. */
@@ -137,7 +137,7 @@ export interface Panel {
   /** Renders the sections of the page that follow those of the main job. */
   sections?(): Promise<readonly Section[]>;
   /** Adds the job's metrics to a scrape. */
-  measure(metrics: Scrape, results: ResultReader): void | Promise<void>;
+  measure(metrics: Scrape, results: PageResults): void | Promise<void>;
 }
 
 /** The panel of the job that writes the results. */

@@ -15,9 +15,9 @@ import { SOFTWARE_VERSION } from '../../system/software.js';
 import { badge, type PageRow, remark, table, time, withCode } from './components.js';
 import type { Monitor, NodeStatus } from './monitor.js';
 import { isState, type OperatorNotice } from './notices.js';
+import type { PageResults } from './page-results.js';
 import type { Panels } from './panel.js';
 import { withoutRepeatedAdvice } from './repeated-advice.js';
-import type { ResultReader } from './result-reader.js';
 
 /** A snapshot of the operator page. */
 export interface OperatorView {
@@ -49,7 +49,7 @@ const section = ({ id, title, content }: Section): Html =>
 export async function operatorView(
   monitor: Monitor,
   panels: Panels,
-  results: ResultReader,
+  results: PageResults,
   query: URLSearchParams,
 ): Promise<OperatorView> {
   const callouts: string[] = [];

@@ -21,9 +21,9 @@ import { type CorrectedBank, type Correction, correctionOf } from '../../report/
 import type { KeyBreaks } from '../../report/model/standing.js';
 import { correctionsInWords } from '../../report/text/corrections.js';
 import { inTurns, nextTurn } from '../../system/time.js';
+import type { CompleteResult } from '../results/epoch-opener.js';
 import { keyBreaksIn, type StoredOutcome } from '../results/outcome-lines.js';
-import type { CompleteResult } from '../results/stored-epochs.js';
-import { expectSealedRows, type StoredResults, withRowsInTurns } from '../results/stored-result.js';
+import { expectSealedRows, type RowStore, withRowsInTurns } from '../results/row-store.js';
 import { bankError } from '../service/bank-error.js';
 import { readingAt } from '../service/node-dialect.js';
 import { isFetched, type NodeEpoch, outcomesOf } from './partitioned-result.js';
@@ -66,7 +66,7 @@ export const storedCorrections = (
   { list }: CompleteResult,
   name: string,
   own: CorrectedBank,
-  store: StoredResults,
+  store: RowStore,
 ): Generator<Correction | undefined> =>
   correctionsIn(name, own, store.get(list.result), keyBreaksIn(store.lines(list.result)));
 

@@ -21,10 +21,10 @@ import type { TableReport } from '../../report/terminal/table-summary.js';
 import { asVerification } from '../../report/text/not-verified.js';
 import { throwInputError } from '../../system/errors.js';
 import { readNode } from '../jobs/read-node.js';
+import { type CompleteResult, EpochOpener, type FolderResult } from '../results/epoch-opener.js';
 import { readBestSeal } from '../results/kept-seals.js';
 import type { StoredOutcome } from '../results/outcome-lines.js';
-import { type CompleteResult, type FolderResult, StoredEpochs } from '../results/stored-epochs.js';
-import { expectSealedRows, openRows } from '../results/stored-result.js';
+import { expectSealedRows, openRows } from '../results/row-store.js';
 import type { NodeConfig } from '../service/config.js';
 import { partitionConfig } from '../service/partition-nodes.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
@@ -52,7 +52,7 @@ export function openEpoch(
   epoch: number,
 ): NodeEpoch {
   const manifestAt = (each: number): Manifest => configurationAt(consortium, each).manifest;
-  const stored = new StoredEpochs(config, manifestAt, suite, asVerification).open(epoch);
+  const stored = new EpochOpener(config, manifestAt, suite, asVerification).open(epoch);
   switch (stored.state) {
     case 'missing':
       return throwInputError(

@@ -19,6 +19,7 @@ import type { FolderHook } from './folder-hook.js';
 import { epochFolder } from './folders.js';
 import { LIST_FILE, type ListFile, latestListFile, listJson, removalDoubtsIn } from './list-file.js';
 import type { ResultIndex } from './result-index.js';
+import { RowStore } from './row-store.js';
 import {
   aboutEpoch,
   notComparedOf,
@@ -26,7 +27,6 @@ import {
   type ResultSettings,
   resultState,
 } from './sealed-result.js';
-import { StoredResults } from './stored-result.js';
 import { TrailFinder } from './trails.js';
 
 /** The facts about an epoch that follow from a node's other settings. */
@@ -87,7 +87,7 @@ export class FolderWriter {
     if (this.#latest === undefined) {
       this.#latest = unlessRefused(() => latestListFile(results, this.index.allFrom(0)));
     }
-    const stored = new StoredResults(manifest, directory, tableEpoch);
+    const stored = new RowStore(manifest, directory, tableEpoch);
     try {
       const latest = this.#latest && { ...this.#latest.result, ids: null };
       // Another table has other digests, so the breaks of its first result are stored as a whole.

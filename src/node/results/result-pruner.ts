@@ -15,8 +15,8 @@ import { missedDaysFolder } from './missed-days.js';
 import type { NodeProgress } from './node-progress.js';
 import { copySeal, OBSERVATIONS_FILE, observationsFolder } from './observed-epochs.js';
 import { ResultIndex } from './result-index.js';
+import { breaksFolder } from './row-store.js';
 import type { ResultSettings } from './sealed-result.js';
-import { breaksFolder } from './stored-result.js';
 
 /** Deletes the result folders beyond `keepResults`, and then the bases and breaks that only they needed. */
 export class ResultPruner {

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { RESULT_FILES } from '../../../src/node/operator/result-reader.js';
+import { RESULT_FILES } from '../../../src/node/operator/page-results.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
 import { BANKS, founded, KEYS, World } from '../../node/service/world.js';
 import { concordat } from '../built.js';

@@ -76,7 +76,7 @@ export const fetching = [
   {
     name: 'late-result-without-removals',
     fault: 'gives a late certificate no changes since the previous result',
-    file: 'node/bank/result-store.ts',
+    file: 'node/bank/program-results.ts',
     find: 'this.#startOfFirstFolder(stored, store)',
     replace: 'null',
     campaign: 'fetching',
@@ -96,7 +96,7 @@ export const fetching = [
   {
     name: 'lost-table-not-noticed',
     fault: 'trusts its earlier search for gaps, although its store of bases is a new one',
-    file: 'node/reconciliation/fetching/own-results.ts',
+    file: 'node/reconciliation/fetching/result-inventory.ts',
     find: 'bases.positionOf(fromHex(base)) === position',
     replace: 'true',
     campaign: 'fetching',
@@ -106,7 +106,7 @@ export const fetching = [
   {
     name: 'lost-breaks-not-noticed',
     fault: 'trusts its earlier search for gaps, although its history of breaks is a new one',
-    file: 'node/reconciliation/fetching/own-results.ts',
+    file: 'node/reconciliation/fetching/result-inventory.ts',
     find: 'breaks === null || this.#hasLines(breaks)',
     replace: 'true',
     campaign: 'fetching',

@@ -4,7 +4,7 @@ import { manifestDocument } from '../../../src/consortium/manifest/documents.js'
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { writeShare } from '../../../src/node/oprf/share-file.js';
 import { readListFile } from '../../../src/node/results/list-file.js';
-import { StoredResults } from '../../../src/node/results/stored-result.js';
+import { RowStore } from '../../../src/node/results/row-store.js';
 import { verifyReceipt } from '../../../src/verify.js';
 import { createConsortium, keysFrom } from '../../../src/virtual/consortium.js';
 import { Random } from '../../../src/virtual/random.js';
@@ -185,7 +185,7 @@ describe('an epoch after the first', () => {
     await world.seal(5);
     await until(() => !existsSync(world.at('a/results/000001')));
     await until(() => {
-      const stored = new StoredResults({ schema, oprf: null }, world.at('a/state'), 0);
+      const stored = new RowStore({ schema, oprf: null }, world.at('a/state'), 0);
       const isPruned = stored.find(oldest) === null;
       stored.close();
       return isPruned;

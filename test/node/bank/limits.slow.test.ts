@@ -1,7 +1,7 @@
 // Crosses the limits of docs/reference/results.md among nodes, and follows the advice of each halt.
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { StoredResults } from '../../../src/node/results/stored-result.js';
+import { RowStore } from '../../../src/node/results/row-store.js';
 import { createConsortium } from '../../../src/virtual/consortium.js';
 import { Random } from '../../../src/virtual/random.js';
 import { SHARED } from '../../data/base/base-fixture.js';
@@ -116,7 +116,7 @@ it('an undecided key is followed to its removal across a restart and an empty st
 });
 
 it('a result remembers no more undecided rows than its list file can hold', () => {
-  const stored = new StoredResults(SHARED, 'no-such-folder', 0);
+  const stored = new RowStore(SHARED, 'no-such-folder', 0);
   const row = { keyDigest: new Uint8Array(32), values: [1n, 'x'.repeat(1000), 1n] };
   const bytesFor = (rows: number) =>
     Buffer.byteLength(stored.withForgotten({} as never, Array(rows).fill(row)).forgotten!, 'base64');

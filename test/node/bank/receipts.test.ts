@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { defineSchema } from '../../../src/index.js';
-import { StoredResults } from '../../../src/node/results/stored-result.js';
+import { RowStore } from '../../../src/node/results/row-store.js';
 import { ReceiptIssuer } from '../../../src/protocol/model/seal/receipts/issuer.js';
 import { createTestConsortium } from '../../../src/testing/index.js';
 import { verifyReceipt } from '../../../src/verify.js';
@@ -69,7 +69,7 @@ describe('the receipts of a running bank', () => {
     await using consortium = await sealedConsortium();
     const receipt = () => consortium.banks.north.receipt({ epoch: 0, key: { id: 1 } });
     await receipt();
-    vi.spyOn(StoredResults.prototype, 'findBase').mockReturnValue(null);
+    vi.spyOn(RowStore.prototype, 'findBase').mockReturnValue(null);
     await expect(receipt()).rejects.toMatchObject({ code: 'RESULT_UNAVAILABLE' });
   });
 });

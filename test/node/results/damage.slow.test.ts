@@ -17,7 +17,7 @@ import { type BankHandle, openBank } from '../../../src/node/index.js';
 import { readNode } from '../../../src/node/jobs/read-node.js';
 import { openEpoch } from '../../../src/node/result-readers/partitioned-result.js';
 import { writeLateResult } from '../../../src/node/results/late-result.js';
-import { withRows } from '../../../src/node/results/stored-result.js';
+import { withRows } from '../../../src/node/results/row-store.js';
 import type { ReceiptDocument } from '../../../src/protocol/model/seal/receipts/receipt.js';
 import { Random } from '../../../src/virtual/random.js';
 import { runEpoch } from '../../formats/banks.js';

@@ -2,7 +2,7 @@ import { unlessRefused } from '../../../errors/error.js';
 import type { readNode } from '../../../node/jobs/read-node.js';
 import { isComplete, isFetched, openEpoch } from '../../../node/result-readers/partitioned-result.js';
 import { breakOutlinesIn } from '../../../node/results/outcome-lines.js';
-import { withRows } from '../../../node/results/stored-result.js';
+import { withRows } from '../../../node/results/row-store.js';
 import { outlineConcerns } from '../../../report/model/break-outline.js';
 
 /** A node's configuration and manifests. */

@@ -2,7 +2,7 @@ import type { BaseStore } from '../../../data/base/base.js';
 import { unlessRefused } from '../../../errors/error.js';
 import type { ResultWriter } from '../../results/result-writer.js';
 import type { SearchState, StoreMark } from './gaps.js';
-import type { OwnResults } from './own-results.js';
+import type { ResultInventory } from './result-inventory.js';
 
 /** The number of kept epochs that are examined again after each seal. */
 const RECHECKED_PER_SEAL = 3;
@@ -30,7 +30,7 @@ export class GapSearch {
    * @param gaps the epochs in which that session knew of a gap
    */
   constructor(
-    private readonly own: Pick<OwnResults, 'hasMark' | 'markStores'>,
+    private readonly own: Pick<ResultInventory, 'hasMark' | 'markStores'>,
     private readonly results: Pick<ResultWriter, 'index' | 'progress' | 'pending' | 'lateEpochs'>,
     stored: SearchState | null,
     gaps: readonly number[],

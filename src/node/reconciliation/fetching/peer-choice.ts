@@ -1,6 +1,6 @@
 import type { StatusBoard } from '../../../protocol/bank/barrier/status.js';
 import { monotonicTime } from '../../../system/time.js';
-import type { OwnResults } from './own-results.js';
+import type { ResultInventory } from './result-inventory.js';
 
 /** The first pause for a peer that has failed, in Δ. Each further failure doubles it. */
 const PAUSE_DELTAS = 4;
@@ -21,7 +21,7 @@ export class PeerChoice {
   /** @param delta the manifest's Δ in milliseconds */
   constructor(
     private readonly delta: number,
-    private readonly own: Pick<OwnResults, 'peersOf'>,
+    private readonly own: Pick<ResultInventory, 'peersOf'>,
     private readonly board: StatusBoard,
   ) {}
 

@@ -1,8 +1,8 @@
 import type { BaseStore } from '../../../data/base/base.js';
 import type { Input, KeptResult, Output, ResultRequest } from '../../../protocol/effects/effects.js';
 import { monotonicTime } from '../../../system/time.js';
-import type { OwnResults } from './own-results.js';
 import type { OwnSeals } from './own-seals.js';
+import type { ResultInventory } from './result-inventory.js';
 
 /** The time in milliseconds for which the last list stays in memory after a peer has asked for it. */
 const CACHE_MS = 60_000;
@@ -24,7 +24,7 @@ export class ResultSupplier {
 
   /** @param banks the number of banks */
   constructor(
-    private readonly results: Pick<OwnResults, 'forPeer' | 'peersOf'>,
+    private readonly results: Pick<ResultInventory, 'forPeer' | 'peersOf'>,
     private readonly seals: Pick<OwnSeals, 'forPeer'>,
     private readonly banks: number,
   ) {}

@@ -8,8 +8,8 @@ import type { Output, WantedSeals } from '../../../protocol/effects/effects.js';
 import type { Seal } from '../../../protocol/model/seal/seal.js';
 import { monotonicTime } from '../../../system/time.js';
 import type { Node } from '../../epochs/node.js';
-import type { OwnResults } from './own-results.js';
 import type { PeerChoice } from './peer-choice.js';
+import type { ResultInventory } from './result-inventory.js';
 
 type RoundEnd = Extract<Output, { type: 'seal-round' }>;
 
@@ -47,7 +47,7 @@ export class SealSync {
   /** @param faults the number of peers that may never answer */
   constructor(
     private readonly faults: number,
-    private readonly own: Pick<OwnResults, 'peersOf'>,
+    private readonly own: Pick<ResultInventory, 'peersOf'>,
     private readonly peers: PeerChoice,
     private readonly calls: SealCalls,
   ) {}

@@ -14,13 +14,13 @@ import { notComparedInWords } from '../../../report/text/not-compared.js';
 import { grouped } from '../../../report/text/numbers.js';
 import type { BreakExcerpt, BreakGroup } from '../../operator/break-excerpt.js';
 import { fileButton, remark, withCode } from '../../operator/components.js';
-import type { Listing } from '../../operator/panel.js';
 import {
+  type PageResults,
   type PastEpoch,
-  type ResultReader,
   ROW_FILES,
   type UnreadableEpoch,
-} from '../../operator/result-reader.js';
+} from '../../operator/page-results.js';
+import type { Listing } from '../../operator/panel.js';
 import { unreadableRowsTable } from './unreadable-section.js';
 
 /** Returns whether an epoch went on without the records of a bank that was a member then. */
@@ -35,7 +35,7 @@ export function describeAbsence({ epoch, readFailure }: PastEpoch): string {
 
 /** Returns the breaks of an epoch, or the sentences that say why this bank cannot show them. */
 async function findBreaks(
-  results: ResultReader,
+  results: PageResults,
   past: PastEpoch,
 ): Promise<BreakExcerpt | { readonly lack: string }> {
   if (past.differs) {
@@ -60,7 +60,7 @@ async function findBreaks(
 
 /** Counts a bank's own breaks in an epoch. Returns null if it cannot know them. */
 export async function countOwnBreaks(
-  results: ResultReader,
+  results: PageResults,
   past: PastEpoch,
   bank: string,
 ): Promise<number | null> {
@@ -94,7 +94,7 @@ ${group('other-breaks', 'Other banks’ breaks', others)}`;
 
 /** Says what `export --corrections` says, and offers both files if they are known and may be served. */
 async function correctionsPart(
-  results: ResultReader,
+  results: PageResults,
   past: PastEpoch,
   { bank, isSensitive }: SectionOptions,
 ): Promise<Html> {
@@ -131,7 +131,7 @@ interface SectionOptions extends Pick<Listing, 'breakLinks'> {
 
 /** Renders the breaks of one epoch, and buttons for its files. */
 export async function breaksSection(
-  results: ResultReader,
+  results: PageResults,
   past: PastEpoch | UnreadableEpoch | undefined,
   options: SectionOptions,
 ): Promise<Html> {

@@ -9,6 +9,12 @@ import { counted, grouped } from '../../../report/text/numbers.js';
 import { badge, fileButton, remark, table, time } from '../../operator/components.js';
 import type { Monitor } from '../../operator/monitor.js';
 import {
+  type EvidenceFile,
+  type PastEpoch,
+  RESULT_FILES,
+  type UnreadableEpoch,
+} from '../../operator/page-results.js';
+import {
   type HttpHandler,
   json,
   type Listing,
@@ -17,12 +23,6 @@ import {
   type PageContent,
 } from '../../operator/panel.js';
 import { withoutRepeatedAdvice } from '../../operator/repeated-advice.js';
-import {
-  type EvidenceFile,
-  type PastEpoch,
-  RESULT_FILES,
-  type UnreadableEpoch,
-} from '../../operator/result-reader.js';
 import { EPOCHS_PER_PAGE, pager, parseCount, peersSection, tile } from '../../operator/view.js';
 import type { ResultIndex } from '../../results/result-index.js';
 import { provenFault } from '../../storage/evidence-file.js';

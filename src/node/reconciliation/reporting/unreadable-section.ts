@@ -4,7 +4,7 @@ import { type Html, html } from '../../../report/html/html.js';
 import { dataTable } from '../../../report/html/table.js';
 import { counted, grouped } from '../../../report/text/numbers.js';
 import { clipped } from '../../../report/text/printable.js';
-import type { PastEpoch } from '../../operator/result-reader.js';
+import type { PastEpoch } from '../../operator/page-results.js';
 
 /** The most rows that the page lists. */
 const MAX_LISTED = 50;

@@ -34,23 +34,23 @@ import { inTurns } from '../../system/time.js';
 import { type BreakExcerpt, breakExcerpt } from '../operator/break-excerpt.js';
 import { planOf, renderCorrections, storedCorrections } from '../result-readers/own-corrections.js';
 import { firstDetailsOf } from '../results/epoch-notes.js';
+import {
+  type CompleteResult,
+  EpochOpener,
+  type FolderResult,
+  hasFolder,
+  type StoredEpoch,
+} from '../results/epoch-opener.js';
 import { type ResultReference, removalDoubtsIn } from '../results/list-file.js';
 import { breakOutlinesIn, storedRowFinder } from '../results/outcome-lines.js';
 import { ResultIndex } from '../results/result-index.js';
 import {
-  type CompleteResult,
-  type FolderResult,
-  hasFolder,
-  type StoredEpoch,
-  StoredEpochs,
-} from '../results/stored-epochs.js';
-import {
   expectSealedRows,
-  type StoredResults,
+  type RowStore,
   streamRows,
   withRows,
   withRowsInTurns,
-} from '../results/stored-result.js';
+} from '../results/row-store.js';
 import { bankError } from '../service/bank-error.js';
 import type { NodeSetup } from '../service/job.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
@@ -69,7 +69,7 @@ interface ChangesStart {
 
 function* changedRows(
   schema: Schema,
-  stored: StoredResults,
+  stored: RowStore,
   result: ResultReference,
   { previous, doubts }: ChangesStart,
   latest: ConsortiumConfiguration,
@@ -100,7 +100,7 @@ function expectComputed({ epoch, isFetched }: ResultReference): void {
 /** Returns an iterable that reads the store anew each time, and that `JSON.stringify` leaves out. */
 function streamOf<T>(
   result: CompleteResult,
-  read: (store: StoredResults) => Iterable<T | undefined>,
+  read: (store: RowStore) => Iterable<T | undefined>,
 ): AsyncIterable<T> & { toJSON(): undefined } {
   return { [Symbol.asyncIterator]: () => streamRows(result, read), toJSON: () => undefined };
 }
@@ -109,8 +109,8 @@ function streamOf<T>(
  * The read side of a results folder. A folder appears and disappears by one rename on this thread, so each
  * call sees all of an epoch or nothing.
  */
-export class ResultStore {
-  readonly #epochs: StoredEpochs;
+export class ProgramResults {
+  readonly #epochs: EpochOpener;
   /**
    * The issuer of the last receipt, because making one reads and hashes all breaks of its epoch. It takes
    * about 1 kB for each open break, so it is kept only until the next result, and only while the bank runs.
@@ -128,7 +128,7 @@ export class ResultStore {
     private readonly isExpected: (epoch: number) => boolean,
   ) {
     const manifestAt = (epoch: number): Manifest => configurationAt(latest(), epoch).manifest;
-    this.#epochs = new StoredEpochs(setup.config, manifestAt, setup.suite);
+    this.#epochs = new EpochOpener(setup.config, manifestAt, setup.suite);
   }
 
   /** The epochs that have a folder. Once the bank has stopped, another process may write further ones. */
@@ -409,7 +409,7 @@ export class ResultStore {
    */
   async #startOfFirstFolder(
     { epoch, isLate }: CompleteResult,
-    store: StoredResults,
+    store: RowStore,
   ): Promise<ChangesStart | null> {
     if (!isLate) return null;
     const readable = unlessRefused(() => {

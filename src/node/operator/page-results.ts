@@ -94,7 +94,7 @@ export interface EvidenceFile {
 }
 
 /** Reads a node's results folder, which has one folder for each epoch, and one for evidence. */
-export class ResultReader {
+export class PageResults {
   readonly #summaries: EpochSummaries;
   /** The summary of each file of evidence, by its path. Such a file never changes, and may take megabytes. */
   readonly #faults = new Map<string, ProvenFault>();

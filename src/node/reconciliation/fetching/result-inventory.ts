@@ -9,10 +9,10 @@ import { type ResultList, resultListCodec } from '../../../protocol/model/outcom
 import { configurationAt, isSkipped } from '../../../protocol/model/seal/reconfiguration-document.js';
 import type { Seal } from '../../../protocol/model/seal/seal.js';
 import { firstListOf } from '../../results/epoch-notes.js';
+import { examineEpoch } from '../../results/epoch-opener.js';
 import { encodedListOf, type ResultReference } from '../../results/list-file.js';
 import type { ResultWriter } from '../../results/result-writer.js';
-import { examineEpoch } from '../../results/stored-epochs.js';
-import { breaksFolder, StoredResults } from '../../results/stored-result.js';
+import { breaksFolder, RowStore } from '../../results/row-store.js';
 import type { NodeConfig } from '../../service/config.js';
 import type { ConsortiumConfiguration } from '../../service/reconfiguration.js';
 import { LineHistory } from '../../storage/line-history.js';
@@ -32,7 +32,7 @@ function memberSince({ chain, previous }: ConsortiumConfiguration, bank: string)
  * A node's results since it joined. A folder that cannot be read counts as missing. Each parameter `bases` is
  * the store of the table in force.
  */
-export class OwnResults {
+export class ResultInventory {
   readonly #earlierTables: EarlierTables;
   /** The first epoch to which each bank of the manifest in force is entitled. */
   readonly #firstEpochByBank: readonly number[];
@@ -136,7 +136,7 @@ export class OwnResults {
     if (!seal || !file) return null;
     const { manifest } = configurationAt(this.consortium, epoch);
     return unlessRefused(() => {
-      const stored = new StoredResults(manifest, this.config.directory, file.tableEpoch);
+      const stored = new RowStore(manifest, this.config.directory, file.tableEpoch);
       try {
         return { seal, list: stored.find(file.result)?.list ?? null };
       } finally {

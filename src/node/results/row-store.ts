@@ -34,6 +34,7 @@ import { LineHistory } from '../storage/line-history.js';
 import { readStateLabel } from '../storage/state-version.js';
 import { basesPath } from '../storage/store.js';
 import { storeFolder, tableEpochOf } from '../storage/store-folder.js';
+import type { CompleteResult } from './epoch-opener.js';
 import { encodedListOf, LIST_FILE, type ResultReference } from './list-file.js';
 import {
   listItemsOf,
@@ -42,7 +43,6 @@ import {
   type StoredLines,
   type StoredOutcome,
 } from './outcome-lines.js';
-import type { CompleteResult } from './stored-epochs.js';
 
 /** Returns the folder of the history of breaks in a node's state folder. */
 export const breaksFolder = (directory: string): string => join(directory, 'breaks');
@@ -58,11 +58,11 @@ function throwUnavailable(epoch: number, message: string): never {
 }
 
 /** Accesses the results of one table in a node's store. The node may run meanwhile, in any process. */
-export class StoredResults {
+export class RowStore {
   readonly #path: string;
   readonly #history: LineHistory;
   readonly #bases: StoredBases | null;
-  #earlierTable: StoredResults | null = null;
+  #earlierTable: RowStore | null = null;
 
   /** @param directory the node's state folder */
   constructor(
@@ -134,7 +134,7 @@ export class StoredResults {
     if (reference.epoch >= this.tableEpoch) return this.find(reference);
     const then = consortium && configurationAt(consortium, reference.epoch);
     if (!then || !isComparable(then.manifest.schema, this.format.schema)) return null;
-    this.#earlierTable ??= new StoredResults(then.manifest, this.directory, tableEpochOf(then));
+    this.#earlierTable ??= new RowStore(then.manifest, this.directory, tableEpochOf(then));
     const result = this.#earlierTable.find(reference);
     return result && { ...result, isOtherTable: true };
   }
@@ -242,15 +242,15 @@ function expectNotPruned({ epoch, folder }: CompleteResult): void {
  * @throws `RESULT_UNAVAILABLE` if the result has been pruned since it was opened; `INPUT_UNREADABLE`,
  * `VERSION_UNSUPPORTED`
  */
-export function openRows(result: CompleteResult): StoredResults {
+export function openRows(result: CompleteResult): RowStore {
   const { manifest, directory, list } = result;
   expectNotPruned(result);
   readStateLabel(directory);
-  return new StoredResults(manifest, directory, list.tableEpoch);
+  return new RowStore(manifest, directory, list.tableEpoch);
 }
 
 /** Calls a function while the store of a result is open. It throws what {@link openRows} throws. */
-export function withRows<T>(result: CompleteResult, use: (store: StoredResults) => T): T {
+export function withRows<T>(result: CompleteResult, use: (store: RowStore) => T): T {
   const store = openRows(result);
   try {
     return use(store);
@@ -265,7 +265,7 @@ export function withRows<T>(result: CompleteResult, use: (store: StoredResults) 
 /** Like {@link withRows}, for a function that pauses. */
 export async function withRowsInTurns<T>(
   result: CompleteResult,
-  use: (store: StoredResults) => Promise<T>,
+  use: (store: RowStore) => Promise<T>,
 ): Promise<T> {
   const store = openRows(result);
   try {
@@ -297,7 +297,7 @@ const SLICE_MS = 10;
  */
 export async function* streamRows<T>(
   result: CompleteResult,
-  read: (store: StoredResults) => Iterable<T | undefined>,
+  read: (store: RowStore) => Iterable<T | undefined>,
 ): AsyncGenerator<T, void> {
   const results = openRows(result);
   try {

@@ -65,7 +65,7 @@ export const hasFolder = (stored: StoredEpoch): stored is FolderResult => 'folde
  *
  * Methods throw `INPUT_UNREADABLE` if a file is damaged, lost or of another epoch, and `VERSION_UNSUPPORTED`.
  */
-export class StoredEpochs {
+export class EpochOpener {
   /** The encoding of the last seal that has verified. A program may ask for many receipts of one epoch. */
   #lastVerified: string | null = null;
 
@@ -114,7 +114,7 @@ export const isEpochFolder = (folder: string): boolean =>
   [join(folder, EPOCH_FILE), join(folder, LIST_FILE), lateFolder(folder)].some((path) => existsSync(path));
 
 /**
- * Like {@link StoredEpochs.open}, for a command that is given only the epoch's folder. The name of that folder
+ * Like {@link EpochOpener.open}, for a command that is given only the epoch's folder. The name of that folder
  * says which epoch it must have. Under any other name, such as that of a link, it may have any.
  */
 export function openEpochFolder(
@@ -131,7 +131,7 @@ export function openEpochFolder(
 }
 
 /**
- * Like {@link StoredEpochs.open}, for the search for results that a node must fetch, which may read all kept
+ * Like {@link EpochOpener.open}, for the search for results that a node must fetch, which may read all kept
  * epochs. It verifies no signature, because a peer verifies what it is sent, and no fetch repairs a seal. It
  * returns null if the seal cannot be read, and no list if any other file cannot.
  */
