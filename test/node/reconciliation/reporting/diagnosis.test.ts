@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { DEAD_LINK_MS } from '../../../src/host/transport/limits.js';
-import { HaltDetector } from '../../../src/node/reconciliation/reporting/diagnosis.js';
-import { Driver, EPOCH, NOON, statusOf } from '../../protocol/bank/barrier/driver.js';
+import { DEAD_LINK_MS } from '../../../../src/host/transport/limits.js';
+import { HaltDetector } from '../../../../src/node/reconciliation/reporting/diagnosis.js';
+import { Driver, EPOCH, NOON, statusOf } from '../../../protocol/bank/barrier/driver.js';
 
 const bank = (status = {}) => ({
   isPresent: true,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { HaltMemory } from '../../../src/node/reconciliation/reporting/halt-memory.js';
+import { HaltMemory } from '../../../../src/node/reconciliation/reporting/halt-memory.js';
 
 /** A finding as "cause banks", the linked banks, and the second at which it is made. */
 type Step = [finding: string | null, linked: number[], second: number];

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { ConcordatError } from '../../../src/errors/error.js';
+import { ConcordatError } from '../../../../src/errors/error.js';
 import {
   describeHalt,
   HALT_CAUSES,
   type HaltFindings,
-} from '../../../src/node/reconciliation/reporting/halt-text.js';
-import { describeReadFailure } from '../../../src/node/records/read-failure.js';
+} from '../../../../src/node/reconciliation/reporting/halt-text.js';
+import { describeReadFailure } from '../../../../src/node/records/read-failure.js';
 
 const SEVEN = ['barclays', 'bnp-paribas', 'commerzbank', 'deutsche-bank', 'nordea', 'rabobank', 'santander'];
 const CAUSES = Object.keys(HALT_CAUSES) as HaltFindings['cause'][];
