@@ -15,7 +15,7 @@ import {
   observationsFolder,
   observedFolderOf,
 } from '../../node/results/observed-epochs.js';
-import { LineHistory } from '../../node/storage/line-history.js';
+import { LineStore } from '../../node/storage/line-store.js';
 import { asOutput } from '../../system/errors.js';
 import { renameSync } from '../../system/files.js';
 import { pathsIn, readInput } from '../../system/input.js';
@@ -81,23 +81,23 @@ function signedFilesOf(
 /** Copies the best seal, the observations and the missed days of each epoch. */
 function copyEpochs(ledger: Ledger, target: string): void {
   const { results } = ledger.options;
-  const history = new LineHistory(observationsFolder(results));
-  const copiedHistory = new LineHistory(observationsFolder(target), DATA_FILE, 'state');
+  const store = new LineStore(observationsFolder(results));
+  const copiedStore = new LineStore(observationsFolder(target), DATA_FILE, 'state');
   /**
-   * The last version of the observations that was copied: its number in the bank's history and in the copy's.
+   * The last version of the observations that was copied: its number in the bank's store and in the copy's.
    */
   let last: { readonly original: number | null; readonly changedIn: number } | undefined;
 
-  /** Returns the number of an epoch's observations in the copy's history, or null if the bank has none. */
+  /** Returns the number of an epoch's observations in the copy's store, or null if the bank has none. */
   function copyObservations(folder: string, epoch: number): number | null {
     const original = lastChangeOf(folder);
     if (original !== null && original === last?.original) return last.changedIn;
-    const observations = readObservations(folder, history);
+    const observations = readObservations(folder, store);
     if (!observations) return null;
 
     const breaks = observations.breaks.map((each) => withKeyedDigests(each, ledger));
-    const lines = observationLines({ ...observations, breaks }, copiedHistory);
-    last = { original, changedIn: copiedHistory.write(epoch, last?.changedIn ?? null, lines).changedIn };
+    const lines = observationLines({ ...observations, breaks }, copiedStore);
+    last = { original, changedIn: copiedStore.write(epoch, last?.changedIn ?? null, lines).changedIn };
     return last.changedIn;
   }
 
@@ -112,8 +112,8 @@ function copyEpochs(ledger: Ledger, target: string): void {
       if (days) writeMissedDays(target, epoch, days);
     }
   } finally {
-    history.close();
-    copiedHistory.close();
+    store.close();
+    copiedStore.close();
   }
 }
 

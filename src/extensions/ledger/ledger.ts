@@ -15,7 +15,7 @@ import { readSealFile, sealedEpochs, sealFileOf } from '../../node/results/kept-
 import { readMissedDays } from '../../node/results/missed-days.js';
 import { isSealLate, observationsFolder, observedFolderOf } from '../../node/results/observed-epochs.js';
 import { epochsIn } from '../../node/results/result-index.js';
-import { LineHistory } from '../../node/storage/line-history.js';
+import { LineStore } from '../../node/storage/line-store.js';
 import { hex32 } from '../../node/storage/shapes.js';
 import { checkSeal, resultRootOf, type Seal } from '../../protocol/model/seal/seal.js';
 import { compareKeyText, URGENCY } from '../../report/model/break-order.js';
@@ -128,14 +128,14 @@ export class Ledger {
    * entry that lists their epochs as missing.
    */
   readonly #lateEpochs = new Map<number, { readonly manifest: Manifest; readonly seal: Seal }>();
-  readonly #observations: LineHistory;
+  readonly #observations: LineStore;
   #secret: string | undefined;
   /** The content of {@link MISSED_IDS_FILE}, if this is an auditor's copy. */
   #copiedIds: Readonly<Record<string, string>> | undefined;
 
   /**
    * @param use a ledger that is only for counting keeps no seals, and of the breaks that nodes no longer
-   * follow only those that this bank must resolve. Its memory therefore does not grow with the history. A
+   * follow only those that this bank must resolve. Its memory therefore does not grow with the number of epochs. A
    * forgotten break that comes back is new to it.
    */
   constructor(
@@ -143,7 +143,7 @@ export class Ledger {
     private readonly use = { isForCounting: false },
   ) {
     this.journal = new LedgerJournal(options.bank, options.suite);
-    this.#observations = new LineHistory(observationsFolder(options.results));
+    this.#observations = new LineStore(observationsFolder(options.results));
   }
 
   /** The manifest of the next epoch. */

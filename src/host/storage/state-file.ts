@@ -11,7 +11,7 @@ import { SECRET_FILE } from '../../system/output.js';
 import { SqliteFile } from './sqlite-file.js';
 
 /** The kinds of {@link SqliteFile} that have the layout of a state file. They differ in their journals. */
-export type StateKind = 'state' | 'history';
+export type StateKind = 'state' | 'versions';
 
 /**
  * The file `node.sqlite` in a folder. It is opened on first use, and created by the first write. One process
@@ -26,7 +26,7 @@ export class StateFile {
 
   /**
    * @param mode the permissions of a new file
-   * @param kind `history` gives the file a write-ahead log, so that a long read holds up no write
+   * @param kind `versions` gives the file a write-ahead log, so that a long read holds up no write
    */
   constructor(
     directory: string,

@@ -13,7 +13,7 @@ export type Folders = Pick<NodeConfig, 'results' | 'directory'>;
 
 /** One of those files. */
 export interface Store {
-  readonly kind: 'bases' | 'history';
+  readonly kind: 'bases' | 'versions';
   /** The store's contents, in the words of a message. */
   readonly holds: 'rows' | 'breaks' | 'observations';
   pathIn(folders: Folders): string;
@@ -27,13 +27,13 @@ export const tableStore = (tableEpoch: number): Store => ({
 });
 
 export const BREAKS_STORE: Store = {
-  kind: 'history',
+  kind: 'versions',
   holds: 'breaks',
   pathIn: ({ directory }) => new StateFile(breaksFolder(directory)).path,
 };
 
 export const OBSERVATIONS_STORE: Store = {
-  kind: 'history',
+  kind: 'versions',
   holds: 'observations',
   pathIn: ({ results }) => new StateFile(observationsFolder(results)).path,
 };

@@ -146,7 +146,7 @@ export function peersSection(
 ${remark(`Counted since the node started. Connections refused or failed: ${refusals || 'none'}.`)}`;
 }
 
-/** Renders the settings and the history that all jobs share. */
+/** Renders the settings that all jobs share. */
 function nodeSection(status: NodeStatus): Html {
   const cells = [
     status.transport ?? '',

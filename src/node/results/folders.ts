@@ -8,7 +8,7 @@
  * - **The table** is that of {@link bestFolder}, for the library, `export`, `receipt`, the page and peers. A
  *   damaged late result is refused, because the first one may lack the reconcile function's output.
  * - **A seal that is kept or passed on** is that of {@link bestSealFile}, which never loses a certificate.
- * - **The bank's own history** is that of the first folder, because programs may have acted on it. That covers
+ * - **What happened at this bank** is in the first folder, because programs may have acted on it. That covers
  *   the changes, `results()`, the verdict on a night, the ledger's entries and the missed days.
  */
 

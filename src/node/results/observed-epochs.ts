@@ -16,7 +16,7 @@ import {
 /** The file with the ledger's observations of an epoch. Its name is part of the on-disk format. */
 export const OBSERVATIONS_FILE = 'observations.json';
 
-/** Returns the folder of the `LineHistory` in which a node keeps the ledger's observations. */
+/** Returns the folder of the `LineStore` in which a node keeps the ledger's observations. */
 export const observationsFolder = (results: string): string => join(results, 'observations');
 
 /** Returns the folder that has an epoch's {@link OBSERVATIONS_FILE} now, or null if the bank has observed nothing. */

@@ -5,7 +5,7 @@ import { asOutput } from '../../system/errors.js';
 import { existsSync, readdirSync, renameSync, rmSync, statSync } from '../../system/files.js';
 import { readInput } from '../../system/input.js';
 import { type FileContent, temporaryBeside } from '../../system/output.js';
-import { LineHistory } from '../storage/line-history.js';
+import { LineStore } from '../storage/line-store.js';
 import { basesPath } from '../storage/store.js';
 import { storeFolder } from '../storage/store-folder.js';
 import { bestSealFile, epochFolder, sealsFolder } from './folders.js';
@@ -28,7 +28,7 @@ export class ResultPruner {
   #basesPrunedAt = 0;
   /** The epoch before which no folder has rows, as far as the pruning of bases has searched. */
   #rowlessBefore = 0;
-  /** The version before which this process has pruned the history of breaks, once it has done so. */
+  /** The version before which this process has pruned the store of breaks, once it has done so. */
   #breaksPrunedBefore: number | undefined;
 
   /** @param hasUnwritten returns whether any result waits to be written */
@@ -112,8 +112,8 @@ export class ResultPruner {
     // before it.
     if (needed && needed.epoch >= this.progress.published) return;
     if (needed) {
-      const history = new LineHistory(breaksFolder(directory));
-      this.#breaksPrunedBefore = history.pruneBefore(needed.changedIn, this.#breaksPrunedBefore);
+      const breaks = new LineStore(breaksFolder(directory));
+      this.#breaksPrunedBefore = breaks.pruneBefore(needed.changedIn, this.#breaksPrunedBefore);
     }
     // A bank that only follows the seals has no rows in any folder, but it fetches every base.
     const root = needed ? fromHex(needed.base) : current;

@@ -1,6 +1,6 @@
 /**
  * The rows and breaks of a node's results. A results folder has neither, but refers to the node's store of
- * bases and to its history of breaks.
+ * bases and to its store of breaks.
  */
 
 import { join } from 'node:path';
@@ -30,7 +30,7 @@ import { asInput, throwInputError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { SECRET_FILE } from '../../system/output.js';
 import { monotonicTime, nextTurn } from '../../system/time.js';
-import { LineHistory } from '../storage/line-history.js';
+import { LineStore } from '../storage/line-store.js';
 import { readStateLabel } from '../storage/state-version.js';
 import { basesPath } from '../storage/store.js';
 import { storeFolder, tableEpochOf } from '../storage/store-folder.js';
@@ -44,7 +44,7 @@ import {
   type StoredOutcome,
 } from './outcome-lines.js';
 
-/** Returns the folder of the history of breaks in a node's state folder. */
+/** Returns the folder of the store of breaks in a node's state folder. */
 export const breaksFolder = (directory: string): string => join(directory, 'breaks');
 
 /**
@@ -60,7 +60,7 @@ function throwUnavailable(epoch: number, message: string): never {
 /** Accesses the results of one table in a node's store. The node may run meanwhile, in any process. */
 export class RowStore {
   readonly #path: string;
-  readonly #history: LineHistory;
+  readonly #breaks: LineStore;
   readonly #bases: StoredBases | null;
   #earlierTable: RowStore | null = null;
 
@@ -70,7 +70,7 @@ export class RowStore {
     private readonly directory: string,
     private readonly tableEpoch: number,
   ) {
-    this.#history = new LineHistory(breaksFolder(directory), SECRET_FILE);
+    this.#breaks = new LineStore(breaksFolder(directory), SECRET_FILE);
     this.#path = basesPath(storeFolder(directory, tableEpoch));
     this.#bases = existsSync(this.#path) ? openBaseStore(this.#path, format, { readOnly: true }) : null;
   }
@@ -158,7 +158,7 @@ export class RowStore {
   #throwUnavailable(reference: ResultReference): never {
     const { epoch } = reference;
     const lack = this.findBase(reference)
-      ? `${this.#history.path} lacks the breaks`
+      ? `${this.#breaks.path} lacks the breaks`
       : `${this.#path} lacks the rows`;
     return throwUnavailable(epoch, `${lack} of epoch ${epoch}`);
   }
@@ -198,7 +198,7 @@ export class RowStore {
     const reopened = { ...outcome, base };
     const encoded = new OutcomeLines(reopened);
     const unordered = yield* encoded.encode(proofs, yield* findTrails(reopened));
-    const { changedIn, lines } = this.#history.write(epoch, earlier?.changedIn ?? null, unordered);
+    const { changedIn, lines } = this.#breaks.write(epoch, earlier?.changedIn ?? null, unordered);
     const { ids, breaks } = yield* encoded.arrange(lines, sketchKey && new SketchKey(sketchKey));
     const bare = { ...outcome.list, rows: [], undecidedIds: [], undecidedRows: [] };
     const list = Buffer.from(encode(resultListCodec(this.format.schema), bare)).toString('base64');
@@ -217,13 +217,13 @@ export class RowStore {
     const { changedIn, ids, sketchKey } = reference;
     const base = this.findBase(reference);
     if (base && reference.wholeListPath) return { base, lines: [], ids: null, key: null };
-    const version = base && this.#history.read(changedIn);
+    const version = base && this.#breaks.read(changedIn);
     if (!version) return null;
     return { base, lines: version.lines, ids, key: sketchKey ? new SketchKey(fromHex(sketchKey)) : null };
   }
 
   close(): void {
-    this.#history.close();
+    this.#breaks.close();
     this.#bases?.close();
     this.#earlierTable?.close();
   }

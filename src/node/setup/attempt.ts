@@ -94,8 +94,8 @@ export class ChangeAttempt {
   outcome(): ConsortiumConfiguration | null {
     const { config, consortium, suite } = this.#node;
     const { epoch, wasMade } = this.record;
-    const history = configurationsUpTo(latestConfiguration(consortium, config.successors, suite));
-    return history.find(({ chain }) => (wasMade ? chain.epoch >= epoch : chain.epoch > epoch)) ?? null;
+    const configurations = configurationsUpTo(latestConfiguration(consortium, config.successors, suite));
+    return configurations.find(({ chain }) => (wasMade ? chain.epoch >= epoch : chain.epoch > epoch)) ?? null;
   }
 
   /** @throws `CHANGE_SUPERSEDED` once any manifest has ended the attempt; `CHANGE_WITHDRAWN` */

@@ -86,7 +86,7 @@ export function signaturesIn(message: Message): SentSignature[] {
 }
 
 /** The votes and timeouts of one bank in one epoch, which limit what it may still sign. */
-interface VotingHistory {
+interface VotingState {
   readonly voted: Set<string>;
   highest: Slot | null;
   /** The highest view in which the bank timed out, or −1. */
@@ -100,36 +100,36 @@ interface VotingHistory {
  * directly. A retransmitted vote is ignored.
  */
 export class VoteOrderChecker extends GuaranteeChecker<Pick<CheckerFacts, 'ids'>> {
-  readonly #histories = new Map<string, VotingHistory>();
+  readonly #states = new Map<string, VotingState>();
 
   /** Checks a message that an honest bank sends. */
   onMessage(from: number, message: Message): void {
     if (message.type === 'timeout') {
-      const history = this.#historyOf(from, message.epoch);
-      history.timedOutView = Math.max(history.timedOutView, message.view);
+      const state = this.#stateOf(from, message.epoch);
+      state.timedOutView = Math.max(state.timedOutView, message.view);
     }
     if (message.type === 'vote') this.#onVote(from, message);
   }
 
   #onVote(from: number, { phase, epoch, slot }: MessageOf<'vote'>): void {
-    const history = this.#historyOf(from, epoch);
+    const state = this.#stateOf(from, epoch);
     const place = `${phase} ${epoch}/${slotKey(slot)}`;
-    if (history.voted.has(place)) return;
-    history.voted.add(place);
+    if (state.voted.has(place)) return;
+    state.voted.add(place);
     const bank = `honest ${this.facts.ids[from]}`;
-    if (slot.view <= history.timedOutView) {
+    if (slot.view <= state.timedOutView) {
       this.alarm('agreement', `${bank} votes in a view that it gave up on: ${place}`);
     }
-    const { highest } = history;
+    const { highest } = state;
     const above = highest ? slot.view - highest.view || slot.index - highest.index : 1;
     if (above < 0 || (above === 0 && phase === 'prepare')) {
       this.alarm('agreement', `${bank} votes after ${slotKey(highest!)}: ${place}`);
     }
-    if (above > 0) history.highest = slot;
+    if (above > 0) state.highest = slot;
   }
 
-  #historyOf(bank: number, epoch: number): VotingHistory {
-    const create = (): VotingHistory => ({ voted: new Set(), highest: null, timedOutView: -1 });
-    return getOrInsert(this.#histories, `${bank}/${epoch}`, create);
+  #stateOf(bank: number, epoch: number): VotingState {
+    const create = (): VotingState => ({ voted: new Set(), highest: null, timedOutView: -1 });
+    return getOrInsert(this.#states, `${bank}/${epoch}`, create);
   }
 }

@@ -10,7 +10,7 @@ import { SqliteStore } from '../../../src/extensions/replication/node/sqlite/sql
 import { openBaseStore } from '../../../src/host/storage/base-store.js';
 import { loadSqlite } from '../../../src/host/storage/sqlite.js';
 import { SqliteFile } from '../../../src/host/storage/sqlite-file.js';
-import { LineHistory } from '../../../src/node/storage/line-history.js';
+import { LineStore } from '../../../src/node/storage/line-store.js';
 import { DiskDirectory, type DiskEntry, findEntry } from '../../../src/testing/disk.js';
 import { Random } from '../../../src/virtual/random.js';
 import { Folder } from '../../cli/folder.js';
@@ -114,7 +114,7 @@ it.each(Object.entries<Format>(FORMATS))(
 );
 
 describe('in an SQLite file', () => {
-  const ALL = ['replica', 'state', 'history', 'bases'] as const;
+  const ALL = ['replica', 'state', 'versions', 'bases'] as const;
   const noticed = (name: string) => (name === 'bases' ? REBUILT : 'refused');
 
   /** Writes a format's file, runs SQL on it behind the back of its store, and reads it. */
@@ -196,11 +196,11 @@ describe('in an SQLite file', () => {
       await expect(async () => WRITES[name](at)).rejects.toThrow(/damaged|corrupt/);
     });
 
-    it('of a history sets the file aside, so that later results are written', async () => {
-      const history = new LineHistory(await damaged(FORMATS.history));
-      history.write(4, null, ['a']);
-      expect(history.read(4)?.lines).toEqual(['a']);
-      history.close();
+    it('of a line store sets the file aside, so that later results are written', async () => {
+      const store = new LineStore(await damaged(FORMATS.versions));
+      store.write(4, null, ['a']);
+      expect(store.read(4)?.lines).toEqual(['a']);
+      store.close();
     });
 
     it('of the bases starts an empty store, at the latest after the first write', async () => {
@@ -316,7 +316,7 @@ it('a node that reconciles has no state file of another format', async () => {
   const places: Record<keyof typeof FORMATS | 'none', RegExp> = {
     replica: /^state\/replica\.sqlite$/,
     state: /^state\/node\.sqlite$/,
-    history: /^(state\/breaks|results\/observations)\/node\.sqlite$/,
+    versions: /^(state\/breaks|results\/observations)\/node\.sqlite$/,
     bases: /^state\/from-0\/bases$/,
     log: /^state\/from-0\/(log|history)$/,
     'optional log': /^state\/oprf\/(counts|witnesses)$/,

@@ -13,7 +13,7 @@ import { StateFile, withStateFile } from '../../../src/host/storage/state-file.j
 import { openOptionalFile } from '../../../src/node/oprf/optional-file.js';
 import { readSecret, writeSecret } from '../../../src/node/oprf/share-file.js';
 import { listJson, readListFile } from '../../../src/node/results/list-file.js';
-import { LineHistory } from '../../../src/node/storage/line-history.js';
+import { LineStore } from '../../../src/node/storage/line-store.js';
 import {
   LABEL_FILE,
   OWN_LABEL,
@@ -100,18 +100,18 @@ export const FORMATS = {
         ROWS.map((row) => Array.from(state.pieces(`${row}`), textOf)),
       ]),
   },
-  history: {
+  versions: {
     file: 'node.sqlite',
     write(folder) {
-      const history = new LineHistory(folder);
-      for (const epoch of range(0, 4)) history.write(epoch, epoch - 1, range(epoch, 300 + epoch).map(String));
+      const store = new LineStore(folder);
+      for (const epoch of range(0, 4)) store.write(epoch, epoch - 1, range(epoch, 300 + epoch).map(String));
     },
     read: (folder) =>
-      using(new LineHistory(folder), (history) =>
+      using(new LineStore(folder), (store) =>
         range(0, 4).map((epoch) => {
-          // Both readers of a history report a version that an epoch's folder names and the file lacks.
-          const version = history.read(epoch);
-          if (!version) throw new Error(`${history.path} lacks a version`);
+          // Both readers of a line store report a version that an epoch's folder names and the file lacks.
+          const version = store.read(epoch);
+          if (!version) throw new Error(`${store.path} lacks a version`);
           return version.lines;
         }),
       ),

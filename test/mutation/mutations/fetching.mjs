@@ -105,7 +105,7 @@ export const fetching = [
   },
   {
     name: 'lost-breaks-not-noticed',
-    fault: 'trusts its earlier search for gaps, although its history of breaks is a new one',
+    fault: 'trusts its earlier search for gaps, although its store of breaks is a new one',
     file: 'node/reconciliation/fetching/result-inventory.ts',
     find: 'breaks === null || this.#hasLines(breaks)',
     replace: 'true',

@@ -8,7 +8,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { backUpNode } from '../../../src/node/backup/backup.js';
 import { restoreNode } from '../../../src/node/backup/restore.js';
 import { backUpBank, runOnce } from '../../../src/node/index.js';
-import { LineHistory } from '../../../src/node/storage/line-history.js';
+import { LineStore } from '../../../src/node/storage/line-store.js';
 import { concordat } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
 import { expectMode, LACKS_MODES } from '../../platform.js';
@@ -253,7 +253,7 @@ it('a lost store can be put back from the archive that was kept', async () => {
   await backUp();
   await restoreNode(folder.at(`safe/${archives()[0]}`), folder.at('spare'));
   fs.cpSync(folder.at('spare/state/breaks'), own('state/breaks'), { recursive: true });
-  const history = new LineHistory(own('state/breaks'));
+  const history = new LineStore(own('state/breaks'));
   expect(history.has(0)).toBe(true);
   history.close();
   expect(await concordat(folder.at('a'), 'export', '--epoch', '0')).toMatchObject({ code: 0 });

@@ -19,7 +19,7 @@ import { actionShape, type SignedStatementText, STATEMENT_PREFIX, throwLedgerErr
 import { statusBadge } from './breaks-panel.js';
 import { entryFacts } from './shown-entry.js';
 
-const historyOf = (ledger: Ledger, id: string): readonly PersonalAction[] =>
+const actionsOf = (ledger: Ledger, id: string): readonly PersonalAction[] =>
   ledger.journal.work.get(id)?.actions ?? [];
 
 /**
@@ -29,7 +29,7 @@ const historyOf = (ledger: Ledger, id: string): readonly PersonalAction[] =>
 export function breakDialog(ledger: Ledger, id: string) {
   const line = ledger.row(id);
   const { people, head } = ledger.journal;
-  const history = historyOf(ledger, id);
+  const actions = actionsOf(ledger, id);
 
   const { field, state, agreedInFull, difference, sides } = entryFacts(ledger, line);
   const details = line.advice
@@ -42,7 +42,7 @@ ${difference === '' ? '' : html`<p>Difference: ${difference}</p>`}`;
   const { markup } = html`<h2 id="work-title" tabindex="-1">${visibleText(line.key)} · ${field}</h2>
 <p>${statusBadge(line)} · ${state} · ${epochs} · <code>${id}</code></p>
 ${line.status === 'superseded' ? remark('The ledger now lists this difference in another form, under the same key.') : ''}
-${details}${actionList('Signed on another form of this break', ledger.actionsOnEarlierForms(id))}${actionList('Signed', history)}
+${details}${actionList('Signed on another form of this break', ledger.actionsOnEarlierForms(id))}${actionList('Signed', actions)}
 ${people.length > 0 ? signingForm(ledger, line) : remark('Nobody can sign yet: run “concordat breaks policy”.')}`;
 
   return {
@@ -54,7 +54,7 @@ ${people.length > 0 ? signingForm(ledger, line) : remark('Nobody can sign yet: r
     key: visibleText(line.key),
     facts: line.facts,
     proposal: line.proposal,
-    seen: history.length,
+    seen: actions.length,
   };
 }
 
@@ -109,7 +109,7 @@ export function signOnce(
   if (action.type === 'policy') throwLedgerError('a policy is set with `concordat breaks policy`');
   const id = action.break;
 
-  const unseen = historyOf(ledger, id).slice(seen);
+  const unseen = actionsOf(ledger, id).slice(seen);
   if (unseen.some((each) => intentOf(each) === intentOf(action))) {
     ledger.journal.authorOf(action.by, signed);
     return { id, isNew: false };

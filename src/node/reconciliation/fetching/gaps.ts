@@ -32,7 +32,7 @@ const markShape = v.object({
   base: hex32,
   /** The position of that base in its store, or null for the empty base. */
   position: v.nullable(naturalNumber),
-  /** A version in the history of breaks. */
+  /** A version in the store of breaks. */
   breaks: v.nullable(naturalNumber),
 });
 

@@ -15,7 +15,7 @@ import type { ResultWriter } from '../../results/result-writer.js';
 import { breaksFolder, RowStore } from '../../results/row-store.js';
 import type { NodeConfig } from '../../service/config.js';
 import type { ConsortiumConfiguration } from '../../service/reconfiguration.js';
-import { LineHistory } from '../../storage/line-history.js';
+import { LineStore } from '../../storage/line-store.js';
 import { tableEpochOf } from '../../storage/store-folder.js';
 import { EarlierTables } from './earlier-tables.js';
 import type { StoreMark } from './gaps.js';
@@ -151,13 +151,13 @@ export class ResultInventory {
     return unlessRefused(() => encodedListOf(reference)) !== null;
   }
 
-  /** Returns whether the history of breaks, which holds the items of a list, has a version. */
+  /** Returns whether the store of breaks, which holds the items of a list, has a version. */
   #hasLines(changedIn: number): boolean {
-    const history = new LineHistory(breaksFolder(this.config.directory));
+    const breaks = new LineStore(breaksFolder(this.config.directory));
     try {
-      return unlessRefused(() => history.has(changedIn)) ?? false;
+      return unlessRefused(() => breaks.has(changedIn)) ?? false;
     } finally {
-      history.close();
+      breaks.close();
     }
   }
 }

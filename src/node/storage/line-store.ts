@@ -82,11 +82,11 @@ function readDelta(file: StateFile, changedIn: number): (Header & { readonly add
 }
 
 /**
- * Returns the versions that can be read from a copy of a history's file, with all the deltas that they need.
+ * Returns the versions that can be read from a copy of a store's file, with all the deltas that they need.
  * @throws `INPUT_UNREADABLE` if not even their names can be read
  */
 export function intactVersions(path: string): number[] {
-  const file = new VersionsFile(dirname(path), DATA_FILE, 'history', basename(path));
+  const file = new VersionsFile(dirname(path), DATA_FILE, 'versions', basename(path));
   const intact = new Set<number>();
   try {
     const versions = file.names().filter((name) => /^\d+$/.test(name));
@@ -133,7 +133,7 @@ function compare(before: readonly string[], after: readonly string[]) {
 }
 
 /** The versions in one folder. It remembers the one that it read last. */
-export class LineHistory {
+export class LineStore {
   readonly #file: StateFile;
   #last: ReadVersion | null = null;
 
@@ -144,7 +144,7 @@ export class LineHistory {
   constructor(
     private readonly folder: string,
     mode = DATA_FILE,
-    kind: StateKind = 'history',
+    kind: StateKind = 'versions',
   ) {
     this.#file = new VersionsFile(folder, mode, kind);
   }

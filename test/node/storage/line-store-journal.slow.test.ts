@@ -6,7 +6,7 @@ import { loadSqlite } from '../../../src/host/storage/sqlite.js';
 import { SqliteFile } from '../../../src/host/storage/sqlite-file.js';
 import { StateFile } from '../../../src/host/storage/state-file.js';
 import { Snapshots } from '../../../src/node/backup/snapshot.js';
-import { LineHistory } from '../../../src/node/storage/line-history.js';
+import { LineStore } from '../../../src/node/storage/line-store.js';
 import { Folder } from '../../cli/folder.js';
 import { LACKS_MODES } from '../../platform.js';
 
@@ -16,14 +16,13 @@ beforeEach(() => {
 });
 afterEach(() => folder.remove());
 
-const write = (epoch: number, name = 'h') =>
-  new LineHistory(folder.at(name)).write(epoch, null, [`${epoch}`]);
-const writeWithJournal = () => new LineHistory(folder.at('h'), 0o640, 'state').write(0, null, ['0']);
+const write = (epoch: number, name = 'h') => new LineStore(folder.at(name)).write(epoch, null, [`${epoch}`]);
+const writeWithJournal = () => new LineStore(folder.at('h'), 0o640, 'state').write(0, null, ['0']);
 
 function read(epoch: number, name = 'h') {
-  const history = new LineHistory(folder.at(name));
-  const lines = history.read(epoch)?.lines;
-  history.close();
+  const store = new LineStore(folder.at(name));
+  const lines = store.read(epoch)?.lines;
+  store.close();
   return lines;
 }
 
@@ -31,7 +30,7 @@ function read(epoch: number, name = 'h') {
 async function backUp() {
   const snapshots = new Snapshots(folder.at('archive.tgz'));
   try {
-    return [...(await snapshots.take('history', folder.at('h/node.sqlite'))).contents];
+    return [...(await snapshots.take('versions', folder.at('h/node.sqlite'))).contents];
   } finally {
     await snapshots.close();
   }
@@ -55,7 +54,7 @@ it.each([
   await prepare();
   const endRead = beginRead();
   write(1);
-  new LineHistory(folder.at('h')).pruneBefore(1);
+  new LineStore(folder.at('h')).pruneBefore(1);
   fs.cpSync(folder.at('h'), folder.at('killed'), { recursive: true });
   endRead();
   for (const name of ['h', 'killed']) expect([read(0, name), read(1, name)]).toEqual([undefined, ['1']]);
@@ -110,7 +109,7 @@ function withoutWriteAccess(expression: string): string {
   fs.chmodSync(folder.at('h'), 0o555);
   const built = (path: string) => JSON.stringify(new URL(`../../../dist/${path}`, import.meta.url).href);
   const program = `
-    const { LineHistory } = await import(${built('node/storage/line-history.js')});
+    const { LineStore } = await import(${built('node/storage/line-store.js')});
     const { openBaseStore } = await import(${built('host/storage/base-store.js')});
     const { reconfigurationEpochs } = await import(${built('node/service/reconfiguration.js')});
     const { storeFolderNames } = await import(${built('node/storage/state-version.js')});
@@ -131,7 +130,7 @@ it.skipIf(LACKS_MODES).each([
   ['left by an older release', writeWithJournal],
 ])('a user who may not write to the folder reads a file that was %s', async (_, prepare) => {
   await prepare();
-  expect(withoutWriteAccess("new LineHistory('h').read(0).lines.join()")).toBe('0');
+  expect(withoutWriteAccess("new LineStore('h').read(0).lines.join()")).toBe('0');
 });
 
 it.skipIf(LACKS_MODES)('such a user is told that a stored table needs write access', () => {
