@@ -12,15 +12,17 @@ export interface OperatorNotice {
   readonly text: string;
   readonly at: Date;
   readonly count: number;
-  /** The name by which {@link Notices.end} finds the notice. For an alert, it is the event in the log. */
-  readonly topic: string | undefined;
+  /** The subject, which selects the rule. A notice without one is an `event`. */
+  readonly topic: NoticeTopic | undefined;
+  /** The bank whose link the notice is about. It ends when that link works again. */
+  readonly peer?: string | null | undefined;
   readonly rule: NoticeRule;
   /** The time at which the notice ended, or null while it lasts. */
   readonly endedAt: Date | null;
 }
 
 /** The way in which the notices of a topic end, besides {@link Notices.end}. */
-export interface NoticeRule {
+interface NoticeRule {
   /**
    * - `state`: only the code that watches the state ends it.
    * - `session-state`: it also ends when the node reopens its stores and links, and so finds the state anew.
@@ -40,9 +42,10 @@ const SESSION_STATE: NoticeRule = { kind: 'session-state', replaces: true };
 const STATE: NoticeRule = { kind: 'state', replaces: true };
 const EPOCH_EVENT: NoticeRule = { kind: 'epoch-event' };
 const LATEST_EPOCH_EVENT: NoticeRule = { kind: 'epoch-event', replaces: true };
+const EVENT: NoticeRule = { kind: 'event' };
 
-/** The rule of each topic. Any other topic is an `event`, so no notice lasts for ever by omission. */
-const RULES: Readonly<Record<string, NoticeRule>> = {
+/** The rule of each topic. */
+const RULES = {
   'days not selected': STATE,
   'older protocol': STATE,
   'out of service': STATE,
@@ -51,11 +54,13 @@ const RULES: Readonly<Record<string, NoticeRule>> = {
   abstention: SESSION_STATE,
   'epoch halted': SESSION_STATE,
   'epoch not begun': SESSION_STATE,
+  'link missing': { kind: 'session-state' },
   'log failover slow': SESSION_STATE,
   'log stopped': SESSION_STATE,
   'OPRF outputs missing': SESSION_STATE,
   'OPRF share missing': SESSION_STATE,
   'records withdrawn': SESSION_STATE,
+  'results waiting': { kind: 'session-state' },
   'sealed table not stored': SESSION_STATE,
   'sealed table unavailable': SESSION_STATE,
 
@@ -81,8 +86,31 @@ const RULES: Readonly<Record<string, NoticeRule>> = {
   suspected: EPOCH_EVENT,
   'too-different': EPOCH_EVENT,
 
+  'answers of peers not stored': EVENT,
+  'decision contested': EVENT,
+  'errors not written': EVENT,
+  'link refused': EVENT,
   'link slow': { kind: 'event', quietMs: 60_000 },
-};
+  'log evidence': EVENT,
+  'old share not erased': EVENT,
+  'OPRF answer wrong': EVENT,
+  'OPRF counts lost': EVENT,
+  'OPRF top-up failed': EVENT,
+  'reconfiguration not applied': EVENT,
+  'result differs from the seal': EVENT,
+  'results not pruned': EVENT,
+  'results not written': EVENT,
+  'seals not stored': EVENT,
+  'second copy': EVENT,
+  'successor not taken': EVENT,
+  'vote changed': EVENT,
+} satisfies Record<string, NoticeRule>;
+
+/**
+ * The subject of a notice. Only a topic that has a rule compiles, so a misspelt or reworded one cannot fall
+ * back to another rule. An alert is logged under its topic, so renaming one changes the log.
+ */
+export type NoticeTopic = keyof typeof RULES;
 
 /** Returns whether a notice reports a state, and not an event. */
 export const isState = ({ rule }: OperatorNotice): boolean =>
@@ -119,12 +147,10 @@ export class Notices {
    * Adds a notice.
    * @param epoch the latest epoch that the node has worked on
    */
-  add(
-    { level, text: sentence, topic }: Pick<OperatorNotice, 'level' | 'text' | 'topic'>,
-    epoch: number,
-    rule: NoticeRule = RULES[topic ?? ''] ?? { kind: 'event' },
-  ): void {
-    const text = clipped(sentence, 600);
+  add(given: Pick<OperatorNotice, 'level' | 'text' | 'topic' | 'peer'>, epoch: number): void {
+    const { level, topic } = given;
+    const rule: NoticeRule = topic ? RULES[topic] : EVENT;
+    const text = clipped(given.text, 600);
     const isRepeated = (each: KeptNotice): boolean => each.level === level && each.text === text;
     const isOutdated = (each: KeptNotice): boolean =>
       Boolean(rule.replaces) && each.topic === topic && each.level === level && !each.endedAt;
@@ -132,7 +158,7 @@ export class Notices {
     const count = this.#list.filter(isMerged).reduce((sum, each) => sum + each.count, 1);
 
     const at = new Date(wallTime());
-    const notice = { level, text, topic, rule, at, count, epoch, since: this.now(), endedAt: null };
+    const notice = { ...given, text, rule, at, count, epoch, since: this.now(), endedAt: null };
     const list = [notice, ...this.#list.filter((each) => !isMerged(each))];
     const ofLevel = list.filter((each) => each.level === level);
     const dropped =
@@ -141,8 +167,13 @@ export class Notices {
   }
 
   /** Ends the notices on these topics. */
-  end(topics: readonly string[]): void {
+  end(topics: readonly NoticeTopic[]): void {
     this.#endIf(({ topic }) => topic !== undefined && topics.includes(topic));
+  }
+
+  /** Ends the notices about the link to a bank. */
+  onLinkWorking(bank: string | null): void {
+    this.#endIf(({ peer }) => peer === bank);
   }
 
   /** Ends the events from before an epoch that this bank has finished. */

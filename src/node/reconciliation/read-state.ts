@@ -13,7 +13,7 @@ import type { NodeConfig } from '../service/config.js';
 import type { JobContext } from '../service/job.js';
 import { errorFields } from '../service/logger.js';
 
-const EVENT = 'records unreadable';
+const TOPIC = 'records unreadable';
 /** The interval at which the node looks whether the export has been written. */
 const POLL_MS = 2000;
 /**
@@ -59,7 +59,7 @@ export class ReadState {
 
   onSuccess(): void {
     this.#failure = null;
-    this.context.monitor.end(EVENT);
+    this.context.monitor.end(TOPIC);
   }
 
   /** Notes and logs that the read for an epoch has failed. */
@@ -67,7 +67,7 @@ export class ReadState {
     this.#failure = this.#describe(epoch, error);
     this.#readAt = wallTime();
     this.#retry = { at: monotonicTime() + FIRST_PAUSE_MS, pauseMs: FIRST_PAUSE_MS };
-    this.context.log.alert('error', EVENT, { ...this.#failure });
+    this.context.log.alert('error', TOPIC, { ...this.#failure });
   }
 
   /** Reads the source in the background if the last read has failed, and another one may succeed by now. */
@@ -104,7 +104,7 @@ export class ReadState {
       }
       this.#failure = this.#describe(failure.epoch, error);
       if (failure.code && this.#failure.reason === failure.reason) return;
-      log.alert('error', EVENT, { ...this.#failure });
+      log.alert('error', TOPIC, { ...this.#failure });
     }
   }
 

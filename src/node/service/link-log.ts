@@ -3,7 +3,6 @@
 import { LINK_REFUSALS, type LinkEvent } from '../../host/transport/types.js';
 import { monotonicTime } from '../../system/time.js';
 import type { Monitor } from '../operator/monitor.js';
-import type { NoticeRule } from '../operator/notices.js';
 import type { NodeLog } from './logger.js';
 
 /** The most times in ten seconds that a link is logged as going up, and likewise as going down. */
@@ -12,11 +11,6 @@ const MAX_LOGGED_FLAPS = 8;
 const FOREIGN_CALLERS_MS = 3_600_000;
 
 type Refusal = Extract<LinkEvent, { type: 'refused' }>;
-
-/** Returns the topic of the notices that end when the link to a bank works again. */
-const topicOf = (peer: string | null): string => `no link with ${peer}`;
-
-const LINK_STATE: NoticeRule = { kind: 'session-state' };
 
 /** Writes a log line for each event of a link, and keeps the notices about that link true. */
 export class LinkLog {
@@ -34,21 +28,21 @@ export class LinkLog {
     switch (event.type) {
       case 'up':
         log.throttled('info', 'link up', { peer, address: event.address }, MAX_LOGGED_FLAPS);
-        monitor.end(topicOf(peer));
+        monitor.onLinkWorking(peer);
         break;
       case 'down':
         log.throttled('warn', 'link down', { peer, code: event.reason }, MAX_LOGGED_FLAPS);
-        monitor.notice('info', `The link to ${peer} went down (${event.reason}).`, topicOf(peer), LINK_STATE);
+        monitor.notice('info', `The link to ${peer} went down (${event.reason}).`, 'link missing', peer);
         break;
       case 'silent': {
         const reason = `${peer} does not answer, so its node or the path to it is down or overloaded`;
         log.throttled('warn', 'link silent', { peer, reason });
-        monitor.notice('warn', `${reason}.`, topicOf(peer), LINK_STATE);
+        monitor.notice('warn', `${reason}.`, 'link missing', peer);
         break;
       }
       case 'restored':
         log.throttled('info', 'link restored', { peer });
-        monitor.end(topicOf(peer));
+        monitor.onLinkWorking(peer);
         break;
       case 'refused':
         monitor.linkRefused(event.reason, event.count);
@@ -74,7 +68,7 @@ export class LinkLog {
       const { manifest, linked } = monitor.status();
       const isMissing = peer !== null && manifest.indexOf(peer) >= 0 && !linked.includes(peer);
       const level = code === 'unreachable' ? 'info' : 'warn';
-      monitor.notice(level, describeRefusal(refusal), topicOf(peer), isMissing ? LINK_STATE : undefined);
+      monitor.notice(level, describeRefusal(refusal), isMissing ? 'link missing' : 'link refused', peer);
       log.write('warn', 'link refused', fields);
     }
   }

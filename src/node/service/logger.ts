@@ -1,6 +1,7 @@
 import { isConcordatError } from '../../errors/error.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { monotonicTime } from '../../system/time.js';
+import type { NoticeTopic } from '../operator/notices.js';
 
 /** The time during which repetitions of a throttled event are only counted. */
 const THROTTLE_MS = 10_000;
@@ -48,7 +49,7 @@ export const errorFields = (error: unknown): { code: string; reason: string } =>
 export class NodeLog {
   readonly #recent = new Map<string, { until: number; count: number }>();
   /** Called for each {@link alert}, to show it on the operator page. */
-  onAlert: (level: 'warn' | 'error', sentence: string, event: string) => void = () => {};
+  onAlert: (level: 'warn' | 'error', sentence: string, topic: NoticeTopic) => void = () => {};
 
   constructor(private readonly logger?: Logger) {}
 
@@ -61,17 +62,17 @@ export class NodeLog {
   }
 
   /**
-   * Logs a throttled event that needs the operator's attention, and passes it to {@link onAlert}. The page
-   * shows only the event and its `reason`. `operator/notices.ts` says when that notice ends.
+   * Logs a throttled event that needs the operator's attention, and passes it to {@link onAlert}. The event
+   * is named after the topic, whose rule says when the notice ends. The page shows only that and the `reason`.
    */
   alert(
     level: 'warn' | 'error',
-    event: string,
+    topic: NoticeTopic,
     fields: LogFields & { readonly reason: string },
     times = 1,
   ): void {
-    this.throttled(level, event, fields, times);
-    this.onAlert(level, `${event}: ${fields.reason}`, event);
+    this.throttled(level, topic, fields, times);
+    this.onAlert(level, `${topic}: ${fields.reason}`, topic);
   }
 
   /**

@@ -1,6 +1,7 @@
 import { duration } from '../../report/text/numbers.js';
 import { monotonicTime, sleep, startTimer, wallTime } from '../../system/time.js';
 import type { Monitor } from '../operator/monitor.js';
+import type { NoticeTopic } from '../operator/notices.js';
 import { errorFields, type NodeLog } from './logger.js';
 import { nextAttemptAt, PAUSE_MS } from './schedule.js';
 
@@ -9,8 +10,8 @@ const CLOCK_JUMP_MS = 5000;
 
 /** Paces the loop of a node's service: its sleep between ticks, and its retries of failed work. */
 export class Pacer {
-  /** The monotonic time from which each failed work may be retried, by its event. */
-  readonly #retryAt = new Map<string, number>();
+  /** The monotonic time from which each failed work may be retried, by its topic. */
+  readonly #retryAt = new Map<NoticeTopic, number>();
   #clockOffset = wallTime() - monotonicTime();
   #isWoken = false;
   #endSleep = (): void => {};
@@ -21,36 +22,36 @@ export class Pacer {
     private readonly onError: (error: unknown) => void,
   ) {}
 
-  /** The event of the first work that has failed and not yet succeeded. */
-  get failedWork(): string | undefined {
-    const [event] = this.#retryAt.keys();
-    return event;
+  /** The topic of the first work that has failed and not yet succeeded. */
+  get failedWork(): NoticeTopic | undefined {
+    const [topic] = this.#retryAt.keys();
+    return topic;
   }
 
   /**
-   * Runs work whose failure must not stop the node from serving others. A failure is logged as `event`, and
+   * Runs work whose failure must not stop the node from serving others. A failure is an alert on `topic`, and
    * retries are rate-limited.
    * @returns whether the work ran and succeeded
    */
-  async attempt(event: string, work: () => void | Promise<void>): Promise<boolean> {
+  async attempt(topic: NoticeTopic, work: () => void | Promise<void>): Promise<boolean> {
     const start = monotonicTime();
-    if (start < (this.#retryAt.get(event) ?? 0)) return false;
+    if (start < (this.#retryAt.get(topic) ?? 0)) return false;
     try {
       await work();
-      if (this.#retryAt.delete(event)) this.monitor.end(event);
+      if (this.#retryAt.delete(topic)) this.monitor.end(topic);
       return true;
     } catch (error) {
-      this.#retryAt.set(event, nextAttemptAt(start));
-      this.log.alert('error', event, errorFields(error));
+      this.#retryAt.set(topic, nextAttemptAt(start));
+      this.log.alert('error', topic, errorFields(error));
       this.onError(error);
       return false;
     }
   }
 
   /** Forgets the failure of work that is no longer needed. */
-  forget(event: string): void {
-    this.#retryAt.delete(event);
-    this.monitor.end(event);
+  forget(topic: NoticeTopic): void {
+    this.#retryAt.delete(topic);
+    this.monitor.end(topic);
   }
 
   /** Lets all failed work be retried at once. */

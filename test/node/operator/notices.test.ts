@@ -1,20 +1,20 @@
 import { expect, it } from 'vitest';
-import { MAX_NOTICES, Notices } from '../../../src/node/operator/notices.js';
+import { MAX_NOTICES, Notices, type NoticeTopic } from '../../../src/node/operator/notices.js';
 
 const DAY_MS = 86_400_000;
 
 function watched() {
   const clock = { now: 0 };
   const notices = new Notices(() => clock.now);
-  const warn = (topic: string | undefined, text: string, epoch = 0) =>
+  const warn = (topic: NoticeTopic | undefined, text: string, epoch = 0) =>
     notices.add({ level: 'warn', text, topic }, epoch);
   const lasting = () => notices.list.filter(({ endedAt }) => !endedAt).map(({ text }) => text);
   return { clock, notices, warn, lasting };
 }
 
-it('an event without a rule ends after a quiet day, and an error after a week', () => {
+it('an event ends after a quiet day, and an error after a week', () => {
   const { clock, notices, warn, lasting } = watched();
-  warn('new topic', 'once');
+  warn('OPRF counts lost', 'once');
   warn(undefined, 'twice');
   notices.add({ level: 'error', text: 'grave', topic: 'second copy' }, 0);
   warn('records unreadable', 'state');
@@ -47,6 +47,16 @@ it('a new session ends the states of the old one, but not those of the node', ()
   warn('older protocol', 'protocol');
   notices.onSession();
   expect(lasting()).toEqual(['protocol']);
+});
+
+it('a working link ends only the notices about that bank', () => {
+  const { notices, warn, lasting } = watched();
+  notices.add({ level: 'warn', text: 'b is down', topic: 'link missing', peer: 'b' }, 0);
+  notices.add({ level: 'warn', text: 'b was refused', topic: 'link refused', peer: 'b' }, 0);
+  notices.add({ level: 'warn', text: 'c is down', topic: 'link missing', peer: 'c' }, 0);
+  warn('older protocol', 'protocol');
+  notices.onLinkWorking('b');
+  expect(lasting()).toEqual(['protocol', 'c is down']);
 });
 
 it('notices that have ended do not push out one that lasts', () => {

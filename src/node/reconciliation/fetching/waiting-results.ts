@@ -1,7 +1,7 @@
 import { counted } from '../../../report/text/numbers.js';
 import type { ServiceCalls } from '../../service/job.js';
 
-const EVENT = 'results waiting';
+const TOPIC = 'results waiting';
 
 /** The reasons why results cannot be fetched now. Peers refuse in silence, so the first is an inference. */
 const CAUSES = {
@@ -52,9 +52,9 @@ export class WaitingResults {
     if (reason === this.#description) return;
 
     this.#description = reason;
-    monitor.end(EVENT);
+    monitor.end(TOPIC);
     if (!reason) return;
-    log.write('warn', EVENT, { results, reason });
-    monitor.notice('warn', reason, EVENT, { kind: 'session-state' });
+    log.write('warn', TOPIC, { results, reason });
+    monitor.notice('warn', reason, TOPIC);
   }
 }

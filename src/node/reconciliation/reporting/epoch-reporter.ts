@@ -49,9 +49,9 @@ const PAUSED_MS = 60_000;
 const OUTDATED_ADVICE = `${OUTDATED}. ${UPGRADE}`;
 
 /** The alerts about an epoch that is due, which are over once it is sealed or no longer due. */
-const STALL_EVENTS = ['epoch halted', 'epoch not begun', 'records withdrawn'];
+const STALL_TOPICS = ['epoch halted', 'epoch not begun', 'records withdrawn'] as const;
 /** The alerts about the sealed table, which are over once the bank has it, however it came. */
-const TABLE_EVENTS = ['sealed table unavailable', 'sealed table not stored'];
+const TABLE_TOPICS = ['sealed table unavailable', 'sealed table not stored'] as const;
 
 const codeOf = ({ code }: FailedRead): string => (code ? ` (${code})` : '');
 
@@ -274,7 +274,7 @@ export class EpochReporter {
     if (!isViewOfStop) monitor.output(event);
     if (event.type === 'sealed' || event.type === 'skipped') {
       this.#detector = new HaltDetector();
-      monitor.end(...STALL_EVENTS);
+      monitor.end(...STALL_TOPICS);
       this.#loggedTransfers.clear();
     }
     this.#detector.observe(event);
@@ -297,7 +297,7 @@ export class EpochReporter {
         this.#onTableNotStored(event.error);
         return;
       case 'base-fetched':
-        monitor.end(...TABLE_EVENTS);
+        monitor.end(...TABLE_TOPICS);
         log.write('info', 'sealed table fetched', { rows: event.base.rows, root: toHex(event.base.root) });
         return;
       case 'base-served':
@@ -410,8 +410,8 @@ export class EpochReporter {
         return;
       }
       case 'declined': {
-        const event = output.task === 'start' ? 'epoch left to the others' : 'successor not taken';
-        log.alert('error', event, { epoch: output.epoch, ...errorFields(output.error) });
+        const topic = output.task === 'start' ? 'epoch left to the others' : 'successor not taken';
+        log.alert('error', topic, { epoch: output.epoch, ...errorFields(output.error) });
       }
     }
   }
@@ -451,8 +451,8 @@ export class EpochReporter {
   #endNotices(): void {
     const { monitor } = this.service;
     const { bank } = this.machine.parts;
-    if (!this.barrier.stalls.waiting(now())) monitor.end(...STALL_EVENTS);
-    if (this.machine.state.base.name === 'held' && !bank.diskFailure) monitor.end(...TABLE_EVENTS);
+    if (!this.barrier.stalls.waiting(now())) monitor.end(...STALL_TOPICS);
+    if (this.machine.state.base.name === 'held' && !bank.diskFailure) monitor.end(...TABLE_TOPICS);
     if (bank.abstentionLength === 0) monitor.end('abstention');
   }
 
