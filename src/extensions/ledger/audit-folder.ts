@@ -7,14 +7,13 @@
  */
 
 import { basename, dirname, join } from 'node:path';
-import { sealedEpochs } from '../../node/results/kept-seals.js';
-import { readMissedDays, writeMissedDays } from '../../node/results/missed-days.js';
 import {
-  copySeal,
+  keptSeals,
   OBSERVATIONS_FILE,
-  observationsFolder,
-  observedFolderOf,
-} from '../../node/results/observed-epochs.js';
+  observedEpochs,
+  readMissedDays,
+  writeMissedDays,
+} from '../../node/results/index.js';
 import { LineStore } from '../../node/storage/line-store.js';
 import { asOutput } from '../../system/errors.js';
 import { renameSync } from '../../system/files.js';
@@ -81,8 +80,8 @@ function signedFilesOf(
 /** Copies the best seal, the observations and the missed days of each epoch. */
 function copyEpochs(ledger: Ledger, target: string): void {
   const { results } = ledger.options;
-  const store = new LineStore(observationsFolder(results));
-  const copiedStore = new LineStore(observationsFolder(target), DATA_FILE, 'state');
+  const store = new LineStore(observedEpochs.storeFolder(results));
+  const copiedStore = new LineStore(observedEpochs.storeFolder(target), DATA_FILE, 'state');
   /**
    * The last version of the observations that was copied: its number in the bank's store and in the copy's.
    */
@@ -102,12 +101,12 @@ function copyEpochs(ledger: Ledger, target: string): void {
   }
 
   try {
-    for (const epoch of sealedEpochs(results).filter((each) => each <= ledger.epoch)) {
-      const folder = observedFolderOf(results, epoch);
+    for (const epoch of keptSeals.epochs(results).filter((each) => each <= ledger.epoch)) {
+      const folder = observedEpochs.folderOf(results, epoch);
       const changedIn = folder === null ? null : copyObservations(folder, epoch);
       const files = new Map<string, FileContent>();
       if (changedIn !== null) files.set(OBSERVATIONS_FILE, withChecksum(jsonText({ version: 1, changedIn })));
-      copySeal(results, epoch, target, files);
+      observedEpochs.copySeal(results, epoch, target, files);
       const days = readMissedDays(results, epoch);
       if (days) writeMissedDays(target, epoch, days);
     }

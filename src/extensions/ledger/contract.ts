@@ -1,6 +1,6 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Suite } from '../../consortium/signing/suite.js';
-import type { ResultIndex } from '../../node/results/result-index.js';
+import type { ResultIndex } from '../../node/results/index.js';
 import type { SealedOutput } from '../../protocol/effects/effects.js';
 
 /**

@@ -11,10 +11,7 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { getOrInsert } from '../../data/maps.js';
 import { isConcordatError } from '../../errors/error.js';
-import { readSealFile, sealedEpochs, sealFileOf } from '../../node/results/kept-seals.js';
-import { readMissedDays } from '../../node/results/missed-days.js';
-import { isSealLate, observationsFolder, observedFolderOf } from '../../node/results/observed-epochs.js';
-import { epochsIn } from '../../node/results/result-index.js';
+import { epochsIn, keptSeals, observedEpochs, readMissedDays } from '../../node/results/index.js';
 import { LineStore } from '../../node/storage/line-store.js';
 import { hex32 } from '../../node/storage/shapes.js';
 import { checkSeal, resultRootOf, type Seal } from '../../protocol/model/seal/seal.js';
@@ -143,7 +140,7 @@ export class Ledger {
     private readonly use = { isForCounting: false },
   ) {
     this.journal = new LedgerJournal(options.bank, options.suite);
-    this.#observations = new LineStore(observationsFolder(options.results));
+    this.#observations = new LineStore(observedEpochs.storeFolder(options.results));
   }
 
   /** The manifest of the next epoch. */
@@ -173,7 +170,7 @@ export class Ledger {
 
   async #readResults(): Promise<void> {
     try {
-      const pathOf = (epoch: number): string => dirname(sealFileOf(this.options.results, epoch));
+      const pathOf = (epoch: number): string => dirname(keptSeals.fileOf(this.options.results, epoch));
       await this.#readNew(this.#listEpochs(), (epoch) => this.#addEpoch(epoch), pathOf);
     } finally {
       this.#observations.close();
@@ -187,19 +184,19 @@ export class Ledger {
     const unread = kept.filter((epoch) => epoch > this.epoch);
     // The folder of kept seals grows without limit, so it is listed only if an epoch may be there alone.
     const hasGap = kept.length === 0 || unread.some((epoch, i) => epoch !== this.epoch + 1 + i);
-    return hasGap ? sealedEpochs(results) : kept;
+    return hasGap ? keptSeals.epochs(results) : kept;
   }
 
   #addEpoch(epoch: number): void {
     const { results } = this.options;
     const manifest = this.options.manifestAt(epoch);
-    const seal = readSealFile(sealFileOf(results, epoch), null, manifest, (_, read) => read());
+    const seal = keptSeals.readFile(keptSeals.fileOf(results, epoch), null, manifest, (_, read) => read());
     if (seal.header.epoch !== epoch) {
       throwLedgerError(
         `its seal belongs to epoch ${seal.header.epoch}. Stop the node, and restore this folder`,
       );
     }
-    if (isSealLate(results, epoch)) {
+    if (observedEpochs.isSealLate(results, epoch)) {
       if (!this.use.isForCounting) this.#lateEpochs.set(epoch, { manifest, seal });
       return;
     }
@@ -207,7 +204,7 @@ export class Ledger {
       throwLedgerError('its seal is out of order. Stop the node, and restore this folder');
     }
     if (!this.#copiedIds) this.#ownSecret();
-    const folder = observedFolderOf(results, epoch);
+    const folder = observedEpochs.folderOf(results, epoch);
     const observations = folder === null ? null : readObservations(folder, this.#observations);
     const days = readMissedDays(results, epoch);
     this.#trackMissingFolders(epoch);

@@ -4,7 +4,7 @@
  * therefore lists the epoch itself. It likewise lists the scheduled days that no epoch compared.
  */
 
-import type { DayRange, MissedDays } from '../../node/results/missed-days.js';
+import type { DayRange, MissedDays } from '../../node/results/index.js';
 import { type BreakObservation, sha256Hex } from './observations.js';
 
 /** The cause of an entry for missed days. It stands in the ledger in place of a field. */

@@ -1,5 +1,5 @@
 import type { Suite } from '../../consortium/signing/suite.js';
-import type { ResultIndex } from '../../node/results/result-index.js';
+import type { ResultIndex } from '../../node/results/index.js';
 import type { NodeConfig } from '../../node/service/config.js';
 import { type ConsortiumConfiguration, latestConfiguration } from '../../node/service/reconfiguration.js';
 import { configurationAt, isSkipped } from '../../protocol/model/seal/reconfiguration-document.js';

@@ -4,7 +4,7 @@ import { ConcordatError, isError } from '../../errors/error.js';
 import { readNode } from '../../node/jobs/read-node.js';
 import { readPartitions, tableReport, tableSummary } from '../../node/result-readers/partitioned-result.js';
 import type { TableSummary } from '../../node/result-readers/table-summary.js';
-import { hasSeal } from '../../node/results/kept-seals.js';
+import { keptSeals } from '../../node/results/index.js';
 import { partitionConfig, partitionConfigs } from '../../node/service/partition-nodes.js';
 import { batchGatherMs } from '../../node/service/schedule.js';
 import { combinedSealFile, readPartitionedBank } from '../../node/setup/partitions.js';
@@ -181,7 +181,7 @@ export async function sealEpoch(
       const { raw, historyLength } = await handle.describe();
       // Until a worker takes the workflow, the results of an earlier call do not count.
       const isTaken = historyLength > EVENTS_OF_NEW_WORKFLOW;
-      const hasResult = configs.map(({ results }) => isTaken && hasSeal(results, epoch));
+      const hasResult = configs.map(({ results }) => isTaken && keptSeals.has(results, epoch));
       if (timer) onProgress?.(progressOf(raw.pendingActivities ?? [], hasResult));
     };
     // A lost connection shows in the result.

@@ -5,8 +5,8 @@ import { buffer } from 'node:stream/consumers';
 import { crc32 } from 'node:zlib';
 import * as v from 'valibot';
 import { withChecksum } from '../../system/json-file.js';
-import { LIST_FILE, listShape } from '../results/list-file.js';
-import { OBSERVATIONS_FILE } from '../results/observed-epochs.js';
+import { OBSERVATIONS_FILE } from '../results/folders.js';
+import { LIST_FILE, listShape } from '../results/index.js';
 import { type BackupSummary, readArchive } from './archive.js';
 
 /** The references of an epoch's file into the node's SQLite files. */

@@ -3,8 +3,7 @@
 import { posix } from 'node:path';
 import { createReadStream } from '../../system/files.js';
 import { nextTurn } from '../../system/time.js';
-import { sealsFolder } from '../results/folders.js';
-import { OBSERVATIONS_FILE } from '../results/observed-epochs.js';
+import { OBSERVATIONS_FILE, sealsFolder } from '../results/folders.js';
 import { DISCLOSURES_FOLDER } from './disclosures.js';
 import { type ArchivedFile, COMBINED_SEAL, checksumOf, type Inventory, nameBelow } from './inventory.js';
 

@@ -2,8 +2,8 @@
 
 import { sep } from 'node:path';
 import { StateFile } from '../../host/storage/state-file.js';
-import { observationsFolder } from '../results/observed-epochs.js';
-import { breaksFolder } from '../results/row-store.js';
+import { breaksFolder } from '../results/folders.js';
+import { observedEpochs } from '../results/index.js';
 import type { NodeConfig } from '../service/config.js';
 import { basesPath } from '../storage/store.js';
 import { storeFolder } from '../storage/store-folder.js';
@@ -35,7 +35,7 @@ export const BREAKS_STORE: Store = {
 export const OBSERVATIONS_STORE: Store = {
   kind: 'versions',
   holds: 'observations',
-  pathIn: ({ results }) => new StateFile(observationsFolder(results)).path,
+  pathIn: ({ results }) => new StateFile(observedEpochs.storeFolder(results)).path,
 };
 
 /** Returns a store's name in an archive with these folders. */

@@ -1,7 +1,7 @@
 /** Reads a bank's results folder for the embedding program: whole epochs as objects, and receipts. */
 
 import { manifestDocument } from '../../consortium/manifest/documents.js';
-import { findSignedSchema, type Manifest } from '../../consortium/manifest/manifest.js';
+import { findSignedSchema } from '../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { isRowObject, keyTexts, toRow, toRows } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -17,7 +17,7 @@ import {
 import { sealDocument } from '../../protocol/model/seal/documents.js';
 import { ReceiptIssuer } from '../../protocol/model/seal/receipts/issuer.js';
 import type { ReceiptDocument } from '../../protocol/model/seal/receipts/receipt.js';
-import { configurationAt, isSkipped } from '../../protocol/model/seal/reconfiguration-document.js';
+import { isSkipped } from '../../protocol/model/seal/reconfiguration-document.js';
 import { resultRootOf } from '../../protocol/model/seal/seal.js';
 import { treeBytes } from '../../protocol/model/seal/sealed-tree.js';
 import {
@@ -33,24 +33,20 @@ import { throwUsageError } from '../../system/errors.js';
 import { inTurns } from '../../system/time.js';
 import { type BreakExcerpt, breakExcerpt } from '../operator/break-excerpt.js';
 import { planOf, renderCorrections, storedCorrections } from '../result-readers/own-corrections.js';
-import { firstDetailsOf } from '../results/epoch-notes.js';
 import {
+  breakOutlinesIn,
   type CompleteResult,
   EpochOpener,
+  epochNotes,
   type FolderResult,
   hasFolder,
-  type StoredEpoch,
-} from '../results/epoch-opener.js';
-import { type ResultReference, removalDoubtsIn } from '../results/list-file.js';
-import { breakOutlinesIn, storedRowFinder } from '../results/outcome-lines.js';
-import { ResultIndex } from '../results/result-index.js';
-import {
-  expectSealedRows,
+  ResultIndex,
+  type ResultReference,
   type RowStore,
-  streamRows,
-  withRows,
-  withRowsInTurns,
-} from '../results/row-store.js';
+  removalDoubtsIn,
+  type StoredEpoch,
+  storedRowFinder,
+} from '../results/index.js';
 import { bankError } from '../service/bank-error.js';
 import type { NodeSetup } from '../service/job.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
@@ -102,15 +98,16 @@ function streamOf<T>(
   result: CompleteResult,
   read: (store: RowStore) => Iterable<T | undefined>,
 ): AsyncIterable<T> & { toJSON(): undefined } {
-  return { [Symbol.asyncIterator]: () => streamRows(result, read), toJSON: () => undefined };
+  return { [Symbol.asyncIterator]: () => result.rows.stream(read), toJSON: () => undefined };
 }
 
 /**
- * The read side of a results folder. A folder appears and disappears by one rename on this thread, so each
- * call sees all of an epoch or nothing.
+ * The results of a bank, as `openBank` returns them to the program. The operator's page has its files rendered
+ * here too. A folder appears and disappears by one rename on this thread, so each call sees all of an epoch or
+ * nothing.
  */
 export class ProgramResults {
-  readonly #epochs: EpochOpener;
+  readonly opener: EpochOpener;
   /**
    * The issuer of the last receipt, because making one reads and hashes all breaks of its epoch. It takes
    * about 1 kB for each open break, so it is kept only until the next result, and only while the bank runs.
@@ -127,8 +124,7 @@ export class ProgramResults {
     private readonly writersIndex: ResultIndex,
     private readonly isExpected: (epoch: number) => boolean,
   ) {
-    const manifestAt = (epoch: number): Manifest => configurationAt(latest(), epoch).manifest;
-    this.#epochs = new EpochOpener(setup.config, manifestAt, setup.suite);
+    this.opener = new EpochOpener(setup.config, latest, setup.suite);
   }
 
   /** The epochs that have a folder. Once the bank has stopped, another process may write further ones. */
@@ -145,7 +141,7 @@ export class ProgramResults {
   next(wanted: number | null): Promise<EpochResult> | null {
     const epoch = wanted ?? this.#index.firstFrom(0);
     if (epoch === undefined) return null;
-    const stored = this.#epochs.openFirst(epoch);
+    const stored = this.opener.openFirst(epoch);
     if (!hasFolder(stored) && isSkipped(this.latest(), epoch)) return this.next(epoch + 1);
     return this.#resultOf(epoch, stored);
   }
@@ -169,7 +165,7 @@ export class ProgramResults {
    * `INPUT_UNREADABLE`
    */
   read(epoch: number): Promise<EpochResult> | null {
-    return this.#resultOf(epoch, this.#epochs.open(epoch));
+    return this.#resultOf(epoch, this.opener.open(epoch));
   }
 
   /** The null comes at once, so that no result can be written before the caller begins to wait for it. */
@@ -177,7 +173,7 @@ export class ProgramResults {
     if (hasFolder(stored)) {
       return this.#decode(stored).catch((error) => {
         // The epoch may have been pruned during a pause.
-        if (!hasFolder(this.#epochs.openFirst(epoch))) this.#expectStillToCome(epoch);
+        if (!hasFolder(this.opener.openFirst(epoch))) this.#expectStillToCome(epoch);
         throw error;
       });
     }
@@ -189,7 +185,7 @@ export class ProgramResults {
   async #decode(stored: FolderResult): Promise<EpochResult> {
     const { epoch, manifest, seal } = stored;
     // A late result does not repeat how the epoch went at this bank.
-    const first = stored.isLate ? firstDetailsOf(this.setup.config.results, epoch) : stored.details;
+    const first = stored.isLate ? epochNotes.firstDetails(this.setup.config.results, epoch) : stored.details;
     const sealed = {
       epoch,
       seal: sealDocument(manifest, seal),
@@ -214,11 +210,11 @@ export class ProgramResults {
 
     const schema = findSignedSchema(this.schemas, manifest, epoch);
     const reference = stored.list.result;
-    return withRowsInTurns(stored, async (store): Promise<EpochResult> => {
+    return stored.rows.readInTurns(async (store): Promise<EpochResult> => {
       // The results folder has outlived the state folder, as after a lost disk.
       if (!store.has(reference)) return { ...withoutRows, state: 'seal-only' };
       const outcome = await inTurns(store.outcomeInSteps(reference));
-      expectSealedRows(stored, outcome);
+      stored.rows.expectSealed(outcome);
       const listed = outcome.list.rows.map(({ values }) => values);
       const notCompared = notComparedIn(manifest, seal, outcome);
       const start = (await this.#startOfFirstFolder(stored, store)) ?? changesStartOf(stored, outcome);
@@ -256,22 +252,6 @@ export class ProgramResults {
   }
 
   /**
-   * Checks that the seal in an epoch's folder verifies, and is of that epoch.
-   * @throws `INPUT_UNREADABLE`
-   */
-  checkSeal(epoch: number): void {
-    this.#epochs.openSeal(epoch);
-  }
-
-  /**
-   * Checks that the files with which an epoch's folder was first written are of that epoch.
-   * @throws `INPUT_UNREADABLE`
-   */
-  checkFirstFiles(epoch: number): void {
-    this.#epochs.openFirst(epoch);
-  }
-
-  /**
    * Renders an epoch's `reconciled.csv` or one of its reports, in pieces. A fetched result has no reports.
    * @throws `RESULT_UNAVAILABLE`, `RESULT_PRUNED`, `INPUT_UNREADABLE`
    */
@@ -281,7 +261,7 @@ export class ProgramResults {
     const { manifest, seal } = complete;
     const { result } = complete.list;
     if (name !== TABLE_FILE) expectComputed(result);
-    withRows(complete, (stored) => expectSealedRows(complete, stored.get(result)));
+    complete.rows.read((stored) => complete.rows.expectSealed(stored.get(result)));
 
     return streamOf(complete, function* (stored) {
       if (name === TABLE_FILE) {
@@ -313,7 +293,7 @@ export class ProgramResults {
    */
   async countCorrections(epoch: number): Promise<CorrectionsSummary> {
     const complete = this.#openComplete(epoch);
-    return withRowsInTurns(complete, async (store) => {
+    return complete.rows.readInTurns(async (store) => {
       const outcome = await inTurns(store.outcomeInSteps(complete.list.result));
       const { summary } = await inTurns(planOf(complete, this.setup.config.bank, outcome));
       return summary;
@@ -329,7 +309,7 @@ export class ProgramResults {
     const complete = this.#openComplete(epoch);
     expectComputed(complete.list.result);
     const { bank } = this.setup.config;
-    return withRowsInTurns(complete, (store) => {
+    return complete.rows.readInTurns((store) => {
       const lines = store.lines(complete.list.result);
       return inTurns(breakExcerpt(complete.manifest, bank, breakOutlinesIn(lines), storedRowFinder(lines)));
     });
@@ -357,7 +337,7 @@ export class ProgramResults {
     const { manifest, seal } = complete;
     const { result } = complete.list;
     const root = resultRootOf(seal);
-    return withRows(complete, (stored) => {
+    return complete.rows.read((stored) => {
       // A sealed result never changes, but the store may have pruned its base since the last call.
       const base = stored.findBase(result);
       if (base && this.#cached && equalBytes(this.#cached.root, root)) {
@@ -413,7 +393,7 @@ export class ProgramResults {
   ): Promise<ChangesStart | null> {
     if (!isLate) return null;
     const readable = unlessRefused(() => {
-      const first = this.#epochs.openFirst(epoch);
+      const first = this.opener.openFirst(epoch);
       if (first.state !== 'complete') return null;
       const { previous, result } = first.list;
       if (previous && !store.findEarlier(previous, this.latest())) return null;
@@ -423,7 +403,7 @@ export class ProgramResults {
   }
 
   #openComplete(epoch: number): CompleteResult {
-    const stored = this.#epochs.open(epoch);
+    const stored = this.opener.open(epoch);
     if (stored.state === 'complete') return stored;
     if (!hasFolder(stored)) this.#expectStillToCome(epoch);
     throw bankError(

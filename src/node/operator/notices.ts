@@ -89,7 +89,6 @@ const RULES = {
   'answers of peers not stored': EVENT,
   'decision contested': EVENT,
   'errors not written': EVENT,
-  'link refused': EVENT,
   'link slow': { kind: 'event', quietMs: 60_000 },
   'log evidence': EVENT,
   'old share not erased': EVENT,

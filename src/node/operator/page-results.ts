@@ -11,8 +11,7 @@ import { systemReason, throwInputError } from '../../system/errors.js';
 import { asyncFiles, createReadStream } from '../../system/files.js';
 import { namesIn } from '../../system/input.js';
 import { monotonicTime, nextTurn } from '../../system/time.js';
-import { EpochSummaries, type EpochSummary, findEpochFile } from '../results/epoch-summaries.js';
-import { ResultIndex } from '../results/result-index.js';
+import { type EpochOpener, EpochSummaries, type EpochSummary, ResultIndex } from '../results/index.js';
 import { EVIDENCE_FOLDER, type ProvenFault } from '../storage/evidence-file.js';
 import type { BreakExcerpt } from './break-excerpt.js';
 import { PageCache, withinPageWait } from './page-cache.js';
@@ -40,16 +39,8 @@ const RENDERED_FILES = RESULT_FILES.filter(
  * `RESULT_PRUNED` if the bank lacks them.
  */
 export interface ResultSource {
-  /**
-   * Checks that the seal in an epoch's folder verifies, and is of that epoch.
-   * @throws `INPUT_UNREADABLE`
-   */
-  checkSeal(epoch: number): void;
-  /**
-   * Checks that the files with which an epoch's folder was first written are of that epoch.
-   * @throws `INPUT_UNREADABLE`
-   */
-  checkFirstFiles(epoch: number): void;
+  /** Checks that the files in an epoch's folder are of that epoch. Its methods throw `INPUT_UNREADABLE`. */
+  readonly opener: Pick<EpochOpener, 'checkSeal' | 'openFirst'>;
   /** Renders a file of an epoch in pieces. */
   render(epoch: number, name: string): AsyncIterable<string>;
   /** Renders an epoch's corrections or overwrites. It also throws `RESULT_UNAVAILABLE` if they are unknown. */
@@ -93,19 +84,21 @@ export interface EvidenceFile {
   readonly fault: ProvenFault | null;
 }
 
-/** Reads a node's results folder, which has one folder for each epoch, and one for evidence. */
+/** The results and the evidence of a node, as its operator's page and its metrics show them. */
 export class PageResults {
-  readonly #summaries: EpochSummaries;
+  readonly summaries: EpochSummaries;
   /** The summary of each file of evidence, by its path. Such a file never changes, and may take megabytes. */
   readonly #faults = new Map<string, ProvenFault>();
-  readonly #excerpts = new PageCache((epoch) => this.#expectStore().breakExcerpt(epoch));
-  readonly #corrections = new PageCache((epoch) => this.#expectStore().countCorrections(epoch));
+  /** The breaks of each epoch whose result this bank has computed. It throws what {@link ResultSource} throws. */
+  readonly breaks = new PageCache((epoch) => this.#expectStore().breakExcerpt(epoch));
+  /** Like {@link breaks}, for the counts of that epoch's corrections. */
+  readonly corrections = new PageCache((epoch) => this.#expectStore().countCorrections(epoch));
 
   constructor(
     private readonly directory: string,
     private readonly store?: ResultSource,
   ) {
-    this.#summaries = new EpochSummaries(directory, (epoch) => store?.checkSeal(epoch));
+    this.summaries = new EpochSummaries(directory, (epoch) => store?.opener.checkSeal(epoch));
   }
 
   /**
@@ -113,10 +106,10 @@ export class PageResults {
    * @throws `INPUT_UNREADABLE` if the folder is damaged, or holds another epoch
    */
   open(epoch: number, name: string): Readable | null {
-    const file = findEpochFile(this.directory, epoch, name);
+    const file = this.summaries.findFile(epoch, name);
     if (file) {
-      if (name === 'seal.json') this.store?.checkSeal(epoch);
-      else this.store?.checkFirstFiles(epoch);
+      if (name === 'seal.json') this.store?.opener.checkSeal(epoch);
+      else this.store?.opener.openFirst(epoch);
       return createReadStream(file);
     }
 
@@ -146,14 +139,6 @@ export class PageResults {
   }
 
   /**
-   * Lists the epochs, newest first. A missing folder has none.
-   * @throws a system error
-   */
-  epochs(): Promise<number[]> {
-    return this.#summaries.epochs();
-  }
-
-  /**
    * Lists the files of evidence, of all manifests.
    * @throws a system error
    */
@@ -178,25 +163,12 @@ export class PageResults {
   /** Reads the summary of an epoch. An unreadable folder is reported in the result. */
   async read(epoch: number): Promise<PastEpoch | UnreadableEpoch> {
     try {
-      const summary = await this.#summaries.read(epoch);
+      const summary = await this.summaries.read(epoch);
       return { ...summary, files: offeredFiles(summary) };
     } catch (error) {
       const fault = isConcordatError(error) ? failureLine(error) : `seal.json: ${systemReason(error)}`;
       return { epoch, fault };
     }
-  }
-
-  /**
-   * Returns the breaks of an epoch whose result this bank has computed, or null while they are still being read.
-   * @throws `RESULT_UNAVAILABLE`, `RESULT_PRUNED`, `INPUT_UNREADABLE`
-   */
-  breaks({ epoch }: PastEpoch): Promise<BreakExcerpt | null> {
-    return this.#excerpts.get(epoch);
-  }
-
-  /** Like {@link breaks}, for the counts of that epoch's corrections. */
-  corrections({ epoch }: PastEpoch): Promise<CorrectionsSummary | null> {
-    return this.#corrections.get(epoch);
   }
 
   #expectStore(): ResultSource {

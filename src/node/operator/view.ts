@@ -53,7 +53,7 @@ export async function operatorView(
   query: URLSearchParams,
 ): Promise<OperatorView> {
   const callouts: string[] = [];
-  const all = await results.epochs().catch((error): number[] => {
+  const all = await results.summaries.epochs().catch((error): number[] => {
     callouts.push(`The folder of results cannot be read: ${systemReason(error)}`);
     return [];
   });

@@ -25,8 +25,7 @@ import { baseAfter } from '../../protocol/model/seal/sealed-epoch.js';
 import { vouchedPartOf } from '../../protocol/model/seal/vouched-seal.js';
 import { throwInputError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
-import { sealedEpochs, sealFileOf } from '../results/kept-seals.js';
-import type { ResultWriter } from '../results/result-writer.js';
+import { keptSeals, type ResultWriter } from '../results/index.js';
 import type { NodeConfig } from '../service/config.js';
 import { type ConsortiumConfiguration, reconfigurationFile } from '../service/reconfiguration.js';
 import { ownSealAt } from './fetching/own-seals.js';
@@ -132,7 +131,7 @@ export class ChainGuard {
     // one.
     const { epoch: firstInForce } = this.consortium.chain;
     const [firstResult = firstInForce > 1 ? firstInForce : 0] =
-      unlessRefused(() => sealedEpochs(config.results)) ?? [];
+      unlessRefused(() => keptSeals.epochs(config.results)) ?? [];
     return epoch >= firstResult;
   }
 
@@ -229,7 +228,7 @@ export class ChainGuard {
   }
 
   #folderOf(epoch: number): string {
-    return dirname(sealFileOf(this.config.results, epoch));
+    return dirname(keptSeals.fileOf(this.config.results, epoch));
   }
 
   /** Returns the file of the first change of manifest after an epoch. */

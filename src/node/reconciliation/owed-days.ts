@@ -1,9 +1,7 @@
 import { runOf } from '../../consortium/signing/run.js';
 import { isSkipped } from '../../protocol/model/seal/reconfiguration-document.js';
 import { wallTime } from '../../system/time.js';
-import { firstDetailsOf } from '../results/epoch-notes.js';
-import { writeMissedDays } from '../results/missed-days.js';
-import { type PendingResult, resultState } from '../results/sealed-result.js';
+import { epochNotes, type PendingResult, resultState, writeMissedDays } from '../results/index.js';
 import type { NodeConfig } from '../service/config.js';
 import { Calendar, selectedDays } from './calendar.js';
 
@@ -22,7 +20,7 @@ export function countDays(
 
   let last = sealed.epoch - 1;
   while (consortium && isSkipped(consortium, last)) last--;
-  const before = firstDetailsOf(results, last);
+  const before = epochNotes.firstDetails(results, last);
 
   const run = runOf(sealed.seal.header);
   // The ledger lists any other epoch by its number.

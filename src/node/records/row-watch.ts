@@ -12,8 +12,7 @@ import { counted, grouped } from '../../report/text/numbers.js';
 import { type Notice, noticeText, topicOf, withoutCell } from '../../sources/notice.js';
 import { facility } from '../../system/platform.js';
 import { wallTime } from '../../system/time.js';
-import { firstDetailsOf } from '../results/epoch-notes.js';
-import { epochsIn } from '../results/result-index.js';
+import { epochNotes, epochsIn } from '../results/index.js';
 import { bankError } from '../service/bank-error.js';
 import { errorFields, type NodeLog } from '../service/logger.js';
 
@@ -106,7 +105,8 @@ export const NO_EXPORT: LastExport = { rows: 0, hasLineEnd: false };
 function lastOffered(results: string): LastExport {
   const epochs = unlessRefused(() => epochsIn(results)) ?? [];
   for (const epoch of epochs.reverse()) {
-    const { records, otherPartitionRows = 0, hasLineEnd = false } = firstDetailsOf(results, epoch) ?? {};
+    const details = epochNotes.firstDetails(results, epoch);
+    const { records, otherPartitionRows = 0, hasLineEnd = false } = details ?? {};
     if (records !== undefined) return { rows: records + otherPartitionRows, hasLineEnd };
   }
   return NO_EXPORT;

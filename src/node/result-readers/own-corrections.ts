@@ -21,9 +21,7 @@ import { type CorrectedBank, type Correction, correctionOf } from '../../report/
 import type { KeyBreaks } from '../../report/model/standing.js';
 import { correctionsInWords } from '../../report/text/corrections.js';
 import { inTurns, nextTurn } from '../../system/time.js';
-import type { CompleteResult } from '../results/epoch-opener.js';
-import { keyBreaksIn, type StoredOutcome } from '../results/outcome-lines.js';
-import { expectSealedRows, type RowStore, withRowsInTurns } from '../results/row-store.js';
+import { type CompleteResult, keyBreaksIn, type RowStore, type StoredOutcome } from '../results/index.js';
 import { bankError } from '../service/bank-error.js';
 import { readingAt } from '../service/node-dialect.js';
 import { isFetched, type NodeEpoch, outcomesOf } from './partitioned-result.js';
@@ -79,9 +77,9 @@ export async function renderCorrections(
   name: string,
 ): Promise<RenderedCorrections> {
   const { epoch, manifest, list, config, consortium } = stored;
-  const { summary, found } = await withRowsInTurns(stored, async (store) => {
+  const { summary, found } = await stored.rows.readInTurns(async (store) => {
     const outcome = await inTurns(store.outcomeInSteps(list.result));
-    expectSealedRows(stored, outcome);
+    stored.rows.expectSealed(outcome);
     const { summary, parts } = await inTurns(planOf(stored, config.bank, outcome));
     if (!summary.isKnown) {
       throw bankError({ code: 'RESULT_UNAVAILABLE', epoch }, correctionsInWords(config.bank, summary));

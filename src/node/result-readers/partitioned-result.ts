@@ -4,7 +4,6 @@
  */
 
 import { manifestDocument } from '../../consortium/manifest/documents.js';
-import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { runOf, scheduledTimeOf } from '../../consortium/signing/run.js';
 import { unlessRefused } from '../../errors/error.js';
 import { isCleanResult } from '../../protocol/model/outcome/not-compared.js';
@@ -21,10 +20,14 @@ import type { TableReport } from '../../report/terminal/table-summary.js';
 import { asVerification } from '../../report/text/not-verified.js';
 import { throwInputError } from '../../system/errors.js';
 import { readNode } from '../jobs/read-node.js';
-import { type CompleteResult, EpochOpener, type FolderResult } from '../results/epoch-opener.js';
-import { readBestSeal } from '../results/kept-seals.js';
-import type { StoredOutcome } from '../results/outcome-lines.js';
-import { expectSealedRows, openRows } from '../results/row-store.js';
+import {
+  type CompleteResult,
+  EpochOpener,
+  type FolderResult,
+  hasFolder,
+  keptSeals,
+  type StoredOutcome,
+} from '../results/index.js';
 import type { NodeConfig } from '../service/config.js';
 import { partitionConfig } from '../service/partition-nodes.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
@@ -51,22 +54,14 @@ export function openEpoch(
   { config, consortium, suite }: Awaited<ReturnType<typeof readNode>>,
   epoch: number,
 ): NodeEpoch {
-  const manifestAt = (each: number): Manifest => configurationAt(consortium, each).manifest;
-  const stored = new EpochOpener(config, manifestAt, suite, asVerification).open(epoch);
-  switch (stored.state) {
-    case 'missing':
-      return throwInputError(
-        config.results,
-        `it has no epoch ${epoch}, which is not sealed yet, not fetched yet, or lost`,
-      );
-    case 'pruned':
-      return throwInputError(
-        config.results,
-        `it has the seal of epoch ${epoch}, but its rows are no longer kept`,
-      );
-    default:
-      return { ...stored, config, consortium };
-  }
+  const stored = new EpochOpener(config, () => consortium, suite, asVerification).open(epoch);
+  if (hasFolder(stored)) return { ...stored, config, consortium };
+
+  const lackByState = {
+    missing: `it has no epoch ${epoch}, which is not sealed yet, not fetched yet, or lost`,
+    pruned: `it has the seal of epoch ${epoch}, but its rows are no longer kept`,
+  };
+  return throwInputError(config.results, lackByState[stored.state]);
 }
 
 /** Returns whether the bank has the sealed rows of an epoch. */
@@ -81,10 +76,10 @@ export function* outcomesOf(
   epochs: readonly CompleteResult[],
 ): Generator<CompleteResult & { readonly outcome: StoredOutcome }> {
   for (const epoch of epochs) {
-    const store = openRows(epoch);
+    const store = epoch.rows.open();
     try {
       const outcome = store.outcome(epoch.list.result);
-      expectSealedRows(epoch, outcome);
+      epoch.rows.expectSealed(outcome);
       yield { ...epoch, outcome };
     } finally {
       store.close();
@@ -187,7 +182,7 @@ function staleExports({ parts, document }: StoredTable): number[] {
 function cutBefore({ config, consortium, seal }: NodeEpoch, cut: number): number {
   for (let epoch = seal.header.epoch - 1; epoch >= 0; epoch--) {
     const { manifest } = configurationAt(consortium, epoch);
-    const earlier = unlessRefused(() => readBestSeal(config.results, epoch, manifest));
+    const earlier = unlessRefused(() => keptSeals.readBest(config.results, epoch, manifest));
     if (!earlier) break;
     const time = scheduledTimeOf(runOf(earlier.header));
     if (time < cut) return time;

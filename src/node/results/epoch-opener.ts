@@ -1,27 +1,26 @@
 /**
- * The folder `results` owns what a node has stored of each epoch. It writes, prunes, lists and reads the
- * epochs' folders, and all other code asks it. Within the node, it depends only on `storage`.
- *
- * This file opens a stored epoch. A mistaken restore can put any file of one epoch into the folder of another,
- * and each would be valid by itself. The seal, the details and the list are therefore each checked against the
- * epoch that was asked for.
+ * Opens a stored epoch. A mistaken restore can put any file of one epoch into the folder of another, and each
+ * would be valid by itself. The seal, the details and the list are therefore each checked against the epoch
+ * that was asked for.
  */
 
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { unlessRefused } from '../../errors/error.js';
 import { sealDocument } from '../../protocol/model/seal/documents.js';
+import { type Configuration, configurationAt } from '../../protocol/model/seal/reconfiguration-document.js';
 import { checkSeal, type Seal } from '../../protocol/model/seal/seal.js';
 import { asInput, throwInputError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { EPOCH_FILE, type EpochDetails, readEpochFile, throwOtherEpoch } from './epoch-file.js';
 import { epochOfName } from './epoch-names.js';
 import { bestFolder, epochFolder, lateFolder, SEAL_FILE } from './folders.js';
-import { hasSeal, readSealFile, type SealRefusal } from './kept-seals.js';
+import type { SealRefusal } from './kept-seals.js';
+import * as keptSeals from './kept-seals.js';
 import { LIST_FILE, type ListFile, readListFile } from './list-file.js';
 import type { NodeFolders } from './node-folders.js';
+import { ResultRows } from './result-rows.js';
 
 /** A folder whose seal is that of its epoch. */
 interface SealedFolder {
@@ -30,7 +29,6 @@ interface SealedFolder {
   readonly manifest: Manifest;
   readonly seal: Seal;
   readonly folder: string;
-  readonly sealFile: string;
   /** Whether this result came after the epoch's folder was written. */
   readonly isLate: boolean;
 }
@@ -46,8 +44,7 @@ export interface CompleteResult extends SealedFolder {
   readonly state: 'complete';
   readonly details: EpochDetails;
   readonly list: ListFile;
-  /** The node's state folder, which has the store. */
-  readonly directory: string;
+  readonly rows: ResultRows;
 }
 
 /** An epoch that has a folder. */
@@ -71,7 +68,7 @@ export class EpochOpener {
 
   constructor(
     private readonly node: NodeFolders,
-    private readonly manifestAt: (epoch: number) => Manifest,
+    private readonly latest: () => Configuration,
     private readonly suite: Suite,
     private readonly refuseSeal: SealRefusal = asInput,
   ) {}
@@ -86,23 +83,23 @@ export class EpochOpener {
     return this.#openIn(epochFolder(this.node.results, epoch), epoch);
   }
 
-  /** Returns the seal of {@link open}, even if another file is damaged. Returns null if there is no folder. */
-  openSeal(epoch: number): Seal | null {
+  /** Verifies the seal of {@link open}, if the epoch has a folder. Another file may be damaged. */
+  checkSeal(epoch: number): void {
     const folder = bestFolder(epochFolder(this.node.results, epoch));
-    return existsSync(folder) ? this.#verifiedIn(folder, epoch).seal : null;
+    if (existsSync(folder)) this.#verifiedIn(folder, epoch);
   }
 
   #openIn(folder: string, epoch: number): StoredEpoch {
     if (existsSync(folder)) return readResult(this.#verifiedIn(folder, epoch), this.node.directory);
-    return { state: hasSeal(this.node.results, epoch) ? 'pruned' : 'missing' };
+    return { state: keptSeals.has(this.node.results, epoch) ? 'pruned' : 'missing' };
   }
 
   #verifiedIn(folder: string, epoch: number): SealedFolder {
-    const sealed = readSealedFolder(folder, epoch, this.manifestAt(epoch), this.refuseSeal);
-    const { manifest, seal, sealFile } = sealed;
-    const { canonical } = sealDocument(manifest, seal);
+    const { manifest } = configurationAt(this.latest(), epoch);
+    const sealed = readSealedFolder(folder, epoch, manifest, this.refuseSeal);
+    const { canonical } = sealDocument(manifest, sealed.seal);
     if (canonical !== this.#lastVerified) {
-      this.refuseSeal(sealFile, () => checkSeal(manifest, seal, this.suite));
+      this.refuseSeal(join(folder, SEAL_FILE), () => checkSeal(manifest, sealed.seal, this.suite));
       this.#lastVerified = canonical;
     }
     return sealed;
@@ -126,50 +123,37 @@ export function openEpochFolder(
   const path = resolve(given);
   const epoch = epochOfName(basename(isLateFolder(path) ? dirname(path) : path));
   const sealed = readSealedFolder(bestFolder(given), epoch, manifest, refuseSeal);
-  refuseSeal(sealed.sealFile, () => checkSeal(manifest, sealed.seal, suite));
+  refuseSeal(join(sealed.folder, SEAL_FILE), () => checkSeal(manifest, sealed.seal, suite));
   return readResult(sealed, null);
-}
-
-/**
- * Like {@link EpochOpener.open}, for the search for results that a node must fetch, which may read all kept
- * epochs. It verifies no signature, because a peer verifies what it is sent, and no fetch repairs a seal. It
- * returns null if the seal cannot be read, and no list if any other file cannot.
- */
-export function examineEpoch(
-  { results, directory }: NodeFolders,
-  epoch: number,
-  manifest: Manifest,
-): { readonly seal: Seal; readonly list: ListFile | null } | null {
-  const folder = bestFolder(epochFolder(results, epoch));
-  const sealed = unlessRefused(() => readSealedFolder(folder, epoch, manifest, asInput));
-  if (!sealed) return null;
-  const result = unlessRefused(() => readResult(sealed, directory));
-  return { seal: sealed.seal, list: result?.state === 'complete' ? result.list : null };
 }
 
 const isLateFolder = (path: string): boolean => path === lateFolder(dirname(path));
 
-function readSealedFolder(
+/** Reads the seal in a folder, and verifies no signature. */
+export function readSealedFolder(
   folder: string,
   epoch: number | null,
   manifest: Manifest,
-  refuseSeal: SealRefusal,
+  refuseSeal?: SealRefusal,
 ): SealedFolder {
-  const sealFile = join(folder, SEAL_FILE);
-  const seal = readSealFile(sealFile, epoch, manifest, refuseSeal);
+  const seal = keptSeals.readFile(join(folder, SEAL_FILE), epoch, manifest, refuseSeal);
   const isLate = isLateFolder(resolve(folder));
-  return { epoch: seal.header.epoch, manifest, seal, folder, sealFile, isLate };
+  return { epoch: seal.header.epoch, manifest, seal, folder, isLate };
 }
 
-/** @param directory the node's state folder, or null for the one that the list names */
-function readResult(sealed: SealedFolder, directory: string | null): FolderResult {
+/**
+ * Reads the files beside a folder's seal.
+ * @param directory the node's state folder, or null for the one that the list names
+ */
+export function readResult(sealed: SealedFolder, directory: string | null): FolderResult {
   const { epoch, folder } = sealed;
   const details = readEpochFile(folder, epoch);
   const state = details.state ?? throwInputError(join(folder, EPOCH_FILE), 'it has no valid "state"');
   if (state !== 'complete') return { ...sealed, state, details };
 
   const list = readListOf(sealed);
-  return { ...sealed, state, details, list, directory: directory ?? resolve(folder, list.directory) };
+  const rows = new ResultRows(sealed, directory ?? resolve(folder, list.directory), list.tableEpoch);
+  return { ...sealed, state, details, list, rows };
 }
 
 /** Reads a folder's list, and checks that it belongs to the seal beside it. */

@@ -53,13 +53,6 @@ export interface EpochSummary extends v.InferOutput<typeof sealSummary> {
   readonly names: readonly string[];
 }
 
-/** Returns the path of a file of an epoch, or null. The seal is that of the late result, if there is one. */
-export function findEpochFile(results: string, epoch: number, name: string): string | null {
-  const folder = epochFolder(results, epoch);
-  const file = join(name === SEAL_FILE ? bestFolder(folder) : folder, name);
-  return existsSync(file) ? file : null;
-}
-
 /** Reads the summaries of epochs. Each open page asks every second, so they are cached until the seal changes. */
 export class EpochSummaries {
   readonly #cache = new Map<number, EpochSummary>();
@@ -77,6 +70,13 @@ export class EpochSummaries {
   async epochs(): Promise<number[]> {
     const names = await namesIn(this.results);
     return names.flatMap((name) => epochOfName(name) ?? []).sort((a, b) => b - a);
+  }
+
+  /** Returns the path of a file of an epoch, or null. The seal is that of the late result, if there is one. */
+  findFile(epoch: number, name: string): string | null {
+    const folder = epochFolder(this.results, epoch);
+    const file = join(name === SEAL_FILE ? bestFolder(folder) : folder, name);
+    return existsSync(file) ? file : null;
   }
 
   /**

@@ -23,6 +23,9 @@ import { epochName, epochOfName } from './epoch-names.js';
 /** The name of the file with an epoch's seal. */
 export const SEAL_FILE = 'seal.json';
 
+/** The file with the ledger's observations of an epoch. Its name is part of the on-disk format. */
+export const OBSERVATIONS_FILE = 'observations.json';
+
 /** Returns the folder for an epoch's results. */
 export const epochFolder = (results: string, epoch: number): string => join(results, epochName(epoch));
 
@@ -63,6 +66,9 @@ export const hasLateSeal = (folder: string): boolean => existsSync(join(folder, 
 
 /** Returns the folder that keeps the seals of pruned epochs, and what the ledger needs of them. */
 export const sealsFolder = (results: string): string => join(results, 'seals');
+
+/** Returns the folder of the store of breaks in a node's state folder. */
+export const breaksFolder = (directory: string): string => join(directory, 'breaks');
 
 /** Returns the folder that has an epoch's seal now, whether or not the epoch is pruned. */
 export function folderWithSeal(results: string, epoch: number): string {

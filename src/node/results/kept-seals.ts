@@ -22,11 +22,10 @@ import { epochsIn } from './result-index.js';
 export type SealRefusal = <T>(file: string, check: () => T) => T;
 
 /** Returns whether an epoch has a folder, or had one that was pruned. */
-export const hasSeal = (results: string, epoch: number): boolean =>
-  existsSync(folderWithSeal(results, epoch));
+export const has = (results: string, epoch: number): boolean => existsSync(folderWithSeal(results, epoch));
 
 /** Returns the epochs that have a folder, pruned or not, in ascending order. */
-export function sealedEpochs(results: string): number[] {
+export function epochs(results: string): number[] {
   return [...new Set([sealsFolder(results), results].flatMap(epochsIn))].sort((a, b) => a - b);
 }
 
@@ -35,11 +34,11 @@ export function sealedEpochs(results: string): number[] {
  * lost, may wait for rows that are being fetched, or may not have been written before a crash.
  * @throws `INPUT_UNREADABLE`
  */
-export async function newestSealedEpoch(
+export async function newestEpoch(
   { results, directory, bank }: NodeFolders & { readonly bank: string },
   consortium: Configuration,
 ): Promise<number | undefined> {
-  const withFolder = sealedEpochs(results).at(-1);
+  const withFolder = epochs(results).at(-1);
   for (const { manifest, chain } of configurationsUpTo(consortium).reverse()) {
     const last = await lastEpochInHistory({ directory: storeFolder(directory, chain.epoch), manifest, bank });
     if (last !== null) return Math.max(last, withFolder ?? last);
@@ -48,26 +47,26 @@ export async function newestSealedEpoch(
 }
 
 /** Returns the file with an epoch's seal, which may lack a certificate that came late. */
-export const sealFileOf = (results: string, epoch: number): string =>
+export const fileOf = (results: string, epoch: number): string =>
   join(folderWithSeal(results, epoch), SEAL_FILE);
 
 /** Returns the file to which an operator can copy a seal that the node lacks. */
-export const copiedSealFile = (results: string, epoch: number): string =>
+export const copiedFileOf = (results: string, epoch: number): string =>
   join(epochFolder(sealsFolder(results), epoch), SEAL_FILE);
 
 /**
  * Reads an epoch's seal, with its certificate if the node has one. It verifies no signature.
  * @throws `INPUT_UNREADABLE`, `VERSION_UNSUPPORTED`
  */
-export const readBestSeal = (results: string, epoch: number, manifest: Manifest): Seal =>
-  readSealFile(bestSealFile(folderWithSeal(results, epoch)), epoch, manifest);
+export const readBest = (results: string, epoch: number, manifest: Manifest): Seal =>
+  readFile(bestSealFile(folderWithSeal(results, epoch)), epoch, manifest);
 
 /**
  * Reads a seal's file, and checks its form, its manifest and its epoch, but no signature.
  * @param epoch the epoch that it must be of, or null for any
  * @throws `INPUT_UNREADABLE`, `VERSION_UNSUPPORTED`, or the error of `refuseSeal`
  */
-export function readSealFile(
+export function readFile(
   file: string,
   epoch: number | null,
   manifest: Manifest,

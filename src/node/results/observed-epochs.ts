@@ -10,17 +10,15 @@ import {
   folderWithSeal,
   hasLateSeal,
   LATE_SEAL_FILE,
+  OBSERVATIONS_FILE,
   SEAL_FILE,
 } from './folders.js';
 
-/** The file with the ledger's observations of an epoch. Its name is part of the on-disk format. */
-export const OBSERVATIONS_FILE = 'observations.json';
-
 /** Returns the folder of the `LineStore` in which a node keeps the ledger's observations. */
-export const observationsFolder = (results: string): string => join(results, 'observations');
+export const storeFolder = (results: string): string => join(results, 'observations');
 
 /** Returns the folder that has an epoch's {@link OBSERVATIONS_FILE} now, or null if the bank has observed nothing. */
-export function observedFolderOf(results: string, epoch: number): string | null {
+export function folderOf(results: string, epoch: number): string | null {
   const folder = folderWithSeal(results, epoch);
   return existsSync(join(folder, OBSERVATIONS_FILE)) ? folder : null;
 }

@@ -6,16 +6,15 @@ import { existsSync, readdirSync, renameSync, rmSync, statSync } from '../../sys
 import { readInput } from '../../system/input.js';
 import { type FileContent, temporaryBeside } from '../../system/output.js';
 import { LineStore } from '../storage/line-store.js';
+import type { NodeProgress } from '../storage/node-progress.js';
 import { basesPath } from '../storage/store.js';
 import { storeFolder } from '../storage/store-folder.js';
-import { bestSealFile, epochFolder, sealsFolder } from './folders.js';
+import { bestSealFile, breaksFolder, epochFolder, OBSERVATIONS_FILE, sealsFolder } from './folders.js';
 import { KeptBases, type OrderedStore } from './kept-bases.js';
 import { type ListFile, readListFile } from './list-file.js';
 import { missedDaysFolder } from './missed-days.js';
-import type { NodeProgress } from './node-progress.js';
-import { copySeal, OBSERVATIONS_FILE, observationsFolder } from './observed-epochs.js';
+import * as observedEpochs from './observed-epochs.js';
 import { ResultIndex } from './result-index.js';
-import { breaksFolder } from './row-store.js';
 import type { ResultSettings } from './sealed-result.js';
 
 /** Deletes the result folders beyond `keepResults`, and then the bases and breaks that only they needed. */
@@ -71,7 +70,7 @@ export class ResultPruner {
       results,
       directory,
       sealsFolder(results),
-      observationsFolder(results),
+      observedEpochs.storeFolder(results),
       missedDaysFolder(results),
       breaksFolder(directory),
     ];
@@ -186,7 +185,7 @@ export class ResultPruner {
     const observations = join(folder, OBSERVATIONS_FILE);
     const further = new Map<string, FileContent>();
     if (existsSync(observations)) further.set(OBSERVATIONS_FILE, [readInput(observations)]);
-    copySeal(results, epoch, sealsFolder(results), further);
+    observedEpochs.copySeal(results, epoch, sealsFolder(results), further);
     this.sealIndex.add(epoch);
   }
 }

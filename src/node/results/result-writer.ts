@@ -11,16 +11,15 @@ import { asOutput, throwInputError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
 import { makeDirectory } from '../../system/output.js';
+import { type NodeProgress, progressCodec, progressIn } from '../storage/node-progress.js';
 import type { EpochInfo } from './epoch-file.js';
-import { sealTimeOf } from './epoch-notes.js';
+import * as epochNotes from './epoch-notes.js';
 import type { FolderHook } from './folder-hook.js';
 import { FolderWriter, type SettingsFacts } from './folder-writer.js';
-import { epochFolder, folderWithSeal, hasLateSeal, sealsFolder } from './folders.js';
+import { epochFolder, folderWithSeal, hasLateSeal, OBSERVATIONS_FILE, sealsFolder } from './folders.js';
 import { InterruptedResults } from './interrupted-results.js';
 import { type LateResult, writeLateResult } from './late-result.js';
 import { type LateSeal, writeLateSeal } from './late-seal.js';
-import { type NodeProgress, progressCodec, progressIn } from './node-progress.js';
-import { OBSERVATIONS_FILE } from './observed-epochs.js';
 import { ResultIndex } from './result-index.js';
 import { ResultPruner } from './result-pruner.js';
 import {
@@ -80,7 +79,7 @@ export class ResultWriter {
 
   /** Returns the time of the newest result in Unix milliseconds, or 0 if none can be read. */
   lastSealTime(): number {
-    return sealTimeOf(this.config.results, unlessRefused(() => this.index.last()) ?? null);
+    return epochNotes.lastSealTime(this.config.results, this.index);
   }
 
   /** Queues a sealed epoch. One that was interrupted gets its result, and the details of its read. */

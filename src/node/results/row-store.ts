@@ -3,8 +3,7 @@
  * bases and to its store of breaks.
  */
 
-import { join } from 'node:path';
-import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import type { Base } from '../../data/base/base.js';
 import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
@@ -20,21 +19,17 @@ import {
   resultListCodec,
   rowsCodec,
 } from '../../protocol/model/outcome/result.js';
-import { resultRoot } from '../../protocol/model/outcome/result-tree.js';
 import { type Configuration, configurationAt } from '../../protocol/model/seal/reconfiguration-document.js';
-import { resultRootOf } from '../../protocol/model/seal/seal.js';
 import { SketchKey } from '../../protocol/model/sketch/sketch-key.js';
 import type { ReportedOutcome } from '../../report/model/outcome-details.js';
 import type { Trail } from '../../report/model/standing.js';
-import { asInput, throwInputError } from '../../system/errors.js';
+import { asInput } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { SECRET_FILE } from '../../system/output.js';
-import { monotonicTime, nextTurn } from '../../system/time.js';
 import { LineStore } from '../storage/line-store.js';
-import { readStateLabel } from '../storage/state-version.js';
 import { basesPath } from '../storage/store.js';
 import { storeFolder, tableEpochOf } from '../storage/store-folder.js';
-import type { CompleteResult } from './epoch-opener.js';
+import { breaksFolder } from './folders.js';
 import { encodedListOf, LIST_FILE, type ResultReference } from './list-file.js';
 import {
   listItemsOf,
@@ -44,20 +39,18 @@ import {
   type StoredOutcome,
 } from './outcome-lines.js';
 
-/** Returns the folder of the store of breaks in a node's state folder. */
-export const breaksFolder = (directory: string): string => join(directory, 'breaks');
-
 /**
  * The most bytes of forgotten rows. The file has two such lists in base64, and must stay below the limit on
  * JSON files.
  */
 const MAX_FORGOTTEN_BYTES = 2 ** 24;
 
-function throwUnavailable(epoch: number, message: string): never {
+/** Reports that the bank lacks a result. */
+export function throwUnavailable(epoch: number, message: string): never {
   throw new ConcordatError({ code: 'RESULT_UNAVAILABLE', epoch }, message);
 }
 
-/** Accesses the results of one table in a node's store. The node may run meanwhile, in any process. */
+/** Accesses the rows and breaks of one table's results in a node's stores. The node may run meanwhile, in any process. */
 export class RowStore {
   readonly #path: string;
   readonly #breaks: LineStore;
@@ -226,92 +219,5 @@ export class RowStore {
     this.#breaks.close();
     this.#bases?.close();
     this.#earlierTable?.close();
-  }
-}
-
-/**
- * Checks that a result still has its folder. Its base is pruned only after that, and a read of a pruned base
- * fails with an error that has no code.
- */
-function expectNotPruned({ epoch, folder }: CompleteResult): void {
-  if (!existsSync(folder)) throwUnavailable(epoch, `this bank has pruned epoch ${epoch}`);
-}
-
-/**
- * Opens the store that has the rows and breaks of a result. The caller must close it.
- * @throws `RESULT_UNAVAILABLE` if the result has been pruned since it was opened; `INPUT_UNREADABLE`,
- * `VERSION_UNSUPPORTED`
- */
-export function openRows(result: CompleteResult): RowStore {
-  const { manifest, directory, list } = result;
-  expectNotPruned(result);
-  readStateLabel(directory);
-  return new RowStore(manifest, directory, list.tableEpoch);
-}
-
-/** Calls a function while the store of a result is open. It throws what {@link openRows} throws. */
-export function withRows<T>(result: CompleteResult, use: (store: RowStore) => T): T {
-  const store = openRows(result);
-  try {
-    return use(store);
-  } catch (error) {
-    expectNotPruned(result);
-    throw error;
-  } finally {
-    store.close();
-  }
-}
-
-/** Like {@link withRows}, for a function that pauses. */
-export async function withRowsInTurns<T>(
-  result: CompleteResult,
-  use: (store: RowStore) => Promise<T>,
-): Promise<T> {
-  const store = openRows(result);
-  try {
-    return await use(store);
-  } catch (error) {
-    expectNotPruned(result);
-    throw error;
-  } finally {
-    store.close();
-  }
-}
-
-/**
- * Checks the rows that a store has given for a result against its seal.
- * @throws `INPUT_UNREADABLE`
- */
-export function expectSealedRows({ folder, seal }: CompleteResult, rows: Result): void {
-  if (!equalBytes(resultRoot(rows), resultRootOf(seal))) {
-    throwInputError(folder, 'its rows are not the sealed ones');
-  }
-}
-
-/** The milliseconds after which a long read lets the node handle its messages. */
-const SLICE_MS = 10;
-
-/**
- * Yields what `read` finds in the store of a result, without holding up the node. An undefined item is left
- * out, and only allows a pause.
- */
-export async function* streamRows<T>(
-  result: CompleteResult,
-  read: (store: RowStore) => Iterable<T | undefined>,
-): AsyncGenerator<T, void> {
-  const results = openRows(result);
-  try {
-    let pauseAt = monotonicTime() + SLICE_MS;
-    for (const item of read(results)) {
-      if (item !== undefined) yield item;
-      if (monotonicTime() < pauseAt) continue;
-      await nextTurn();
-      pauseAt = monotonicTime() + SLICE_MS;
-    }
-  } catch (error) {
-    expectNotPruned(result);
-    throw error;
-  } finally {
-    results.close();
   }
 }

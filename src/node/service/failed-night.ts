@@ -4,7 +4,7 @@
  */
 
 import { type ConcordatError, errorMessage } from '../../errors/error.js';
-import { arrivalOfCertificate, arrivalOfRows } from '../results/epoch-notes.js';
+import { epochNotes } from '../results/index.js';
 import { type BankError, bankError, causeOfFailedRead, type Halt, messageOrCode } from './bank-error.js';
 import type { OwnResult } from './job.js';
 
@@ -37,7 +37,7 @@ export function judgeSealedNight(own: OwnResult, results: string): NightFailure 
       `Do not run again: read the table with ${command}, or with \`openBank\` and \`result(${epoch})\``,
     ].join(' ');
 
-  const rows = arrivalOfRows(results, epoch);
+  const rows = epochNotes.arrivalOfRows(results, epoch);
   if (rows !== 'in-time') {
     const lack = [
       `epoch ${epoch} has compared this bank’s records, but the bank lacks the sealed rows.`,
@@ -49,7 +49,7 @@ export function judgeSealedNight(own: OwnResult, results: string): NightFailure 
   if (!uncertified) return null;
 
   // The certificate may have been fetched before the folder was written.
-  const certificate = arrivalOfCertificate(results, epoch);
+  const certificate = epochNotes.arrivalOfCertificate(results, epoch);
   if (certificate === 'in-time') return null;
   if (certificate === 'never') return unresolved(epoch, uncertified);
   return failure(

@@ -68,7 +68,7 @@ export class LinkLog {
       const { manifest, linked } = monitor.status();
       const isMissing = peer !== null && manifest.indexOf(peer) >= 0 && !linked.includes(peer);
       const level = code === 'unreachable' ? 'info' : 'warn';
-      monitor.notice(level, describeRefusal(refusal), isMissing ? 'link missing' : 'link refused', peer);
+      monitor.notice(level, describeRefusal(refusal), isMissing ? 'link missing' : undefined, peer);
       log.write('warn', 'link refused', fields);
     }
   }

@@ -9,8 +9,7 @@ import { unlessRefused } from '../../errors/error.js';
 import { setupSocket } from '../../host/transport/setup-calls.js';
 import { existsSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
-import { firstDetailsOf } from '../results/epoch-notes.js';
-import { sealedEpochs } from '../results/kept-seals.js';
+import { epochNotes, keptSeals } from '../results/index.js';
 import type { NodeSetup } from '../service/job.js';
 import { type ConsortiumConfiguration, nextConfiguration } from '../service/reconfiguration.js';
 import { type Exchange, offerManifest } from './exchange.js';
@@ -65,9 +64,9 @@ export function possiblyWaiting(
   { config, consortium: { manifest, chain } }: Pick<Member, 'config' | 'consortium'>,
   change: Pick<ManifestChange, 'add' | 'rotate'> | null,
 ): string[] {
-  const epochs = sealedEpochs(config.results).filter((epoch) => epoch >= chain.epoch);
+  const epochs = keptSeals.epochs(config.results).filter((epoch) => epoch >= chain.epoch);
   const wasAbsent = (id: string, epoch: number): boolean => {
-    const notCompared = firstDetailsOf(config.results, epoch)?.notCompared;
+    const notCompared = epochNotes.firstDetails(config.results, epoch)?.notCompared;
     return notCompared?.some(({ bank, cause }) => bank === id && cause === 'left-out') ?? true;
   };
   const hasNewKeys = (id: string): boolean =>

@@ -1,7 +1,7 @@
 /** Judges whether banks hold the same table for every epoch, by the answers of their handles. */
 
 import type { EpochResult } from '../../../src/node/bank/types.js';
-import { sealedEpochs } from '../../../src/node/results/kept-seals.js';
+import { keptSeals } from '../../../src/node/results/index.js';
 import { epochsIn } from '../../../src/node/results/result-index.js';
 import type { Cluster, SimulatedNode } from '../../../src/testing/cluster.js';
 
@@ -99,7 +99,7 @@ export async function differenceInHistory(
       if (!holders.includes(true)) continue;
     }
     const lacking = nodes.find(
-      (node) => !node.computer.operate(() => sealedEpochs(node.path('results'))).includes(epoch),
+      (node) => !node.computer.operate(() => keptSeals.epochs(node.path('results'))).includes(epoch),
     );
     if (lacking) return `${lacking.name} has no seal of epoch ${epoch}`;
     const difference = await differenceInTables(nodes, [epoch], prunes);

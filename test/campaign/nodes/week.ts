@@ -10,7 +10,7 @@ import { decodeFrame, encodeFrame } from '../../../src/host/transport/channels.j
 import type { RunningBank, StartedBank } from '../../../src/node/bank/running-bank.js';
 import type { EpochResult } from '../../../src/node/bank/types.js';
 import { epochFolder } from '../../../src/node/results/folders.js';
-import { sealedEpochs } from '../../../src/node/results/kept-seals.js';
+import { keptSeals } from '../../../src/node/results/index.js';
 import type { BankError } from '../../../src/node/service/bank-error.js';
 import type { LogFields } from '../../../src/node/service/logger.js';
 import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/bank/barrier/status.js';
@@ -365,7 +365,7 @@ class WeekSimulation {
   }
 
   #epochsOf(node: SimulatedNode): number[] {
-    return node.computer.operate(() => sealedEpochs(node.path('results')));
+    return node.computer.operate(() => keptSeals.epochs(node.path('results')));
   }
 
   #hasTonight(results: readonly DatedResult[]): boolean {

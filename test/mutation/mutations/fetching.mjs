@@ -107,7 +107,7 @@ export const fetching = [
     name: 'lost-breaks-not-noticed',
     fault: 'trusts its earlier search for gaps, although its store of breaks is a new one',
     file: 'node/reconciliation/fetching/result-inventory.ts',
-    find: 'breaks === null || this.#hasLines(breaks)',
+    find: 'breaks === null || this.#examiner.hasLines(breaks)',
     replace: 'true',
     campaign: 'fetching',
     attack: 'a bank loses its stored breaks',

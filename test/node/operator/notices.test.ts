@@ -52,7 +52,7 @@ it('a new session ends the states of the old one, but not those of the node', ()
 it('a working link ends only the notices about that bank', () => {
   const { notices, warn, lasting } = watched();
   notices.add({ level: 'warn', text: 'b is down', topic: 'link missing', peer: 'b' }, 0);
-  notices.add({ level: 'warn', text: 'b was refused', topic: 'link refused', peer: 'b' }, 0);
+  notices.add({ level: 'warn', text: 'b was refused', topic: undefined, peer: 'b' }, 0);
   notices.add({ level: 'warn', text: 'c is down', topic: 'link missing', peer: 'c' }, 0);
   warn('older protocol', 'protocol');
   notices.onLinkWorking('b');

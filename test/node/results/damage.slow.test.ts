@@ -17,7 +17,6 @@ import { type BankHandle, openBank } from '../../../src/node/index.js';
 import { readNode } from '../../../src/node/jobs/read-node.js';
 import { openEpoch } from '../../../src/node/result-readers/partitioned-result.js';
 import { writeLateResult } from '../../../src/node/results/late-result.js';
-import { withRows } from '../../../src/node/results/row-store.js';
 import type { ReceiptDocument } from '../../../src/protocol/model/seal/receipts/receipt.js';
 import { Random } from '../../../src/virtual/random.js';
 import { runEpoch } from '../../formats/banks.js';
@@ -73,7 +72,7 @@ class StoredBank {
   async #addLateResult(epoch: number): Promise<void> {
     const stored = openEpoch(await readNode(this.world.at('a/node.json')), epoch);
     if (stored.state !== 'complete') throw new Error(`epoch ${epoch} is ${stored.state}`);
-    const { list } = withRows(stored, (store) => store.get(stored.list.result));
+    const { list } = stored.rows.read((store) => store.get(stored.list.result));
     const { manifest, seal, config } = stored;
     finish(writeLateResult(config, { manifest, bank: 'a', tableEpoch: 0, seal, list }));
   }

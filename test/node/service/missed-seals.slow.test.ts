@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { sealedEpochs } from '../../../src/node/results/kept-seals.js';
+import { keptSeals } from '../../../src/node/results/index.js';
 import { rmSync } from '../../../src/system/files.js';
 import { TableCluster } from '../bank/table-cluster.js';
 
 function epochsAt(cluster: TableCluster, bank: string): number[] {
   const node = cluster.node(bank);
-  return node.computer.operate(() => sealedEpochs(node.path('results')));
+  return node.computer.operate(() => keptSeals.epochs(node.path('results')));
 }
 
 /** Returns four banks that have sealed epoch 0, of which d is down. */

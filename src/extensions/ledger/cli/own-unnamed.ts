@@ -1,8 +1,7 @@
 import { unlessRefused } from '../../../errors/error.js';
 import type { readNode } from '../../../node/jobs/read-node.js';
 import { isComplete, isFetched, openEpoch } from '../../../node/result-readers/partitioned-result.js';
-import { breakOutlinesIn } from '../../../node/results/outcome-lines.js';
-import { withRows } from '../../../node/results/row-store.js';
+import { breakOutlinesIn } from '../../../node/results/index.js';
 import { outlineConcerns } from '../../../report/model/break-outline.js';
 
 /** A node's configuration and manifests. */
@@ -17,7 +16,7 @@ export function countOwnUnnamed(node: ReadNode, epoch: number): number | null {
   return unlessRefused(() => {
     const stored = openEpoch(node, epoch);
     if (!isComplete(stored) || isFetched(stored)) return null;
-    return withRows(stored, (store) => {
+    return stored.rows.read((store) => {
       let count = 0;
       for (const outline of breakOutlinesIn(store.lines(stored.list.result))) {
         if (!outline.values && outlineConcerns(outline, node.config.bank)) count++;

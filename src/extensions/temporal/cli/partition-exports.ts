@@ -4,7 +4,7 @@
  */
 
 import { exportPath, isExportNewer, LATER_CUT_STEPS } from '../../../node/records/data-source.js';
-import { sealedEpochs } from '../../../node/results/kept-seals.js';
+import { keptSeals } from '../../../node/results/index.js';
 import type { NodeConfig } from '../../../node/service/config.js';
 import { reconfigurationEpochs } from '../../../node/service/reconfiguration.js';
 import { existsSync } from '../../../system/files.js';
@@ -17,7 +17,7 @@ const MAX_EARLIER_EPOCHS = 7;
  * the epochs before its manifest, and runs none of them.
  */
 function nextEpoch({ results, successors }: NodeConfig): number {
-  const lastSealed = sealedEpochs(results).at(-1) ?? -1;
+  const lastSealed = keptSeals.epochs(results).at(-1) ?? -1;
   return Math.max(lastSealed + 1, reconfigurationEpochs(successors).at(-1) ?? 0);
 }
 

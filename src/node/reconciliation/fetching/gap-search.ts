@@ -1,6 +1,6 @@
 import type { BaseStore } from '../../../data/base/base.js';
 import { unlessRefused } from '../../../errors/error.js';
-import type { ResultWriter } from '../../results/result-writer.js';
+import type { ResultWriter } from '../../results/index.js';
 import type { SearchState, StoreMark } from './gaps.js';
 import type { ResultInventory } from './result-inventory.js';
 

@@ -3,19 +3,12 @@
 import { fromHex, toHex } from '../../../crypto/encoding/bytes.js';
 import { encode } from '../../../crypto/encoding/encoding.js';
 import type { BaseStore } from '../../../data/base/base.js';
-import { unlessRefused } from '../../../errors/error.js';
 import type { KeptResult, WantedResult } from '../../../protocol/effects/effects.js';
-import { type ResultList, resultListCodec } from '../../../protocol/model/outcome/result.js';
+import { resultListCodec } from '../../../protocol/model/outcome/result.js';
 import { configurationAt, isSkipped } from '../../../protocol/model/seal/reconfiguration-document.js';
-import type { Seal } from '../../../protocol/model/seal/seal.js';
-import { firstListOf } from '../../results/epoch-notes.js';
-import { examineEpoch } from '../../results/epoch-opener.js';
-import { encodedListOf, type ResultReference } from '../../results/list-file.js';
-import type { ResultWriter } from '../../results/result-writer.js';
-import { breaksFolder, RowStore } from '../../results/row-store.js';
+import { EpochExaminer, epochNotes, type ResultWriter } from '../../results/index.js';
 import type { NodeConfig } from '../../service/config.js';
 import type { ConsortiumConfiguration } from '../../service/reconfiguration.js';
-import { LineStore } from '../../storage/line-store.js';
 import { tableEpochOf } from '../../storage/store-folder.js';
 import { EarlierTables } from './earlier-tables.js';
 import type { StoreMark } from './gaps.js';
@@ -34,6 +27,7 @@ function memberSince({ chain, previous }: ConsortiumConfiguration, bank: string)
  */
 export class ResultInventory {
   readonly #earlierTables: EarlierTables;
+  readonly #examiner: EpochExaminer;
   /** The first epoch to which each bank of the manifest in force is entitled. */
   readonly #firstEpochByBank: readonly number[];
   readonly #self: number;
@@ -45,6 +39,7 @@ export class ResultInventory {
   ) {
     const { manifest } = consortium;
     this.#earlierTables = new EarlierTables(config.directory);
+    this.#examiner = new EpochExaminer(config);
     this.#firstEpochByBank = manifest.banks.map(({ id }) => memberSince(consortium, id));
     this.#self = manifest.indexOf(config.bank);
   }
@@ -67,11 +62,11 @@ export class ResultInventory {
     const unwritten = this.writer.unwrittenAt(epoch);
     if (unwritten) return { seal: unwritten.seal, hasList: unwritten.list !== null };
 
-    const stored = this.#read(epoch);
+    const stored = this.#examiner.examine(epoch, configurationAt(this.consortium, epoch).manifest);
     if (!stored) return null;
     const reference = stored.list?.result;
     const hasBase = reference !== undefined && this.#findBase(epoch, fromHex(reference.base), bases) !== null;
-    return { seal: stored.seal, hasList: hasBase && this.#hasItems(reference) };
+    return { seal: stored.seal, hasList: hasBase && this.#examiner.hasItems(reference) };
   }
 
   /** Returns the store into which an epoch's base is fetched, or null if it cannot be opened. */
@@ -82,10 +77,10 @@ export class ResultInventory {
 
   /** Returns an epoch's result for one of {@link peersOf}, or null if the bank lacks it. */
   forPeer(epoch: number, bases: BaseStore): KeptResult | null {
-    const found = this.writer.unwrittenAt(epoch) ?? this.#readList(epoch);
+    const { manifest } = configurationAt(this.consortium, epoch);
+    const found = this.writer.unwrittenAt(epoch) ?? this.#examiner.readList(epoch, manifest);
     if (!found?.list) return null;
-    const { schema } = configurationAt(this.consortium, epoch).manifest;
-    const kept = { seal: found.seal, list: encode(resultListCodec(schema), found.list) };
+    const kept = { seal: found.seal, list: encode(resultListCodec(manifest.schema), found.list) };
     if (epoch >= this.consortium.chain.epoch) return kept;
     return { ...kept, earlierBases: { get: (root) => this.#findBase(epoch, root, bases) } };
   }
@@ -96,8 +91,9 @@ export class ResultInventory {
    */
   markStores(bases: BaseStore, last: StoreMark | null): StoreMark {
     const { root } = bases.latest.summary;
-    const newest = firstListOf(this.config.results, this.writer.progress.published - 1)?.result.changedIn;
-    const isNew = newest !== undefined && newest !== last?.breaks && this.#hasLines(newest);
+    const list = epochNotes.firstList(this.config.results, this.writer.progress.published - 1);
+    const newest = list?.result.changedIn;
+    const isNew = newest !== undefined && newest !== last?.breaks && this.#examiner.hasLines(newest);
     return {
       base: toHex(root),
       position: bases.positionOf(root),
@@ -110,7 +106,8 @@ export class ResultInventory {
    * again, but then has it in another position.
    */
   hasMark({ base, position, breaks }: StoreMark, bases: BaseStore): boolean {
-    return bases.positionOf(fromHex(base)) === position && (breaks === null || this.#hasLines(breaks));
+    const hasBase = bases.positionOf(fromHex(base)) === position;
+    return hasBase && (breaks === null || this.#examiner.hasLines(breaks));
   }
 
   /** Closes the stores of earlier tables that have been pruned. */
@@ -125,39 +122,5 @@ export class ResultInventory {
   #findBase(epoch: number, root: Uint8Array, bases: BaseStore) {
     if (epoch >= tableEpochOf(this.consortium)) return bases.get(root);
     return this.#earlierTables.find(configurationAt(this.consortium, epoch))?.get(root) ?? null;
-  }
-
-  #read(epoch: number) {
-    return examineEpoch(this.config, epoch, configurationAt(this.consortium, epoch).manifest);
-  }
-
-  #readList(epoch: number): { seal: Seal; list: ResultList | null } | null {
-    const { seal, list: file } = this.#read(epoch) ?? {};
-    if (!seal || !file) return null;
-    const { manifest } = configurationAt(this.consortium, epoch);
-    return unlessRefused(() => {
-      const stored = new RowStore(manifest, this.config.directory, file.tableEpoch);
-      try {
-        return { seal, list: stored.find(file.result)?.list ?? null };
-      } finally {
-        stored.close();
-      }
-    });
-  }
-
-  /** Returns whether the items of a result's list can be read. A late result has them in a file of its own. */
-  #hasItems(reference: ResultReference): boolean {
-    if (!reference.wholeListPath) return this.#hasLines(reference.changedIn);
-    return unlessRefused(() => encodedListOf(reference)) !== null;
-  }
-
-  /** Returns whether the store of breaks, which holds the items of a list, has a version. */
-  #hasLines(changedIn: number): boolean {
-    const breaks = new LineStore(breaksFolder(this.config.directory));
-    try {
-      return unlessRefused(() => breaks.has(changedIn)) ?? false;
-    } finally {
-      breaks.close();
-    }
   }
 }

@@ -52,7 +52,8 @@ async function findBreaks(
     return { lack: 'This bank has the seal, but neither the rows nor the breaks.' };
   }
   try {
-    return (await results.breaks(past)) ?? { lack: 'The node is still reading the breaks of this epoch.' };
+    const excerpt = await results.breaks.get(past.epoch);
+    return excerpt ?? { lack: 'The node is still reading the breaks of this epoch.' };
   } catch (error) {
     return { lack: `The breaks cannot be shown: ${failureLine(error)}.` };
   }
@@ -101,7 +102,7 @@ async function correctionsPart(
   if (!past.files.includes(CORRECTIONS_FILE)) return html``;
   let summary: CorrectionsSummary | null;
   try {
-    summary = await results.corrections(past);
+    summary = await results.corrections.get(past.epoch);
   } catch (error) {
     return remark(`The corrections cannot be shown: ${failureLine(error)}.`);
   }

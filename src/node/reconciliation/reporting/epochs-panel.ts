@@ -24,7 +24,7 @@ import {
 } from '../../operator/panel.js';
 import { withoutRepeatedAdvice } from '../../operator/repeated-advice.js';
 import { EPOCHS_PER_PAGE, pager, parseCount, peersSection, tile } from '../../operator/view.js';
-import type { ResultIndex } from '../../results/result-index.js';
+import type { ResultIndex } from '../../results/index.js';
 import { provenFault } from '../../storage/evidence-file.js';
 import { describeWait } from '../oprf-status.js';
 import { breaksSection, countOwnBreaks, describeAbsence, isLeftOut } from './breaks-section.js';
