@@ -2,8 +2,8 @@
 
 import { sep } from 'node:path';
 import { StateFile } from '../../host/storage/state-file.js';
-import { observationsFolder } from '../results/observed-epochs.js';
-import { breaksFolder } from '../results/stored-result.js';
+import { breaksFolder } from '../results/folders.js';
+import { observedEpochs } from '../results/index.js';
 import type { NodeConfig } from '../service/config.js';
 import { basesPath } from '../storage/store.js';
 import { storeFolder } from '../storage/store-folder.js';
@@ -13,7 +13,7 @@ export type Folders = Pick<NodeConfig, 'results' | 'directory'>;
 
 /** One of those files. */
 export interface Store {
-  readonly kind: 'bases' | 'history';
+  readonly kind: 'bases' | 'versions';
   /** The store's contents, in the words of a message. */
   readonly holds: 'rows' | 'breaks' | 'observations';
   pathIn(folders: Folders): string;
@@ -27,15 +27,15 @@ export const tableStore = (tableEpoch: number): Store => ({
 });
 
 export const BREAKS_STORE: Store = {
-  kind: 'history',
+  kind: 'versions',
   holds: 'breaks',
   pathIn: ({ directory }) => new StateFile(breaksFolder(directory)).path,
 };
 
 export const OBSERVATIONS_STORE: Store = {
-  kind: 'history',
+  kind: 'versions',
   holds: 'observations',
-  pathIn: ({ results }) => new StateFile(observationsFolder(results)).path,
+  pathIn: ({ results }) => new StateFile(observedEpochs.storeFolder(results)).path,
 };
 
 /** Returns a store's name in an archive with these folders. */

@@ -15,9 +15,9 @@ import { SOFTWARE_VERSION } from '../../system/software.js';
 import { badge, type PageRow, remark, table, time, withCode } from './components.js';
 import type { Monitor, NodeStatus } from './monitor.js';
 import { isState, type OperatorNotice } from './notices.js';
+import type { PageResults } from './page-results.js';
 import type { Panels } from './panel.js';
 import { withoutRepeatedAdvice } from './repeated-advice.js';
-import type { ResultReader } from './result-reader.js';
 
 /** A snapshot of the operator page. */
 export interface OperatorView {
@@ -49,11 +49,11 @@ const section = ({ id, title, content }: Section): Html =>
 export async function operatorView(
   monitor: Monitor,
   panels: Panels,
-  results: ResultReader,
+  results: PageResults,
   query: URLSearchParams,
 ): Promise<OperatorView> {
   const callouts: string[] = [];
-  const all = await results.epochs().catch((error): number[] => {
+  const all = await results.summaries.epochs().catch((error): number[] => {
     callouts.push(`The folder of results cannot be read: ${systemReason(error)}`);
     return [];
   });
@@ -146,7 +146,7 @@ export function peersSection(
 ${remark(`Counted since the node started. Connections refused or failed: ${refusals || 'none'}.`)}`;
 }
 
-/** Renders the settings and the history that all jobs share. */
+/** Renders the settings that all jobs share. */
 function nodeSection(status: NodeStatus): Html {
   const cells = [
     status.transport ?? '',

@@ -8,7 +8,7 @@
  * - **The table** is that of {@link bestFolder}, for the library, `export`, `receipt`, the page and peers. A
  *   damaged late result is refused, because the first one may lack the reconcile function's output.
  * - **A seal that is kept or passed on** is that of {@link bestSealFile}, which never loses a certificate.
- * - **The bank's own history** is that of the first folder, because programs may have acted on it. That covers
+ * - **What happened at this bank** is in the first folder, because programs may have acted on it. That covers
  *   the changes, `results()`, the verdict on a night, the ledger's entries and the missed days.
  */
 
@@ -22,6 +22,9 @@ import { epochName, epochOfName } from './epoch-names.js';
 
 /** The name of the file with an epoch's seal. */
 export const SEAL_FILE = 'seal.json';
+
+/** The file with the ledger's observations of an epoch. Its name is part of the on-disk format. */
+export const OBSERVATIONS_FILE = 'observations.json';
 
 /** Returns the folder for an epoch's results. */
 export const epochFolder = (results: string, epoch: number): string => join(results, epochName(epoch));
@@ -63,6 +66,9 @@ export const hasLateSeal = (folder: string): boolean => existsSync(join(folder, 
 
 /** Returns the folder that keeps the seals of pruned epochs, and what the ledger needs of them. */
 export const sealsFolder = (results: string): string => join(results, 'seals');
+
+/** Returns the folder of the store of breaks in a node's state folder. */
+export const breaksFolder = (directory: string): string => join(directory, 'breaks');
 
 /** Returns the folder that has an epoch's seal now, whether or not the epoch is pruned. */
 export function folderWithSeal(results: string, epoch: number): string {

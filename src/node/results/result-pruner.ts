@@ -5,18 +5,17 @@ import { asOutput } from '../../system/errors.js';
 import { existsSync, readdirSync, renameSync, rmSync, statSync } from '../../system/files.js';
 import { readInput } from '../../system/input.js';
 import { type FileContent, temporaryBeside } from '../../system/output.js';
-import { LineHistory } from '../storage/line-history.js';
+import { LineStore } from '../storage/line-store.js';
+import type { NodeProgress } from '../storage/node-progress.js';
 import { basesPath } from '../storage/store.js';
 import { storeFolder } from '../storage/store-folder.js';
-import { bestSealFile, epochFolder, sealsFolder } from './folders.js';
+import { bestSealFile, breaksFolder, epochFolder, OBSERVATIONS_FILE, sealsFolder } from './folders.js';
 import { KeptBases, type OrderedStore } from './kept-bases.js';
 import { type ListFile, readListFile } from './list-file.js';
 import { missedDaysFolder } from './missed-days.js';
-import type { NodeProgress } from './node-progress.js';
-import { copySeal, OBSERVATIONS_FILE, observationsFolder } from './observed-epochs.js';
+import * as observedEpochs from './observed-epochs.js';
 import { ResultIndex } from './result-index.js';
 import type { ResultSettings } from './sealed-result.js';
-import { breaksFolder } from './stored-result.js';
 
 /** Deletes the result folders beyond `keepResults`, and then the bases and breaks that only they needed. */
 export class ResultPruner {
@@ -28,7 +27,7 @@ export class ResultPruner {
   #basesPrunedAt = 0;
   /** The epoch before which no folder has rows, as far as the pruning of bases has searched. */
   #rowlessBefore = 0;
-  /** The version before which this process has pruned the history of breaks, once it has done so. */
+  /** The version before which this process has pruned the store of breaks, once it has done so. */
   #breaksPrunedBefore: number | undefined;
 
   /** @param hasUnwritten returns whether any result waits to be written */
@@ -71,7 +70,7 @@ export class ResultPruner {
       results,
       directory,
       sealsFolder(results),
-      observationsFolder(results),
+      observedEpochs.storeFolder(results),
       missedDaysFolder(results),
       breaksFolder(directory),
     ];
@@ -112,8 +111,8 @@ export class ResultPruner {
     // before it.
     if (needed && needed.epoch >= this.progress.published) return;
     if (needed) {
-      const history = new LineHistory(breaksFolder(directory));
-      this.#breaksPrunedBefore = history.pruneBefore(needed.changedIn, this.#breaksPrunedBefore);
+      const breaks = new LineStore(breaksFolder(directory));
+      this.#breaksPrunedBefore = breaks.pruneBefore(needed.changedIn, this.#breaksPrunedBefore);
     }
     // A bank that only follows the seals has no rows in any folder, but it fetches every base.
     const root = needed ? fromHex(needed.base) : current;
@@ -186,7 +185,7 @@ export class ResultPruner {
     const observations = join(folder, OBSERVATIONS_FILE);
     const further = new Map<string, FileContent>();
     if (existsSync(observations)) further.set(OBSERVATIONS_FILE, [readInput(observations)]);
-    copySeal(results, epoch, sealsFolder(results), further);
+    observedEpochs.copySeal(results, epoch, sealsFolder(results), further);
     this.sealIndex.add(epoch);
   }
 }

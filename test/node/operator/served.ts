@@ -3,7 +3,7 @@ import { text } from 'node:stream/consumers';
 import { Monitor, type NodeStatus } from '../../../src/node/operator/monitor.js';
 import type { Panel } from '../../../src/node/operator/panel.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
-import { epochsPanel } from '../../../src/node/reconciliation/epochs-panel.js';
+import { epochsPanel } from '../../../src/node/reconciliation/reporting/epochs-panel.js';
 import { bankError } from '../../../src/node/service/bank-error.js';
 import type { SealedOutput } from '../../../src/protocol/effects/effects.js';
 import type { Evidence } from '../../../src/protocol/model/evidence/format.js';
@@ -67,8 +67,7 @@ export async function served(...others: Panel[]) {
     results: folder.path,
     // Every epoch's folder is a copy of the first, and has the files that a store would render.
     store: {
-      checkSeal() {},
-      checkFirstFiles() {},
+      opener: { checkSeal() {}, openFirst: () => ({ state: 'missing' as const }) },
       render(epoch: number): AsyncIterable<string> {
         throw bankError({ code: 'RESULT_UNAVAILABLE', epoch }, 'the epoch has no folder');
       },

@@ -1,22 +1,26 @@
 /** The section of the operator page that shows the breaks of one epoch. */
 
-import { CORRECTION_FILES, CORRECTIONS_FILE, OVERWRITES_FILE } from '../../report/files/corrections-file.js';
-import { type BreakLink, breakTable } from '../../report/html/breaks/table.js';
-import { type Html, html } from '../../report/html/html.js';
-import type { CorrectionsSummary } from '../../report/model/correction-plan.js';
-import { failureLine } from '../../report/terminal/failure.js';
-import { correctionsInWords } from '../../report/text/corrections.js';
-import { notComparedInWords } from '../../report/text/not-compared.js';
-import { grouped } from '../../report/text/numbers.js';
-import type { BreakExcerpt, BreakGroup } from '../operator/break-excerpt.js';
-import { fileButton, remark, withCode } from '../operator/components.js';
-import type { Listing } from '../operator/panel.js';
 import {
+  CORRECTION_FILES,
+  CORRECTIONS_FILE,
+  OVERWRITES_FILE,
+} from '../../../report/files/corrections-file.js';
+import { type BreakLink, breakTable } from '../../../report/html/breaks/table.js';
+import { type Html, html } from '../../../report/html/html.js';
+import type { CorrectionsSummary } from '../../../report/model/correction-plan.js';
+import { failureLine } from '../../../report/terminal/failure.js';
+import { correctionsInWords } from '../../../report/text/corrections.js';
+import { notComparedInWords } from '../../../report/text/not-compared.js';
+import { grouped } from '../../../report/text/numbers.js';
+import type { BreakExcerpt, BreakGroup } from '../../operator/break-excerpt.js';
+import { fileButton, remark, withCode } from '../../operator/components.js';
+import {
+  type PageResults,
   type PastEpoch,
-  type ResultReader,
   ROW_FILES,
   type UnreadableEpoch,
-} from '../operator/result-reader.js';
+} from '../../operator/page-results.js';
+import type { Listing } from '../../operator/panel.js';
 import { unreadableRowsTable } from './unreadable-section.js';
 
 /** Returns whether an epoch went on without the records of a bank that was a member then. */
@@ -31,7 +35,7 @@ export function describeAbsence({ epoch, readFailure }: PastEpoch): string {
 
 /** Returns the breaks of an epoch, or the sentences that say why this bank cannot show them. */
 async function findBreaks(
-  results: ResultReader,
+  results: PageResults,
   past: PastEpoch,
 ): Promise<BreakExcerpt | { readonly lack: string }> {
   if (past.differs) {
@@ -48,7 +52,8 @@ async function findBreaks(
     return { lack: 'This bank has the seal, but neither the rows nor the breaks.' };
   }
   try {
-    return (await results.breaks(past)) ?? { lack: 'The node is still reading the breaks of this epoch.' };
+    const excerpt = await results.breaks.get(past.epoch);
+    return excerpt ?? { lack: 'The node is still reading the breaks of this epoch.' };
   } catch (error) {
     return { lack: `The breaks cannot be shown: ${failureLine(error)}.` };
   }
@@ -56,7 +61,7 @@ async function findBreaks(
 
 /** Counts a bank's own breaks in an epoch. Returns null if it cannot know them. */
 export async function countOwnBreaks(
-  results: ResultReader,
+  results: PageResults,
   past: PastEpoch,
   bank: string,
 ): Promise<number | null> {
@@ -90,14 +95,14 @@ ${group('other-breaks', 'Other banks’ breaks', others)}`;
 
 /** Says what `export --corrections` says, and offers both files if they are known and may be served. */
 async function correctionsPart(
-  results: ResultReader,
+  results: PageResults,
   past: PastEpoch,
   { bank, isSensitive }: SectionOptions,
 ): Promise<Html> {
   if (!past.files.includes(CORRECTIONS_FILE)) return html``;
   let summary: CorrectionsSummary | null;
   try {
-    summary = await results.corrections(past);
+    summary = await results.corrections.get(past.epoch);
   } catch (error) {
     return remark(`The corrections cannot be shown: ${failureLine(error)}.`);
   }
@@ -127,7 +132,7 @@ interface SectionOptions extends Pick<Listing, 'breakLinks'> {
 
 /** Renders the breaks of one epoch, and buttons for its files. */
 export async function breaksSection(
-  results: ResultReader,
+  results: PageResults,
   past: PastEpoch | UnreadableEpoch | undefined,
   options: SectionOptions,
 ): Promise<Html> {

@@ -3,31 +3,30 @@
  * `/ready`.
  */
 
-import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { toHex } from '../../crypto/encoding/bytes.js';
-import { diskError } from '../../host/storage/sqlite.js';
-import type { Stall } from '../../protocol/bank/barrier/effects.js';
-import type { StartBarrier } from '../../protocol/bank/barrier/start-barrier.js';
-import type { StartOutput } from '../../protocol/bank/machine/effects.js';
-import type { EpochMachine } from '../../protocol/bank/machine/epoch-machine.js';
-import type { Output, SealedOutput } from '../../protocol/effects/effects.js';
-import { evidenceName } from '../../protocol/model/evidence/format.js';
-import { notComparedInWords } from '../../report/text/not-compared.js';
-import { allInWords } from '../../report/text/numbers.js';
-import { now } from '../epochs/node.js';
-import { runFields } from '../results/epoch-file.js';
-import { notComparedOf } from '../results/sealed-result.js';
-import { bankError, type Halt } from '../service/bank-error.js';
-import { errorFields, type LogFields } from '../service/logger.js';
-import { describePendingChange } from '../service/pending-change.js';
-import { type ConsortiumConfiguration, reconfigurationEpochs } from '../service/reconfiguration.js';
-import { writeEvidenceFile } from '../storage/evidence-file.js';
-import type { SessionDependencies } from './connected-bank.js';
+import type { Manifest } from '../../../consortium/manifest/manifest.js';
+import { toHex } from '../../../crypto/encoding/bytes.js';
+import { diskError } from '../../../host/storage/sqlite.js';
+import type { Stall } from '../../../protocol/bank/barrier/effects.js';
+import type { StartBarrier } from '../../../protocol/bank/barrier/start-barrier.js';
+import type { StartOutput } from '../../../protocol/bank/machine/effects.js';
+import type { EpochMachine } from '../../../protocol/bank/machine/epoch-machine.js';
+import type { Output, SealedOutput } from '../../../protocol/effects/effects.js';
+import { evidenceName } from '../../../protocol/model/evidence/format.js';
+import { notComparedInWords } from '../../../report/text/not-compared.js';
+import { allInWords } from '../../../report/text/numbers.js';
+import { now } from '../../epochs/node.js';
+import { notComparedOf, runFields } from '../../results/index.js';
+import { bankError, type Halt } from '../../service/bank-error.js';
+import { errorFields, type LogFields } from '../../service/logger.js';
+import { describePendingChange } from '../../service/pending-change.js';
+import { type ConsortiumConfiguration, reconfigurationEpochs } from '../../service/reconfiguration.js';
+import { writeEvidenceFile } from '../../storage/evidence-file.js';
+import type { SessionDependencies } from '../connected-bank.js';
+import { describeWait } from '../oprf-status.js';
+import type { FailedRead } from '../read-state.js';
 import { DelayAccount, describeAbsence, describeStall, HaltDetector } from './diagnosis.js';
 import { HaltMemory } from './halt-memory.js';
 import { OUTDATED, UPGRADE } from './halt-text.js';
-import { describeWait } from './oprf-status.js';
-import type { FailedRead } from './read-state.js';
 
 /** The reasons why a bank could not sign for its operator's successor. */
 const OBSTACLES = {
@@ -49,9 +48,9 @@ const PAUSED_MS = 60_000;
 const OUTDATED_ADVICE = `${OUTDATED}. ${UPGRADE}`;
 
 /** The alerts about an epoch that is due, which are over once it is sealed or no longer due. */
-const STALL_EVENTS = ['epoch halted', 'epoch not begun', 'records withdrawn'];
+const STALL_TOPICS = ['epoch halted', 'epoch not begun', 'records withdrawn'] as const;
 /** The alerts about the sealed table, which are over once the bank has it, however it came. */
-const TABLE_EVENTS = ['sealed table unavailable', 'sealed table not stored'];
+const TABLE_TOPICS = ['sealed table unavailable', 'sealed table not stored'] as const;
 
 const codeOf = ({ code }: FailedRead): string => (code ? ` (${code})` : '');
 
@@ -274,7 +273,7 @@ export class EpochReporter {
     if (!isViewOfStop) monitor.output(event);
     if (event.type === 'sealed' || event.type === 'skipped') {
       this.#detector = new HaltDetector();
-      monitor.end(...STALL_EVENTS);
+      monitor.end(...STALL_TOPICS);
       this.#loggedTransfers.clear();
     }
     this.#detector.observe(event);
@@ -297,7 +296,7 @@ export class EpochReporter {
         this.#onTableNotStored(event.error);
         return;
       case 'base-fetched':
-        monitor.end(...TABLE_EVENTS);
+        monitor.end(...TABLE_TOPICS);
         log.write('info', 'sealed table fetched', { rows: event.base.rows, root: toHex(event.base.root) });
         return;
       case 'base-served':
@@ -410,8 +409,8 @@ export class EpochReporter {
         return;
       }
       case 'declined': {
-        const event = output.task === 'start' ? 'epoch left to the others' : 'successor not taken';
-        log.alert('error', event, { epoch: output.epoch, ...errorFields(output.error) });
+        const topic = output.task === 'start' ? 'epoch left to the others' : 'successor not taken';
+        log.alert('error', topic, { epoch: output.epoch, ...errorFields(output.error) });
       }
     }
   }
@@ -451,8 +450,8 @@ export class EpochReporter {
   #endNotices(): void {
     const { monitor } = this.service;
     const { bank } = this.machine.parts;
-    if (!this.barrier.stalls.waiting(now())) monitor.end(...STALL_EVENTS);
-    if (this.machine.state.base.name === 'held' && !bank.diskFailure) monitor.end(...TABLE_EVENTS);
+    if (!this.barrier.stalls.waiting(now())) monitor.end(...STALL_TOPICS);
+    if (this.machine.state.base.name === 'held' && !bank.diskFailure) monitor.end(...TABLE_TOPICS);
     if (bank.abstentionLength === 0) monitor.end('abstention');
   }
 

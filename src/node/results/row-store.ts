@@ -1,10 +1,9 @@
 /**
  * The rows and breaks of a node's results. A results folder has neither, but refers to the node's store of
- * bases and to its history of breaks.
+ * bases and to its store of breaks.
  */
 
-import { join } from 'node:path';
-import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import type { Base } from '../../data/base/base.js';
 import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
@@ -20,20 +19,17 @@ import {
   resultListCodec,
   rowsCodec,
 } from '../../protocol/model/outcome/result.js';
-import { resultRoot } from '../../protocol/model/outcome/result-tree.js';
 import { type Configuration, configurationAt } from '../../protocol/model/seal/reconfiguration-document.js';
-import { resultRootOf } from '../../protocol/model/seal/seal.js';
 import { SketchKey } from '../../protocol/model/sketch/sketch-key.js';
 import type { ReportedOutcome } from '../../report/model/outcome-details.js';
 import type { Trail } from '../../report/model/standing.js';
-import { asInput, throwInputError } from '../../system/errors.js';
+import { asInput } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { SECRET_FILE } from '../../system/output.js';
-import { monotonicTime, nextTurn } from '../../system/time.js';
-import { LineHistory } from '../storage/line-history.js';
-import { readStateLabel } from '../storage/state-version.js';
+import { LineStore } from '../storage/line-store.js';
 import { basesPath } from '../storage/store.js';
 import { storeFolder, tableEpochOf } from '../storage/store-folder.js';
+import { breaksFolder } from './folders.js';
 import { encodedListOf, LIST_FILE, type ResultReference } from './list-file.js';
 import {
   listItemsOf,
@@ -42,10 +38,6 @@ import {
   type StoredLines,
   type StoredOutcome,
 } from './outcome-lines.js';
-import type { CompleteResult } from './stored-epochs.js';
-
-/** Returns the folder of the history of breaks in a node's state folder. */
-export const breaksFolder = (directory: string): string => join(directory, 'breaks');
 
 /**
  * The most bytes of forgotten rows. The file has two such lists in base64, and must stay below the limit on
@@ -53,16 +45,17 @@ export const breaksFolder = (directory: string): string => join(directory, 'brea
  */
 const MAX_FORGOTTEN_BYTES = 2 ** 24;
 
-function throwUnavailable(epoch: number, message: string): never {
+/** Reports that the bank lacks a result. */
+export function throwUnavailable(epoch: number, message: string): never {
   throw new ConcordatError({ code: 'RESULT_UNAVAILABLE', epoch }, message);
 }
 
-/** Accesses the results of one table in a node's store. The node may run meanwhile, in any process. */
-export class StoredResults {
+/** Accesses the rows and breaks of one table's results in a node's stores. The node may run meanwhile, in any process. */
+export class RowStore {
   readonly #path: string;
-  readonly #history: LineHistory;
+  readonly #breaks: LineStore;
   readonly #bases: StoredBases | null;
-  #earlierTable: StoredResults | null = null;
+  #earlierTable: RowStore | null = null;
 
   /** @param directory the node's state folder */
   constructor(
@@ -70,7 +63,7 @@ export class StoredResults {
     private readonly directory: string,
     private readonly tableEpoch: number,
   ) {
-    this.#history = new LineHistory(breaksFolder(directory), SECRET_FILE);
+    this.#breaks = new LineStore(breaksFolder(directory), SECRET_FILE);
     this.#path = basesPath(storeFolder(directory, tableEpoch));
     this.#bases = existsSync(this.#path) ? openBaseStore(this.#path, format, { readOnly: true }) : null;
   }
@@ -134,7 +127,7 @@ export class StoredResults {
     if (reference.epoch >= this.tableEpoch) return this.find(reference);
     const then = consortium && configurationAt(consortium, reference.epoch);
     if (!then || !isComparable(then.manifest.schema, this.format.schema)) return null;
-    this.#earlierTable ??= new StoredResults(then.manifest, this.directory, tableEpochOf(then));
+    this.#earlierTable ??= new RowStore(then.manifest, this.directory, tableEpochOf(then));
     const result = this.#earlierTable.find(reference);
     return result && { ...result, isOtherTable: true };
   }
@@ -158,7 +151,7 @@ export class StoredResults {
   #throwUnavailable(reference: ResultReference): never {
     const { epoch } = reference;
     const lack = this.findBase(reference)
-      ? `${this.#history.path} lacks the breaks`
+      ? `${this.#breaks.path} lacks the breaks`
       : `${this.#path} lacks the rows`;
     return throwUnavailable(epoch, `${lack} of epoch ${epoch}`);
   }
@@ -198,7 +191,7 @@ export class StoredResults {
     const reopened = { ...outcome, base };
     const encoded = new OutcomeLines(reopened);
     const unordered = yield* encoded.encode(proofs, yield* findTrails(reopened));
-    const { changedIn, lines } = this.#history.write(epoch, earlier?.changedIn ?? null, unordered);
+    const { changedIn, lines } = this.#breaks.write(epoch, earlier?.changedIn ?? null, unordered);
     const { ids, breaks } = yield* encoded.arrange(lines, sketchKey && new SketchKey(sketchKey));
     const bare = { ...outcome.list, rows: [], undecidedIds: [], undecidedRows: [] };
     const list = Buffer.from(encode(resultListCodec(this.format.schema), bare)).toString('base64');
@@ -217,101 +210,14 @@ export class StoredResults {
     const { changedIn, ids, sketchKey } = reference;
     const base = this.findBase(reference);
     if (base && reference.wholeListPath) return { base, lines: [], ids: null, key: null };
-    const version = base && this.#history.read(changedIn);
+    const version = base && this.#breaks.read(changedIn);
     if (!version) return null;
     return { base, lines: version.lines, ids, key: sketchKey ? new SketchKey(fromHex(sketchKey)) : null };
   }
 
   close(): void {
-    this.#history.close();
+    this.#breaks.close();
     this.#bases?.close();
     this.#earlierTable?.close();
-  }
-}
-
-/**
- * Checks that a result still has its folder. Its base is pruned only after that, and a read of a pruned base
- * fails with an error that has no code.
- */
-function expectNotPruned({ epoch, folder }: CompleteResult): void {
-  if (!existsSync(folder)) throwUnavailable(epoch, `this bank has pruned epoch ${epoch}`);
-}
-
-/**
- * Opens the store that has the rows and breaks of a result. The caller must close it.
- * @throws `RESULT_UNAVAILABLE` if the result has been pruned since it was opened; `INPUT_UNREADABLE`,
- * `VERSION_UNSUPPORTED`
- */
-export function openRows(result: CompleteResult): StoredResults {
-  const { manifest, directory, list } = result;
-  expectNotPruned(result);
-  readStateLabel(directory);
-  return new StoredResults(manifest, directory, list.tableEpoch);
-}
-
-/** Calls a function while the store of a result is open. It throws what {@link openRows} throws. */
-export function withRows<T>(result: CompleteResult, use: (store: StoredResults) => T): T {
-  const store = openRows(result);
-  try {
-    return use(store);
-  } catch (error) {
-    expectNotPruned(result);
-    throw error;
-  } finally {
-    store.close();
-  }
-}
-
-/** Like {@link withRows}, for a function that pauses. */
-export async function withRowsInTurns<T>(
-  result: CompleteResult,
-  use: (store: StoredResults) => Promise<T>,
-): Promise<T> {
-  const store = openRows(result);
-  try {
-    return await use(store);
-  } catch (error) {
-    expectNotPruned(result);
-    throw error;
-  } finally {
-    store.close();
-  }
-}
-
-/**
- * Checks the rows that a store has given for a result against its seal.
- * @throws `INPUT_UNREADABLE`
- */
-export function expectSealedRows({ folder, seal }: CompleteResult, rows: Result): void {
-  if (!equalBytes(resultRoot(rows), resultRootOf(seal))) {
-    throwInputError(folder, 'its rows are not the sealed ones');
-  }
-}
-
-/** The milliseconds after which a long read lets the node handle its messages. */
-const SLICE_MS = 10;
-
-/**
- * Yields what `read` finds in the store of a result, without holding up the node. An undefined item is left
- * out, and only allows a pause.
- */
-export async function* streamRows<T>(
-  result: CompleteResult,
-  read: (store: StoredResults) => Iterable<T | undefined>,
-): AsyncGenerator<T, void> {
-  const results = openRows(result);
-  try {
-    let pauseAt = monotonicTime() + SLICE_MS;
-    for (const item of read(results)) {
-      if (item !== undefined) yield item;
-      if (monotonicTime() < pauseAt) continue;
-      await nextTurn();
-      pauseAt = monotonicTime() + SLICE_MS;
-    }
-  } catch (error) {
-    expectNotPruned(result);
-    throw error;
-  } finally {
-    results.close();
   }
 }
