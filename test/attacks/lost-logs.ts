@@ -222,6 +222,13 @@ async function signUnderSuccessor(world: LossWorld, isSigner: boolean): Promise<
   world.noteLoss('d');
 }
 
+/** Puts a snapshot of a node's folder back, without telling the node. */
+function putBack(node: SimulatedNode, snapshot: ReturnType<SimulatedNode['backUp']>): void {
+  node.computer.crash('power');
+  setEntry(node.computer.disk, node.path('.'), copyEntry(snapshot));
+  syncEntry(node.computer.disk);
+}
+
 /** The attacks by title. */
 export const LOST_LOG_ATTACKS: Readonly<Record<string, (world: LossWorld) => Promise<void>>> = {
   async 'only one honest peer has said go'(world) {
@@ -321,9 +328,21 @@ export const LOST_LOG_ATTACKS: Readonly<Record<string, (world: LossWorld) => Pro
     const node = world.node('d');
     const snapshot = node.backUp();
     await signUnderSuccessor(world, true);
-    node.computer.crash('power');
-    setEntry(node.computer.disk, node.path('.'), copyEntry(snapshot));
-    syncEntry(node.computer.disk);
+    putBack(node, snapshot);
+    await world.tempt();
+  },
+
+  async 'a snapshot is given two reconfigurations at once, and has signed only the second'(world) {
+    const node = world.node('d');
+    const snapshot = node.backUp();
+    node.computer.crash('kill');
+    await world.change('abc');
+    await world.seal('abc');
+    await world.start('d');
+    await world.wait(30);
+    await signUnderSuccessor(world, true);
+    putBack(node, snapshot);
+    node.copyReconfigurations(world.node('a'));
     await world.tempt();
   },
 
@@ -333,10 +352,7 @@ export const LOST_LOG_ATTACKS: Readonly<Record<string, (world: LossWorld) => Pro
     await world.seal('abcd');
     await world.change('abcd');
     const before = world.frames.length;
-    const { computer } = world.node('d');
-    computer.crash('power');
-    setEntry(computer.disk, world.node('d').path('.'), copyEntry(backup));
-    syncEntry(computer.disk);
+    putBack(world.node('d'), backup);
     await world.start('d');
     await world.wait(30);
 

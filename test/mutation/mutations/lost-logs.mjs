@@ -111,6 +111,16 @@ export const lostLogs = [
     alarm: SECOND_SIGNATURE,
   },
   {
+    name: 'rollback-only-of-next-change',
+    fault: 'looks for an unlogged signature of its own only in the first change that it has missed',
+    file: 'node/reconciliation/connected-bank.ts',
+    find: 'missed.some(',
+    replace: 'missed.slice(0, 1).some(',
+    campaign: 'lost-logs',
+    attack: 'a snapshot is given two reconfigurations',
+    alarm: SECOND_SIGNATURE,
+  },
+  {
     name: 'latest-change-forwarded',
     fault: 'sends the latest reconfiguration to the keys of every earlier manifest',
     file: 'node/service/reconfiguration.ts',

@@ -12,6 +12,7 @@ import {
   historyPageOf,
   recoveryQuorum,
 } from '../../../../src/protocol/bank/sync/history-sync.js';
+import { askingNonce, withAnswer } from '../../../../src/protocol/bank/sync/untouched.js';
 import type { Effects } from '../../../../src/protocol/effects/effects.js';
 import {
   type LogEntry,
@@ -349,6 +350,22 @@ describe('a bank that lost its log', () => {
     const { manifest, secrets, suite } = fixture;
     const nameless = { manifest, index: 0, secrets: secrets[0]!, suite, log: recoveryLog(4) };
     expect(codeOf(() => new Bank(nameless))).toBe('BANK_WITHOUT_INCARNATION');
+  });
+
+  it('believes that an epoch is untouched only for the loss with which its process began', () => {
+    const incarnation = askingNonce(LIFE);
+    const alone = new Alone({ log: recoveryLog(4), incarnation });
+    const callUntouched = (epoch: number) =>
+      [1, 2, 3].flatMap(
+        (from) => alone.answer(from, epoch, [], withAnswer({ epoch, incarnation }, epoch).incarnation).output,
+      );
+    alone.step({ type: 'catch-up' });
+    expect(callUntouched(0)).toContainEqual({ type: 'recovered', epoch: 0, through: 0 });
+
+    // These seals have signatures that the log lacks, and the nonce is older than they are.
+    alone.step({ type: 'catch-up' });
+    expect(alone.answer(1, 0, pages, incarnation).output).toContainEqual({ type: 'amnesia', epoch: 1 });
+    expect(callUntouched(4)).toContainEqual({ type: 'recovered', epoch: 4, through: 6 });
   });
 
   it('remembers the loss across a restart, both during and after recovery', () => {
