@@ -1,4 +1,4 @@
-# One bank's node, on a volume that has been set up. See docs/guides/deploy.md.
+# One bank's node, on a volume that has been set up. See docs/guides/kubernetes.md.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

@@ -1,4 +1,4 @@
-# The namespace and the volume of one bank's node. See docs/guides/deploy.md.
+# The namespace and the volume of one bank's node. See docs/guides/kubernetes.md.
 apiVersion: v1
 kind: Namespace
 metadata:

@@ -1,4 +1,4 @@
--- Creates the mirror of an agreed table, in PostgreSQL or DuckDB. See docs/reference/results.md.
+-- Creates the mirror of an agreed table, in PostgreSQL or DuckDB. See docs/guides/database.md.
 CREATE TABLE accounts (
   account text PRIMARY KEY,
   owner text,

@@ -81,7 +81,7 @@ async function restore(archive: string, flags: JsonFlag & { out: string }): Prom
     [
       'the write-ahead log is marked as lost, so this bank signs nothing until the others have answered it;',
       `if more than f = ${restored.faults} banks are restored at once, the consortium needs a recovery:`,
-      'see docs/guides/runbook.md',
+      'see docs/guides/recovery.md',
     ].join(' '),
   );
 }

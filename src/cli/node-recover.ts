@@ -47,7 +47,7 @@ A quorum of the banks stop their nodes, and each runs three commands:
 3. With --confirm, after all banks have compared the code by phone, it retires
    the old manifest for good, and signs the change to the new one.
 
-You can stop each step and run it again. See docs/guides/runbook.md.
+You can stop each step and run it again. See docs/guides/recovery.md.
 ${NODE_PASSWORD_HELP}`;
 
 interface RecoverFlags extends ChangeFlags {

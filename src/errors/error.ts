@@ -7,8 +7,8 @@ import type { ErrorCode } from './error-codes.js';
  * and the message is for people. `cause` is the underlying error, if there is one. None of them contains a
  * secret key, but an error about a row may quote a value of a field that is not marked as sensitive.
  *
- * The page `docs/generated/errors.md` in this package lists every code with its cause and remedy, and says
- * which are stable.
+ * The page `docs/generated/errors.md` in this package gives the cause and remedy of the stable codes, and
+ * leads to those of all others.
  *
  * @example
  * ```ts

@@ -28,7 +28,7 @@ export interface SlowLinkCase {
   readonly delta: number;
 }
 
-/** Returns the Δ that docs/guides/deploy.md advises for a rate in kbit/s, in milliseconds. */
+/** Returns the Δ that docs/guides/profile.md advises for a rate in kbit/s, in milliseconds. */
 export const advisedDelta = (kbit: number): number => 1000 * Math.ceil(8192 / kbit);
 
 /** Returns the bytes that a task takes, and the warnings of the nodes. It throws if the task never ends. */

@@ -34,7 +34,7 @@ interface EnrolFlags extends JsonFlag, UnlockOptions {
 const HELP = `
 A token keystore takes the place of the encrypted keystore. The node and every
 command open it with the token's PIN. On the token's final try, only a PIN that
-is typed at the prompt is tried. docs/guides/deploy.md has the steps,
+is typed at the prompt is tried. docs/guides/hardware-token.md has the steps,
 and says what a token does not protect.`;
 
 /** `concordat token`: moves a bank's keys into a PKCS#11 token, and tests the token. */

@@ -130,12 +130,12 @@ const template = (
 /** Returns a `Buffer` over the same memory, so that erasing one erases both. */
 const view = (bytes: Uint8Array): Uint8Array => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
-const GUIDE = 'docs/guides/deploy.md';
+const GUIDE = 'docs/guides/hardware-token.md';
 
 const KEY_EXPOSED = [
   'a key of this bank can be extracted from the token.',
   'If you are enrolling, use another token.',
-  'Otherwise treat the keys as stolen, and rotate them with --lost-keys: see docs/guides/changes.md',
+  'Otherwise treat the keys as stolen, and rotate them with --lost-keys: see docs/guides/change-problems.md',
 ].join(' ');
 
 function fail(detail: TokenError, message: string, cause?: unknown): never {

@@ -153,7 +153,7 @@ export async function readArchive(
       [
         `it has no ${SUMMARY_FILE}, so Concordat did not write it.`,
         'If it is a copy of a node’s folder, unpack it with tar.',
-        'Then declare the write-ahead log lost at the first start: see “A disk is lost” in docs/guides/runbook.md',
+        'Then declare the write-ahead log lost at the first start: see “Restore a snapshot or a copy” in docs/guides/backup.md',
       ].join(' '),
     );
   }

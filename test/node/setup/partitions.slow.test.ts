@@ -92,7 +92,7 @@ describe('node init with partitions', { timeout: 120_000 }, () => {
   it('creates hash partitions under guarded, and warns of guessing', async () => {
     const { folder, initAll } = consortium({ profile: 'guarded', partitions: 2 });
     for (const { stderr } of await initAll())
-      expect(stderr).toMatch(/balances by IBAN are not protected.*privacy\.md/s);
+      expect(stderr).toMatch(/balances by IBAN are not protected.*profile\.md/s);
     const { setup, problems } = await inspectNode(folder.at('north/partitions/1/node.json'), {});
     expect([problems, setup!.consortium.manifest.profile]).toEqual([[], 'guarded']);
   });

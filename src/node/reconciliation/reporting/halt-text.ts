@@ -44,7 +44,7 @@ export const HALT_CAUSES = {
 } as const;
 
 const ACTIONS = {
-  recover: `All operators must stop their nodes, and run \`concordat node recover\`. See ${RUNBOOK}.`,
+  recover: `All operators must stop their nodes, and run \`concordat node recover\`. See docs/guides/recovery.md.`,
   'start-banks': `Have each such node started, or its link repaired. If a bank is gone for good, see ${RUNBOOK}.`,
   consent: [
     'All operators must finish that change, each by repeating its `node change`, `add-bank` or `remove-bank` command.',
@@ -52,7 +52,7 @@ const ACTIONS = {
   ].join(' '),
   'compare-consents': [
     'Compare the consents on the nodes’ pages, and repair any broken link.',
-    'If they still differ, all operators must run the change’s command, or all withdraw: see docs/guides/changes.md.',
+    'If they still differ, all operators must run the change’s command, or all withdraw: see docs/guides/change-problems.md.',
   ].join(' '),
   'top-up':
     'Check those exports. If they are right, every operator runs the `concordat node top-up` command that those nodes print.',
@@ -60,7 +60,7 @@ const ACTIONS = {
   'reduce-differences':
     'Correct any wrong export. If all are right, every operator runs `concordat node change --max-differences N`, with N well above the present LIMIT.',
   request: 'Request the epoch there with `POST /epochs`, or give all banks one schedule and correct clocks.',
-  upgrade: `${UPGRADE}. See docs/reference/compatibility.md.`,
+  upgrade: `${UPGRADE}. See docs/guides/upgrade.md.`,
   inspect: `Compare the problems and logged errors of all nodes. If they show no cause, see "An epoch is halted" in ${RUNBOOK}.`,
 };
 
