@@ -132,7 +132,12 @@ class Alone {
     return this.step({ type: 'message', from, bytes: fixture.encode(message) });
   }
 
-  answer(from: number, epoch: number, epochs: readonly Uint8Array[], incarnation = LIFE): Effects {
+  answer(
+    from: number,
+    epoch: number,
+    epochs: readonly Uint8Array[],
+    incarnation: Uint8Array = LIFE,
+  ): Effects {
     return this.hear(from, { type: 'history-response', epoch, incarnation, epochs });
   }
 
