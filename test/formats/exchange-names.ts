@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadManifest } from '../../src/consortium/manifest/load-manifest.js';
+import { PROTOCOL_VERSION } from '../../src/consortium/manifest/protocol-version.js';
 import { parseSchema } from '../../src/index.js';
 import { folderName } from '../../src/node/setup/manifest-change.js';
 import { changeDigest, type ManifestChange, successorTerms } from '../../src/node/setup/membership.js';
@@ -39,7 +40,7 @@ const CHANGES: readonly RecordedChange[] = [
   { manifest: 'shared', change: { settings: { name: 'Zürich', faults: 0, statistics: 'none' } } },
   { manifest: 'shared', change: { settings: { maxDifferences: 5000, disclosureRateLimit: 100 } } },
   { manifest: 'shared', change: { settings: { reconcileFunction: 'round@1', functionTimeLimit: 5000 } } },
-  { manifest: 'shared', change: { settings: { protocol: 14, maxUnreadableRows: 20 } } },
+  { manifest: 'shared', change: { settings: { protocol: PROTOCOL_VERSION, maxUnreadableRows: 20 } } },
   { manifest: 'shared', change: { schema: SECOND_SCHEMA } },
   { manifest: 'private', change: { settings: { oprfAllowances: { north: 2000 } } } },
   { manifest: 'private', change: { add: { centre: FINGERPRINT } } },
