@@ -74,6 +74,17 @@ describe('a restored bank', () => {
       expect(await world.seal('abcd')).toBe('abcd');
     }));
 
+  it('advises no further epochs while it waits for the answers of its peers', () =>
+    LossWorld.run(async (world) => {
+      world.isDropped = ({ to }) => to === 'd';
+      world.node('d').replaceDisk();
+      await world.start('d');
+      await world.wait(5);
+      const problems = world.node('d').handle!.status().problems.join();
+      expect(problems).toContain('it has lost its log, and is asking the other banks');
+      expect(problems).not.toContain('POST /epochs');
+    }));
+
   it('abstains for three epochs if f peers are silent', () =>
     LossWorld.run(
       async (world) => {

@@ -34,6 +34,8 @@ const OBSTACLES = {
   'base-missing': 'this bank lacks the sealed table, and cannot consent without it',
 } as const;
 
+const AMNESIA = 'it has lost its log, and is asking the other banks from which epoch it may sign';
+
 const ABSTENTION =
   'it has lost its log, and follows without signing for up to three epochs. ' +
   'To pass them sooner, the operators request up to three epochs, one after the other, with `POST /epochs` or `requestEpoch()`';
@@ -92,8 +94,9 @@ export class EpochReporter {
     const { isCatchingUp } = this.barrier;
     const { failure } = this.service.readState;
     const unreadable = failure && `its records cannot be read${codeOf(failure)}: ${failure.reason}`;
+    const abstention = bank.hasAmnesia ? AMNESIA : ABSTENTION;
     // An abstaining bank needs its records to follow an epoch, so waiting alone would not help it.
-    if (bank.abstentionLength > 0) return unreadable ? `${unreadable}; ${ABSTENTION}` : ABSTENTION;
+    if (bank.abstentionLength > 0) return unreadable ? `${unreadable}; ${abstention}` : abstention;
     if (bank.diskFailure) return 'its disk has no room for the sealed table';
     if (base.name === 'fetching' && !isCatchingUp) {
       return 'it is fetching the sealed table from the other banks';
