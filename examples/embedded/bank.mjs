@@ -1,5 +1,5 @@
 // A service that embeds a bank, prints each sealed epoch, and verifies a receipt as an auditor would.
-// docs/tutorials/embedding.md explains the setup. Run it with: node bank.mjs north/node.json
+// After setup.mjs, run one for each of the four banks, as in: node bank.mjs north/node.json
 import { openBank } from 'concordat/node';
 import { verifyReceipt } from 'concordat/verify';
 

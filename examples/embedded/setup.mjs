@@ -1,5 +1,5 @@
 // Creates a consortium of four banks. This program plays them all, whereas in production each bank makes only its own calls.
-// docs/tutorials/embedding.md explains it. Run it with: node setup.mjs
+// Set CONCORDAT_PASSWORD, and run it with: node setup.mjs
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parseSchema } from 'concordat';
 import { createConsortium, createKeys } from 'concordat/node';
