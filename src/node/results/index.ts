@@ -2,18 +2,18 @@
  * The folder `results` owns what a node has stored of each epoch. It writes, prunes, lists and reads the
  * epochs' folders. Within the node, it depends only on `storage`.
  *
+ * `EpochOpener` and `openEpochFolder` verify an epoch's seal, and give its rows. `EpochExaminer`,
+ * `EpochSummaries` and `epochNotes` only describe epochs, and vouch for no table.
+ *
  * All other code imports this file, as the check of layers enforces, with two exceptions. Backups copy the
  * files one by one, and so import the paths in `folders.ts`. The job of reconciliation creates the one
  * `ResultWriter`, which is exported here only as a type, so that commands that read do not load it.
  */
 
-// List and describe epochs, without vouching for a table.
 export { EpochExaminer } from './epoch-examiner.js';
-// Write a sealed epoch.
 export { type EpochInfo, runFields } from './epoch-file.js';
 export { epochName } from './epoch-names.js';
 export * as epochNotes from './epoch-notes.js';
-// Open an epoch. Its seal is verified, and its `rows` give the table and the breaks.
 export {
   type CompleteResult,
   EpochOpener,
@@ -25,7 +25,6 @@ export {
 } from './epoch-opener.js';
 export { EpochSummaries, type EpochSummary } from './epoch-summaries.js';
 export type { ComputedEpoch, FolderHook } from './folder-hook.js';
-// Find what a node keeps for ever, also of pruned epochs.
 export { OBSERVATIONS_FILE } from './folders.js';
 export * as keptSeals from './kept-seals.js';
 export { LIST_FILE, listShape, type ResultReference, removalDoubtsIn } from './list-file.js';
