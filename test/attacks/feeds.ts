@@ -22,7 +22,7 @@ import { loadCryptography } from '../campaign/nodes/cryptography.js';
 import { datasetOf, definition, schema, type Table, tableOf } from '../node/records/tables.js';
 
 const HOUR_MS = 3_600_000;
-const thisHour = (): number => Date.now() - (Date.now() % HOUR_MS);
+const thisHour = (): number => Math.floor(Date.now() / HOUR_MS) * HOUR_MS;
 
 /** Returns the table for which a bank votes in a run after one call of `apply`, or null if it sits out. */
 async function voteAfter(changedAt: number, watermark: number, run: number): Promise<Table | null> {
