@@ -7,13 +7,7 @@
  */
 
 import { basename, dirname, join } from 'node:path';
-import {
-  keptSeals,
-  OBSERVATIONS_FILE,
-  observedEpochs,
-  readMissedDays,
-  writeMissedDays,
-} from '../../node/results/index.js';
+import { keptSeals, missedDaysFile, OBSERVATIONS_FILE, observedEpochs } from '../../node/results/index.js';
 import { LineStore } from '../../node/storage/line-store.js';
 import { asOutput } from '../../system/errors.js';
 import { renameSync } from '../../system/files.js';
@@ -107,8 +101,8 @@ function copyEpochs(ledger: Ledger, target: string): void {
       const files = new Map<string, FileContent>();
       if (changedIn !== null) files.set(OBSERVATIONS_FILE, withChecksum(jsonText({ version: 1, changedIn })));
       observedEpochs.copySeal(results, epoch, target, files);
-      const days = readMissedDays(results, epoch);
-      if (days) writeMissedDays(target, epoch, days);
+      const days = missedDaysFile.read(results, epoch);
+      if (days) missedDaysFile.write(target, epoch, days);
     }
   } finally {
     store.close();

@@ -11,7 +11,7 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { getOrInsert } from '../../data/maps.js';
 import { isConcordatError } from '../../errors/error.js';
-import { epochsIn, keptSeals, observedEpochs, readMissedDays } from '../../node/results/index.js';
+import { keptSeals, missedDaysFile, observedEpochs, ResultIndex } from '../../node/results/index.js';
 import { LineStore } from '../../node/storage/line-store.js';
 import { hex32 } from '../../node/storage/shapes.js';
 import { checkSeal, resultRootOf, type Seal } from '../../protocol/model/seal/seal.js';
@@ -180,7 +180,7 @@ export class Ledger {
   /** Lists all unread epochs at least, including those that were pruned in the meantime. */
   #listEpochs(): number[] {
     const { results, index } = this.options;
-    const kept = index?.allFrom(this.epoch) ?? epochsIn(results);
+    const kept = index?.allFrom(this.epoch) ?? new ResultIndex(results).allFrom(0);
     const unread = kept.filter((epoch) => epoch > this.epoch);
     // The folder of kept seals grows without limit, so it is listed only if an epoch may be there alone.
     const hasGap = kept.length === 0 || unread.some((epoch, i) => epoch !== this.epoch + 1 + i);
@@ -206,7 +206,7 @@ export class Ledger {
     if (!this.#copiedIds) this.#ownSecret();
     const folder = observedEpochs.folderOf(results, epoch);
     const observations = folder === null ? null : readObservations(folder, this.#observations);
-    const days = readMissedDays(results, epoch);
+    const days = missedDaysFile.read(results, epoch);
     this.#trackMissingFolders(epoch);
     if (days) this.#addMissed(missedDays(this.options.bank, epoch, days), epoch, epoch);
     if (observations) this.#track(epoch, observations);

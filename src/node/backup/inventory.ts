@@ -6,7 +6,7 @@ import { crc32 } from 'node:zlib';
 import * as v from 'valibot';
 import { withChecksum } from '../../system/json-file.js';
 import { OBSERVATIONS_FILE } from '../results/folders.js';
-import { LIST_FILE, listShape } from '../results/index.js';
+import { LIST_FILE, listShape } from '../results/list-file.js';
 import { type BackupSummary, readArchive } from './archive.js';
 
 /** The references of an epoch's file into the node's SQLite files. */

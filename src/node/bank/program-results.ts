@@ -7,13 +7,7 @@ import { isRowObject, keyTexts, toRow, toRows } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { unlessRefused } from '../../errors/error.js';
 import { notComparedIn } from '../../protocol/model/outcome/not-compared.js';
-import {
-  type RemovalDoubts,
-  type Result,
-  resultChanges,
-  resultRows,
-  storedRows,
-} from '../../protocol/model/outcome/result.js';
+import { type Result, resultChanges, resultRows, storedRows } from '../../protocol/model/outcome/result.js';
 import { sealDocument } from '../../protocol/model/seal/documents.js';
 import { ReceiptIssuer } from '../../protocol/model/seal/receipts/issuer.js';
 import type { ReceiptDocument } from '../../protocol/model/seal/receipts/receipt.js';
@@ -27,25 +21,19 @@ import {
 } from '../../report/files/corrections-file.js';
 import { reconciledCsv, TABLE_FILE, tableStyleOf } from '../../report/files/table-csv.js';
 import type { CorrectionsSummary } from '../../report/model/correction-plan.js';
-import type { ReportedOutcome } from '../../report/model/outcome-details.js';
 import { outcomeFiles } from '../../report/outcome-files.js';
 import { throwUsageError } from '../../system/errors.js';
 import { inTurns } from '../../system/time.js';
 import { type BreakExcerpt, breakExcerpt } from '../operator/break-excerpt.js';
 import { planOf, renderCorrections, storedCorrections } from '../result-readers/own-corrections.js';
 import {
-  breakOutlinesIn,
+  type ChangesStart,
   type CompleteResult,
   EpochOpener,
   epochNotes,
   type FolderResult,
-  hasFolder,
   ResultIndex,
-  type ResultReference,
   type RowStore,
-  removalDoubtsIn,
-  type StoredEpoch,
-  storedRowFinder,
 } from '../results/index.js';
 import { bankError } from '../service/bank-error.js';
 import type { NodeSetup } from '../service/job.js';
@@ -57,22 +45,16 @@ function* wholeRows(schema: Schema, result: Result) {
   for (const { values } of resultRows(result)) if (!values.includes(undefined)) yield toRow(schema, values);
 }
 
-/** The result from which changes start, and the reasons for which a key that is gone may still exist. */
-interface ChangesStart {
-  readonly previous: ResultReference | null;
-  readonly doubts: RemovalDoubts;
-}
-
 function* changedRows(
   schema: Schema,
   stored: RowStore,
-  result: ResultReference,
+  { list }: CompleteResult,
   { previous, doubts }: ChangesStart,
   latest: ConsortiumConfiguration,
 ): Generator<RowChange> {
   // If the earlier rows are gone, `get` throws the error that says so.
   const earlier = previous && (stored.findEarlier(previous, latest) ?? stored.get(previous));
-  for (const change of resultChanges(earlier, { ...stored.get(result), ...doubts })) {
+  for (const change of resultChanges(earlier, { ...stored.get(list.result), ...doubts })) {
     const before = change.before && toRow(schema, change.before.values);
     const after = change.after && toRow(schema, change.after.values);
     // The values decide the type, because a result's list also has complete rows.
@@ -82,14 +64,9 @@ function* changedRows(
   }
 }
 
-function changesStartOf({ manifest, list }: CompleteResult, outcome: ReportedOutcome): ChangesStart {
-  const { result, previous } = list;
-  return { previous, doubts: removalDoubtsIn(manifest, outcome, result, previous) };
-}
-
 /** Refuses a fetched result, because only the banks that computed a result know its breaks. */
-function expectComputed({ epoch, isFetched }: ResultReference): void {
-  if (!isFetched) return;
+function expectComputed({ epoch, list }: CompleteResult): void {
+  if (!list.result.isFetched) return;
   throw bankError({ code: 'RESULT_UNAVAILABLE', epoch }, `this bank lacks the breaks of epoch ${epoch}`);
 }
 
@@ -142,7 +119,7 @@ export class ProgramResults {
     const epoch = wanted ?? this.#index.firstFrom(0);
     if (epoch === undefined) return null;
     const stored = this.opener.openFirst(epoch);
-    if (!hasFolder(stored) && isSkipped(this.latest(), epoch)) return this.next(epoch + 1);
+    if (!stored && isSkipped(this.latest(), epoch)) return this.next(epoch + 1);
     return this.#resultOf(epoch, stored);
   }
 
@@ -169,11 +146,11 @@ export class ProgramResults {
   }
 
   /** The null comes at once, so that no result can be written before the caller begins to wait for it. */
-  #resultOf(epoch: number, stored: StoredEpoch): Promise<EpochResult> | null {
-    if (hasFolder(stored)) {
+  #resultOf(epoch: number, stored: FolderResult | null): Promise<EpochResult> | null {
+    if (stored) {
       return this.#decode(stored).catch((error) => {
         // The epoch may have been pruned during a pause.
-        if (!hasFolder(this.opener.openFirst(epoch))) this.#expectStillToCome(epoch);
+        if (!this.opener.openFirst(epoch)) this.#expectStillToCome(epoch);
         throw error;
       });
     }
@@ -217,7 +194,7 @@ export class ProgramResults {
       stored.rows.expectSealed(outcome);
       const listed = outcome.list.rows.map(({ values }) => values);
       const notCompared = notComparedIn(manifest, seal, outcome);
-      const start = (await this.#startOfFirstFolder(stored, store)) ?? changesStartOf(stored, outcome);
+      const start = (await this.#startOfFirstFolder(stored, store)) ?? stored.rows.changesStart(outcome);
       const { isFetched = false } = reference;
       const { bank } = this.setup.config;
       const { summary, parts } = await inTurns(planOf(stored, bank, outcome));
@@ -231,7 +208,7 @@ export class ProgramResults {
         schema,
         schemaVersion: schema.version,
         rows: streamOf(stored, (later) => wholeRows(schema, later.get(reference))),
-        changes: streamOf(stored, (later) => changedRows(schema, later, reference, start, this.latest())),
+        changes: streamOf(stored, (later) => changedRows(schema, later, stored, start, this.latest())),
         corrections: listOf(CORRECTIONS_FILE),
         overwrites: listOf(OVERWRITES_FILE),
         correctionCounts: summary.isKnown
@@ -260,7 +237,7 @@ export class ProgramResults {
     const complete = this.#openComplete(epoch);
     const { manifest, seal } = complete;
     const { result } = complete.list;
-    if (name !== TABLE_FILE) expectComputed(result);
+    if (name !== TABLE_FILE) expectComputed(complete);
     complete.rows.read((stored) => complete.rows.expectSealed(stored.get(result)));
 
     return streamOf(complete, function* (stored) {
@@ -307,11 +284,11 @@ export class ProgramResults {
    */
   async breakExcerpt(epoch: number): Promise<BreakExcerpt> {
     const complete = this.#openComplete(epoch);
-    expectComputed(complete.list.result);
+    expectComputed(complete);
     const { bank } = this.setup.config;
     return complete.rows.readInTurns((store) => {
-      const lines = store.lines(complete.list.result);
-      return inTurns(breakExcerpt(complete.manifest, bank, breakOutlinesIn(lines), storedRowFinder(lines)));
+      const { outlines, rowOf } = store.breakOutlines(complete.list.result);
+      return inTurns(breakExcerpt(complete.manifest, bank, outlines, rowOf));
     });
   }
 
@@ -394,21 +371,21 @@ export class ProgramResults {
     if (!isLate) return null;
     const readable = unlessRefused(() => {
       const first = this.opener.openFirst(epoch);
-      if (first.state !== 'complete') return null;
+      if (first?.state !== 'complete') return null;
       const { previous, result } = first.list;
       if (previous && !store.findEarlier(previous, this.latest())) return null;
       return store.find(result) && first;
     });
-    return readable && changesStartOf(readable, await inTurns(store.outcomeInSteps(readable.list.result)));
+    return readable?.rows.changesStart(await inTurns(store.outcomeInSteps(readable.list.result))) ?? null;
   }
 
   #openComplete(epoch: number): CompleteResult {
     const stored = this.opener.open(epoch);
-    if (stored.state === 'complete') return stored;
-    if (!hasFolder(stored)) this.#expectStillToCome(epoch);
+    if (stored?.state === 'complete') return stored;
+    if (!stored) this.#expectStillToCome(epoch);
     throw bankError(
       { code: 'RESULT_UNAVAILABLE', epoch },
-      hasFolder(stored)
+      stored
         ? `this bank has the seal of epoch ${epoch}, but not its rows`
         : `epoch ${epoch} is not sealed yet`,
     );

@@ -1,7 +1,8 @@
 import { runOf } from '../../consortium/signing/run.js';
+import { resultState } from '../../protocol/effects/sealed-output.js';
 import { isSkipped } from '../../protocol/model/seal/reconfiguration-document.js';
 import { wallTime } from '../../system/time.js';
-import { epochNotes, type PendingResult, resultState, writeMissedDays } from '../results/index.js';
+import { epochNotes, missedDaysFile, type PendingResult } from '../results/index.js';
 import type { NodeConfig } from '../service/config.js';
 import { Calendar, selectedDays } from './calendar.js';
 
@@ -37,7 +38,7 @@ export function countDays(
   const { missed, owedDay } = new Calendar(epochs).afterSeal(before?.owedDay, sealedRun, wallTime());
   if (missed) {
     const booked = selectsByRun ? selectedDays(missed, asOf) : null;
-    writeMissedDays(results, sealed.epoch, { scheduled: missed, booked });
+    missedDaysFile.write(results, sealed.epoch, { scheduled: missed, booked });
   }
   return owedDay;
 }

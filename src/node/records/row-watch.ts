@@ -12,7 +12,7 @@ import { counted, grouped } from '../../report/text/numbers.js';
 import { type Notice, noticeText, topicOf, withoutCell } from '../../sources/notice.js';
 import { facility } from '../../system/platform.js';
 import { wallTime } from '../../system/time.js';
-import { epochNotes, epochsIn } from '../results/index.js';
+import { epochNotes, ResultIndex } from '../results/index.js';
 import { bankError } from '../service/bank-error.js';
 import { errorFields, type NodeLog } from '../service/logger.js';
 
@@ -103,7 +103,7 @@ export const NO_EXPORT: LastExport = { rows: 0, hasLineEnd: false };
 
 /** Returns the last export that the results mention. Unlike the state folder, they are part of a backup. */
 function lastOffered(results: string): LastExport {
-  const epochs = unlessRefused(() => epochsIn(results)) ?? [];
+  const epochs = unlessRefused(() => new ResultIndex(results).allFrom(0)) ?? [];
   for (const epoch of epochs.reverse()) {
     const details = epochNotes.firstDetails(results, epoch);
     const { records, otherPartitionRows = 0, hasLineEnd = false } = details ?? {};

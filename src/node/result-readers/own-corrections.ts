@@ -21,7 +21,7 @@ import { type CorrectedBank, type Correction, correctionOf } from '../../report/
 import type { KeyBreaks } from '../../report/model/standing.js';
 import { correctionsInWords } from '../../report/text/corrections.js';
 import { inTurns, nextTurn } from '../../system/time.js';
-import { type CompleteResult, keyBreaksIn, type RowStore, type StoredOutcome } from '../results/index.js';
+import type { CompleteResult, RowStore, StoredOutcome } from '../results/index.js';
 import { bankError } from '../service/bank-error.js';
 import { readingAt } from '../service/node-dialect.js';
 import { isFetched, type NodeEpoch, outcomesOf } from './partitioned-result.js';
@@ -66,7 +66,7 @@ export const storedCorrections = (
   own: CorrectedBank,
   store: RowStore,
 ): Generator<Correction | undefined> =>
-  correctionsIn(name, own, store.get(list.result), keyBreaksIn(store.lines(list.result)));
+  correctionsIn(name, own, store.get(list.result), store.keyBreaks(list.result));
 
 /**
  * Renders an epoch's `corrections.jsonl` or `overwrites.jsonl` in pieces, without holding up the node.

@@ -5,6 +5,7 @@
 
 import { manifestDocument } from '../../consortium/manifest/documents.js';
 import { runOf, scheduledTimeOf } from '../../consortium/signing/run.js';
+import { finish } from '../../data/steps.js';
 import { unlessRefused } from '../../errors/error.js';
 import { isCleanResult } from '../../protocol/model/outcome/not-compared.js';
 import { countRows } from '../../protocol/model/outcome/result.js';
@@ -24,7 +25,6 @@ import {
   type CompleteResult,
   EpochOpener,
   type FolderResult,
-  hasFolder,
   keptSeals,
   type StoredOutcome,
 } from '../results/index.js';
@@ -55,13 +55,12 @@ export function openEpoch(
   epoch: number,
 ): NodeEpoch {
   const stored = new EpochOpener(config, () => consortium, suite, asVerification).open(epoch);
-  if (hasFolder(stored)) return { ...stored, config, consortium };
+  if (stored) return { ...stored, config, consortium };
 
-  const lackByState = {
-    missing: `it has no epoch ${epoch}, which is not sealed yet, not fetched yet, or lost`,
-    pruned: `it has the seal of epoch ${epoch}, but its rows are no longer kept`,
-  };
-  return throwInputError(config.results, lackByState[stored.state]);
+  const lack = keptSeals.has(config.results, epoch)
+    ? `it has the seal of epoch ${epoch}, but its rows are no longer kept`
+    : `it has no epoch ${epoch}, which is not sealed yet, not fetched yet, or lost`;
+  return throwInputError(config.results, lack);
 }
 
 /** Returns whether the bank has the sealed rows of an epoch. */
@@ -78,7 +77,7 @@ export function* outcomesOf(
   for (const epoch of epochs) {
     const store = epoch.rows.open();
     try {
-      const outcome = store.outcome(epoch.list.result);
+      const outcome = finish(store.outcomeInSteps(epoch.list.result));
       epoch.rows.expectSealed(outcome);
       yield { ...epoch, outcome };
     } finally {

@@ -13,8 +13,8 @@ import { type Configuration, configurationAt } from '../../protocol/model/seal/r
 import { checkSeal, type Seal } from '../../protocol/model/seal/seal.js';
 import { asInput, throwInputError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
+import { epochOfName } from '../storage/epoch-names.js';
 import { EPOCH_FILE, type EpochDetails, readEpochFile, throwOtherEpoch } from './epoch-file.js';
-import { epochOfName } from './epoch-names.js';
 import { bestFolder, epochFolder, lateFolder, SEAL_FILE } from './folders.js';
 import type { SealRefusal } from './kept-seals.js';
 import * as keptSeals from './kept-seals.js';
@@ -50,17 +50,12 @@ export interface CompleteResult extends SealedFolder {
 /** An epoch that has a folder. */
 export type FolderResult = RowlessResult | CompleteResult;
 
-/** An epoch as a node has stored it. A pruned one has only its seal, and a missing one nothing. */
-export type StoredEpoch = FolderResult | { readonly state: 'missing' } | { readonly state: 'pruned' };
-
-/** Returns whether an epoch has a folder. */
-export const hasFolder = (stored: StoredEpoch): stored is FolderResult => 'folder' in stored;
-
 /**
  * Opens the stored epochs of a node, which may run meanwhile. It verifies the signatures of each seal, because
  * checking rows against a root shows nothing unless the banks signed that root.
  *
- * Methods throw `INPUT_UNREADABLE` if a file is damaged, lost or of another epoch, and `VERSION_UNSUPPORTED`.
+ * An epoch without a folder gives null: it is not sealed yet, pruned or lost. Methods throw `INPUT_UNREADABLE` if
+ * a file is damaged, lost or of another epoch, and `VERSION_UNSUPPORTED`.
  */
 export class EpochOpener {
   /** The encoding of the last seal that has verified. A program may ask for many receipts of one epoch. */
@@ -74,12 +69,12 @@ export class EpochOpener {
   ) {}
 
   /** Returns the best that the node has of an epoch, which is its late result if there is one. */
-  open(epoch: number): StoredEpoch {
+  open(epoch: number): FolderResult | null {
     return this.#openIn(bestFolder(epochFolder(this.node.results, epoch)), epoch);
   }
 
   /** Returns an epoch as its folder was first written. Its changes, and those of later epochs, rely on that. */
-  openFirst(epoch: number): StoredEpoch {
+  openFirst(epoch: number): FolderResult | null {
     return this.#openIn(epochFolder(this.node.results, epoch), epoch);
   }
 
@@ -89,9 +84,8 @@ export class EpochOpener {
     if (existsSync(folder)) this.#verifiedIn(folder, epoch);
   }
 
-  #openIn(folder: string, epoch: number): StoredEpoch {
-    if (existsSync(folder)) return readResult(this.#verifiedIn(folder, epoch), this.node.directory);
-    return { state: keptSeals.has(this.node.results, epoch) ? 'pruned' : 'missing' };
+  #openIn(folder: string, epoch: number): FolderResult | null {
+    return existsSync(folder) ? readResult(this.#verifiedIn(folder, epoch), this.node.directory) : null;
   }
 
   #verifiedIn(folder: string, epoch: number): SealedFolder {
@@ -106,20 +100,19 @@ export class EpochOpener {
   }
 }
 
-/** Returns whether a folder that a user has named is a node's folder of one epoch, or its late subfolder. */
-export const isEpochFolder = (folder: string): boolean =>
-  [join(folder, EPOCH_FILE), join(folder, LIST_FILE), lateFolder(folder)].some((path) => existsSync(path));
-
 /**
  * Like {@link EpochOpener.open}, for a command that is given only the epoch's folder. The name of that folder
  * says which epoch it must have. Under any other name, such as that of a link, it may have any.
+ * Returns null if it is neither a node's folder of one epoch nor its late subfolder.
  */
 export function openEpochFolder(
   given: string,
   manifest: Manifest,
   suite: Suite,
   refuseSeal: SealRefusal,
-): FolderResult {
+): FolderResult | null {
+  const signs = [join(given, EPOCH_FILE), join(given, LIST_FILE), lateFolder(given)];
+  if (!signs.some((sign) => existsSync(sign))) return null;
   const path = resolve(given);
   const epoch = epochOfName(basename(isLateFolder(path) ? dirname(path) : path));
   const sealed = readSealedFolder(bestFolder(given), epoch, manifest, refuseSeal);
@@ -152,7 +145,7 @@ export function readResult(sealed: SealedFolder, directory: string | null): Fold
   if (state !== 'complete') return { ...sealed, state, details };
 
   const list = readListOf(sealed);
-  const rows = new ResultRows(sealed, directory ?? resolve(folder, list.directory), list.tableEpoch);
+  const rows = new ResultRows(sealed, directory ?? resolve(folder, list.directory), list);
   return { ...sealed, state, details, list, rows };
 }
 

@@ -9,9 +9,9 @@ import { throwInputError } from '../../system/errors.js';
 import { asyncFiles, existsSync } from '../../system/files.js';
 import { namesIn } from '../../system/input.js';
 import { parseJsonAs } from '../../system/json-file.js';
+import { epochOfName } from '../storage/epoch-names.js';
 import { naturalNumber } from '../storage/shapes.js';
 import { EPOCH_FILE, readEpochFile } from './epoch-file.js';
-import { epochOfName } from './epoch-names.js';
 import { bestFolder, epochFolder, SEAL_FILE } from './folders.js';
 
 const MAX_SEAL_BYTES = 64 * 2 ** 20;

@@ -3,6 +3,7 @@ import type { Suite } from '../../consortium/signing/suite.js';
 import { reportOfRow } from '../../data/records/unreadable.js';
 import type { Steps } from '../../data/steps.js';
 import { unlessRefused } from '../../errors/error.js';
+import { notComparedOf, resultState } from '../../protocol/effects/sealed-output.js';
 import { sketchKeyOf } from '../../protocol/model/draft/new-view.js';
 import { silentBanksOf } from '../../protocol/model/outcome/removals.js';
 import { type OutcomeRow, storedChanges } from '../../protocol/model/outcome/result.js';
@@ -14,19 +15,13 @@ import { CHANGES_FILE, changesCsv, tableStyleOf } from '../../report/files/table
 import { asOutput } from '../../system/errors.js';
 import { jsonText } from '../../system/json-file.js';
 import { type FileContent, lazily, type OutputFiles, replaceDirectoryInSteps } from '../../system/output.js';
-import { runFields } from './epoch-file.js';
+import { runFields } from '../storage/epoch-names.js';
 import type { FolderHook } from './folder-hook.js';
 import { epochFolder } from './folders.js';
 import { LIST_FILE, type ListFile, latestListFile, listJson, removalDoubtsIn } from './list-file.js';
 import type { ResultIndex } from './result-index.js';
 import { RowStore } from './row-store.js';
-import {
-  aboutEpoch,
-  notComparedOf,
-  type PendingResult,
-  type ResultSettings,
-  resultState,
-} from './sealed-result.js';
+import { aboutEpoch, type PendingResult, type ResultSettings } from './sealed-result.js';
 import { TrailFinder } from './trails.js';
 
 /** The facts about an epoch that follow from a node's other settings. */

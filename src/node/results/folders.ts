@@ -18,7 +18,7 @@ import { unlessRefused } from '../../errors/error.js';
 import { systemReason, throwInputError } from '../../system/errors.js';
 import { existsSync, readdirSync } from '../../system/files.js';
 import { pathsIn, readJson } from '../../system/input.js';
-import { epochName, epochOfName } from './epoch-names.js';
+import { epochName, epochOfName } from '../storage/epoch-names.js';
 
 /** The name of the file with an epoch's seal. */
 export const SEAL_FILE = 'seal.json';

@@ -10,7 +10,7 @@ import { sealDocument } from '../../protocol/model/seal/documents.js';
 import { existsSync } from '../../system/files.js';
 import { jsonText } from '../../system/json-file.js';
 import { type FileContent, replaceDirectoryInSteps } from '../../system/output.js';
-import { runFields } from './epoch-file.js';
+import { runFields } from '../storage/epoch-names.js';
 import { epochFolder, LATE_SEAL_FILE, sealsFolder } from './folders.js';
 import type { LateResult } from './late-result.js';
 import { aboutEpoch } from './sealed-result.js';

@@ -9,7 +9,7 @@ import { asOutput } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { jsonText, readChecksummed, withChecksum } from '../../system/json-file.js';
 import { makeDirectory, replaceFile } from '../../system/output.js';
-import { epochName } from './epoch-names.js';
+import { epochName } from '../storage/epoch-names.js';
 
 const dayShape = v.pipe(v.string(), v.isoDate());
 const rangeShape = v.object({ first: dayShape, last: dayShape });
@@ -37,7 +37,7 @@ const fileOf = (results: string, epoch: number): string =>
  * once.
  * @throws `OUTPUT_FAILED`
  */
-export function writeMissedDays(results: string, epoch: number, days: MissedDays): void {
+export function write(results: string, epoch: number, days: MissedDays): void {
   const folder = missedDaysFolder(results);
   asOutput(folder, () => makeDirectory(folder));
   replaceFile(fileOf(results, epoch), withChecksum(jsonText({ version: 1, ...days })));
@@ -47,7 +47,7 @@ export function writeMissedDays(results: string, epoch: number, days: MissedDays
  * Returns the days that an epoch's seal passed over, or null if there are none.
  * @throws `INPUT_UNREADABLE`, `VERSION_UNSUPPORTED`
  */
-export function readMissedDays(results: string, epoch: number): MissedDays | null {
+export function read(results: string, epoch: number): MissedDays | null {
   const file = fileOf(results, epoch);
   return existsSync(file) ? readChecksummed(fileShape, file) : null;
 }

@@ -1,16 +1,24 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import type { Result } from '../../protocol/model/outcome/result.js';
+import type { RemovalDoubts, Result } from '../../protocol/model/outcome/result.js';
 import { resultRoot } from '../../protocol/model/outcome/result-tree.js';
 import { resultRootOf, type Seal } from '../../protocol/model/seal/seal.js';
+import type { ReportedOutcome } from '../../report/model/outcome-details.js';
 import { throwInputError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { monotonicTime, nextTurn } from '../../system/time.js';
 import { readStateLabel } from '../storage/state-version.js';
+import { type ListFile, type ResultReference, removalDoubtsIn } from './list-file.js';
 import { RowStore, throwUnavailable } from './row-store.js';
 
 /** The milliseconds after which a long read lets the node handle its messages. */
 const SLICE_MS = 10;
+
+/** The result from which changes start, and the reasons for which a key that is gone may still exist. */
+export interface ChangesStart {
+  readonly previous: ResultReference | null;
+  readonly doubts: RemovalDoubts;
+}
 
 /**
  * Opens the {@link RowStore} of one complete result, anew for each read.
@@ -23,14 +31,14 @@ export class ResultRows {
   constructor(
     private readonly result: { epoch: number; manifest: Manifest; seal: Seal; folder: string },
     private readonly directory: string,
-    private readonly tableEpoch: number,
+    private readonly list: ListFile,
   ) {}
 
   /** Opens the store. The caller must close it. */
   open(): RowStore {
     this.#expectNotPruned();
     readStateLabel(this.directory);
-    return new RowStore(this.result.manifest, this.directory, this.tableEpoch);
+    return new RowStore(this.result.manifest, this.directory, this.list.tableEpoch);
   }
 
   /** Calls a function while the store is open. */
@@ -79,6 +87,12 @@ export class ResultRows {
     } finally {
       store.close();
     }
+  }
+
+  /** Returns where this result's changes start, given its outcome. */
+  changesStart(outcome: ReportedOutcome): ChangesStart {
+    const { result, previous } = this.list;
+    return { previous, doubts: removalDoubtsIn(this.result.manifest, outcome, result, previous) };
   }
 
   /** Checks the rows that the store has given against the seal. */

@@ -4,6 +4,7 @@ import type { Steps } from '../../data/steps.js';
 import { unlessRefused } from '../../errors/error.js';
 import { StateFile } from '../../host/storage/state-file.js';
 import type { FetchedResult } from '../../protocol/effects/effects.js';
+import { resultState } from '../../protocol/effects/sealed-output.js';
 import type { ResultList } from '../../protocol/model/outcome/result.js';
 import { sealDocument } from '../../protocol/model/seal/documents.js';
 import type { Seal } from '../../protocol/model/seal/seal.js';
@@ -27,7 +28,6 @@ import {
   outcomeOfFetched,
   type PendingResult,
   type ResultSettings,
-  resultState,
 } from './sealed-result.js';
 
 /**

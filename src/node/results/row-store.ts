@@ -7,7 +7,7 @@ import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import type { Base } from '../../data/base/base.js';
 import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
-import { finish, pauseIfLong, type Steps } from '../../data/steps.js';
+import { pauseIfLong, type Steps } from '../../data/steps.js';
 import { ConcordatError } from '../../errors/error.js';
 import { openBaseStore, type StoredBases } from '../../host/storage/base-store.js';
 import type { Outcome } from '../../protocol/model/outcome/outcome.js';
@@ -22,7 +22,7 @@ import {
 import { type Configuration, configurationAt } from '../../protocol/model/seal/reconfiguration-document.js';
 import { SketchKey } from '../../protocol/model/sketch/sketch-key.js';
 import type { ReportedOutcome } from '../../report/model/outcome-details.js';
-import type { Trail } from '../../report/model/standing.js';
+import type { KeyBreaks, Trail } from '../../report/model/standing.js';
 import { asInput } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { SECRET_FILE } from '../../system/output.js';
@@ -32,11 +32,14 @@ import { storeFolder, tableEpochOf } from '../storage/store-folder.js';
 import { breaksFolder } from './folders.js';
 import { encodedListOf, LIST_FILE, type ResultReference } from './list-file.js';
 import {
+  breakOutlinesIn,
+  keyBreaksIn,
   listItemsOf,
   OutcomeLines,
   reportedOutcomeOf,
   type StoredLines,
   type StoredOutcome,
+  storedRowFinder,
 } from './outcome-lines.js';
 
 /**
@@ -148,6 +151,17 @@ export class RowStore {
     return this.#linesOf(reference) ?? this.#throwUnavailable(reference);
   }
 
+  /** Yields the breaks of a result, and decodes one key at a time. It throws like {@link get}. */
+  keyBreaks(reference: ResultReference): Iterable<KeyBreaks> {
+    return keyBreaksIn(this.lines(reference));
+  }
+
+  /** Returns the outlines of a result's breaks, and a finder of their agreed rows. It throws like {@link get}. */
+  breakOutlines(reference: ResultReference) {
+    const stored = this.lines(reference);
+    return { outlines: breakOutlinesIn(stored), rowOf: storedRowFinder(stored) };
+  }
+
   #throwUnavailable(reference: ResultReference): never {
     const { epoch } = reference;
     const lack = this.findBase(reference)
@@ -160,11 +174,6 @@ export class RowStore {
    * Like {@link get}, with the breaks and explanations. The seal does not cover those.
    * @throws `RESULT_UNAVAILABLE`, `INPUT_UNREADABLE`
    */
-  outcome(reference: ResultReference): StoredOutcome {
-    return finish(this.outcomeInSteps(reference));
-  }
-
-  /** Reads {@link outcome} with pauses. */
   *outcomeInSteps(reference: ResultReference): Steps<StoredOutcome> {
     const stored = this.lines(reference);
     yield* pauseIfLong(stored.lines);
@@ -173,7 +182,7 @@ export class RowStore {
 
   /**
    * Stores what an outcome has beside its base, as changes against an earlier result. Returns the reference,
-   * the result, and the breaks in the order of {@link outcome}. Returns null if the store lacks the base.
+   * the result, and the breaks in the order of {@link outcomeInSteps}. Returns null if the store lacks the base.
    * @param findTrails is given the outcome with this store's base
    * @throws `OUTPUT_FAILED`
    */

@@ -1,10 +1,10 @@
 /** Describes a sealed epoch between its seal and its folder. */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { RejectedRow } from '../../data/records/unreadable.js';
 import type { FetchedResult, SealedOutput } from '../../protocol/effects/effects.js';
-import { notComparedIn } from '../../protocol/model/outcome/not-compared.js';
+import type { resultState } from '../../protocol/effects/sealed-output.js';
+import type { NotCompared } from '../../protocol/model/outcome/not-compared.js';
 import type { Outcome } from '../../protocol/model/outcome/outcome.js';
 import type { Configuration } from '../../protocol/model/seal/reconfiguration-document.js';
 import { resultRootOf, totalsOf } from '../../protocol/model/seal/seal.js';
@@ -12,26 +12,13 @@ import { wallTime } from '../../system/time.js';
 import type { EpochInfo } from './epoch-file.js';
 import type { NodeFolders } from './node-folders.js';
 
-/**
- * Classifies a result: `complete` if the bank has the sealed rows, `seal-only` if it did not compute them,
- * `differs` if it computed another result.
- */
-export const resultState = ({ outcome, seal }: SealedOutput) =>
-  outcome === null ? 'seal-only' : equalBytes(outcome.root, resultRootOf(seal)) ? 'complete' : 'differs';
-
-/**
- * Returns what a sealed epoch did not compare. An outcome that differs from the seal says nothing about it.
- */
-export const notComparedOf = (manifest: Manifest, sealed: SealedOutput) =>
-  notComparedIn(manifest, sealed.seal, resultState(sealed) === 'complete' ? sealed.outcome : null);
-
 /** The facts that every `epoch.json` gives about its result. */
 interface EpochFacts {
   readonly epoch: number;
   readonly bank: string;
   readonly state: ReturnType<typeof resultState>;
   readonly isFetched?: true | undefined;
-  readonly notCompared: ReturnType<typeof notComparedIn>;
+  readonly notCompared: readonly NotCompared[];
 }
 
 /** Returns the members with which an `epoch.json` that is written now begins. */

@@ -67,7 +67,7 @@ export async function served(...others: Panel[]) {
     results: folder.path,
     // Every epoch's folder is a copy of the first, and has the files that a store would render.
     store: {
-      opener: { checkSeal() {}, openFirst: () => ({ state: 'missing' as const }) },
+      opener: { checkSeal() {}, openFirst: () => null },
       render(epoch: number): AsyncIterable<string> {
         throw bankError({ code: 'RESULT_UNAVAILABLE', epoch }, 'the epoch has no folder');
       },

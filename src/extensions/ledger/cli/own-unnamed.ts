@@ -1,7 +1,6 @@
 import { unlessRefused } from '../../../errors/error.js';
 import type { readNode } from '../../../node/jobs/read-node.js';
 import { isComplete, isFetched, openEpoch } from '../../../node/result-readers/partitioned-result.js';
-import { breakOutlinesIn } from '../../../node/results/index.js';
 import { outlineConcerns } from '../../../report/model/break-outline.js';
 
 /** A node's configuration and manifests. */
@@ -18,7 +17,7 @@ export function countOwnUnnamed(node: ReadNode, epoch: number): number | null {
     if (!isComplete(stored) || isFetched(stored)) return null;
     return stored.rows.read((store) => {
       let count = 0;
-      for (const outline of breakOutlinesIn(store.lines(stored.list.result))) {
+      for (const outline of store.breakOutlines(stored.list.result).outlines) {
         if (!outline.values && outlineConcerns(outline, node.config.bank)) count++;
       }
       return count;

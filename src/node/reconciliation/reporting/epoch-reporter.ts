@@ -11,15 +11,16 @@ import type { StartBarrier } from '../../../protocol/bank/barrier/start-barrier.
 import type { StartOutput } from '../../../protocol/bank/machine/effects.js';
 import type { EpochMachine } from '../../../protocol/bank/machine/epoch-machine.js';
 import type { Output, SealedOutput } from '../../../protocol/effects/effects.js';
+import { notComparedOf } from '../../../protocol/effects/sealed-output.js';
 import { evidenceName } from '../../../protocol/model/evidence/format.js';
 import { notComparedInWords } from '../../../report/text/not-compared.js';
 import { allInWords } from '../../../report/text/numbers.js';
 import { now } from '../../epochs/node.js';
-import { notComparedOf, runFields } from '../../results/index.js';
 import { bankError, type Halt } from '../../service/bank-error.js';
 import { errorFields, type LogFields } from '../../service/logger.js';
 import { describePendingChange } from '../../service/pending-change.js';
 import { type ConsortiumConfiguration, reconfigurationEpochs } from '../../service/reconfiguration.js';
+import { runFields } from '../../storage/epoch-names.js';
 import { writeEvidenceFile } from '../../storage/evidence-file.js';
 import type { SessionDependencies } from '../connected-bank.js';
 import { describeWait } from '../oprf-status.js';
