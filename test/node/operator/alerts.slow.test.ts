@@ -19,10 +19,11 @@ const TESTS_FILE = join(import.meta.dirname, 'alerts.test.yml');
 const RULES = readFileSync(RULES_FILE, 'utf8').split('- alert: ').slice(1);
 
 it.skipIf(!PROMTOOL_BIN).each([
-  ['check', RULES_FILE],
-  ['test', TESTS_FILE],
-])('the alert rules pass promtool %s', (command, file) => {
-  const { status, stdout, stderr, error } = spawnSync(PROMTOOL_BIN!, [command, 'rules', file]);
+  ['check', 'rules', RULES_FILE],
+  ['check', 'config', join(RULES_FILE, '../prometheus.yml')],
+  ['test', 'rules', TESTS_FILE],
+])('the alert rules pass promtool %s %s', (...args) => {
+  const { status, stdout, stderr, error } = spawnSync(PROMTOOL_BIN!, args);
   expect(status, `${error ?? ''}${stdout}${stderr}`).toBe(0);
 });
 
