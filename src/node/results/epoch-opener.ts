@@ -54,8 +54,8 @@ export type FolderResult = RowlessResult | CompleteResult;
  * Opens the stored epochs of a node, which may run meanwhile. It verifies the signatures of each seal, because
  * checking rows against a root shows nothing unless the banks signed that root.
  *
- * An epoch without a folder gives null: it is not sealed yet, pruned or lost. Methods throw `INPUT_UNREADABLE` if
- * a file is damaged, lost or of another epoch, and `VERSION_UNSUPPORTED`.
+ * An epoch without a folder gives null. Methods throw `INPUT_UNREADABLE` if a file is damaged, lost or of another
+ * epoch, and `VERSION_UNSUPPORTED`.
  */
 export class EpochOpener {
   /** The encoding of the last seal that has verified. A program may ask for many receipts of one epoch. */

@@ -3,7 +3,7 @@
  * epochs' folders. Within the node, it depends only on `storage`.
  *
  * `EpochOpener` verifies an epoch's seal, and gives its rows and breaks. So does `openEpochFolder`, for a command
- * that is given only that folder. All other names only list or describe epochs, and vouch for no table.
+ * that is given only that folder. No other name vouches for a table.
  *
  * All other code imports this file, as the check of layers enforces, with two exceptions. Backups copy and
  * compare the files themselves, and so import their paths and the list's shape. The job of reconciliation creates

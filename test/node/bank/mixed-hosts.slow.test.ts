@@ -21,6 +21,7 @@ const ROWS = [
   { id: '2', balance: '7.00' },
 ];
 const EXAMPLE = join(ROOT, 'examples/embedded');
+const firstBlockOf = (page: string) => blocksOf(textOf(`docs/guides/${page}`))[0]!.code;
 
 it('two programs and two commands create a consortium, seal three epochs under the private profile, and refuse no message', {
   tags: 'long',
@@ -52,12 +53,16 @@ it('two programs and two commands create a consortium, seal three epochs under t
   replaceFile(folder.at('password'), PASSWORD, { mode: 0o600 });
   // The operators follow the guide to production, with their own names and paths.
   const [keygenLine, initLine] = blocksOf(textOf('docs/guides/deploy.md#4-create-the-consortium'));
-  const follow = async (line: string, bank: string, ...more: string[]) => {
+  const [checkLine, startLine] = firstBlockOf('deploy.md#5-check-and-start-the-node').split('\n');
+  const launch = (line: string, bank: string, ...more: string[]) => {
     const words = line
       .replace('north', bank)
       .replace('/exports/accounts', bank)
       .replace('/etc/concordat/', '');
-    const run = start(BUNDLED_CLI, ...words.trim().split(' ').slice(2), ...more);
+    return start(BUNDLED_CLI, ...words.trim().split(' ').slice(2), ...more);
+  };
+  const follow = async (line: string, bank: string, ...more: string[]) => {
+    const run = launch(line, bank, ...more);
     expect((await run.closed)[0], run.stderr).toBe(0);
     return run.lines.join('');
   };
@@ -70,8 +75,7 @@ it('two programs and two commands create a consortium, seal three epochs under t
     BANKS.map(async (bank, i) => ({ bank, address: addresses[i]!, fingerprint: await fingerprintOf(bank) })),
   );
   const terms = { profile: 'private', delta: 1000 } as const;
-  // The long wait keeps every bank in every epoch, however slow the machine is.
-  const epochs = { cron: '*/2 * * * * *', gatherMs: 120_000 };
+  const { epochs } = JSON.parse(firstBlockOf('deploy.md#1-agree-on-the-terms'));
   folder.write('consortium.json', {
     ...terms,
     epochs,
@@ -88,15 +92,22 @@ it('two programs and two commands create a consortium, seal three epochs under t
   };
   const [created, printed] = await Promise.all([
     Promise.all(EMBEDDED.map((bank) => createConsortium({ ...agreed, ...own(bank) }))),
-    Promise.all(COMMANDS.map((bank) => follow(initLine!.code, bank, '--http', pageOf(bank)))),
+    Promise.all(COMMANDS.map((bank) => follow(initLine!.code, bank))),
   ]);
   for (const output of printed) expect(output).toContain(created[0]!.consortiumId);
-  for (const bank of EMBEDDED)
-    folder.alter(`${bank}/node.json`, { http: { listen: pageOf(bank), tokenFile: 'token' } });
+  for (const bank of COMMANDS) expect(await follow(checkLine!, bank)).toContain('12.50');
+  const { http } = JSON.parse(firstBlockOf('monitor.md'));
+  for (const bank of BANKS) {
+    folder.alter(`${bank}/node.json`, {
+      http: { ...http, listen: pageOf(bank) },
+      // The long wait keeps every bank in every epoch, however slow the machine is.
+      epochs: { cron: '*/2 * * * * *', gatherMs: 120_000 },
+    });
+  }
   expect(folder.json('north/manifest.json').profile).toBe('private');
 
   const programs = EMBEDDED.map((bank) => start(join(EXAMPLE, 'bank.mjs'), `${bank}/node.json`));
-  const nodes = COMMANDS.map((bank) => start(BUNDLED_CLI, 'node', '--config', `${bank}/node.json`));
+  const nodes = COMMANDS.map((bank) => launch(startLine!, bank));
   const isDone = () =>
     programs.every(({ lines, stderr }) => lines.length >= 3 || stderr !== '') &&
     COMMANDS.every((bank) => existsSync(folder.at(`${bank}/results/000002`)));
