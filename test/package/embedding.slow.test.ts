@@ -25,11 +25,60 @@ beforeAll(() => {
 });
 afterAll(() => folder.remove());
 
-const run = (file: string) => promisify(execFile)(process.execPath, [file], { cwd: folder.path, env });
+const run = (file: string, more = {}) =>
+  promisify(execFile)(process.execPath, [file], { cwd: folder.path, env: { ...env, ...more } });
 
 it('the service passes its test, and prints what the page says', async () => {
   const { stdout } = await run('service.test.mjs');
   expect(stdout).toBe(blocks.find(({ language }) => language === 'text')!.code);
+});
+
+const REVERSING = `
+import { createTestConsortium } from 'concordat/testing';
+import { correct, Database, datasetOf, schema } from './service.mjs';
+
+const [ours, theirs] = [new Database(), new Database()];
+const book = (db, id, balance) => (balance ? db.rows.set(id, { id, balance }) : db.rows.delete(id));
+const consortium = await createTestConsortium({
+  schema,
+  banks: ['north', 'south', 'east', 'west'],
+  profile: 'shared',
+  records: (bank) => datasetOf((bank === 'north' ? ours : theirs).rows.values()),
+});
+const stories = JSON.parse(process.env.STORIES);
+for (let night = 0; night < 4; night++) {
+  const enter = (db, side) => {
+    for (const [i, story] of stories.entries()) {
+      if (night in (story[side] ?? {})) book(db, BigInt(10 + i), story[side][night]);
+    }
+  };
+  enter(ours, 'ours');
+  enter(theirs, 'theirs');
+  const { epoch } = await consortium.runEpoch();
+  enter(ours, 'during');
+  await correct(ours, await consortium.banks.north.result(epoch));
+}
+await consortium.close();
+console.log(JSON.stringify(stories.map((_, i) => ours.rows.get(BigInt(10 + i))?.balance ?? null)));
+`;
+
+it('the service never undoes the reversal of a correction, and still corrects a row that only lags', async () => {
+  // The balances that are booked before each night's epoch, or between it and the corrections. Null deletes the row.
+  const stories = [
+    { ours: { 0: '1.00', 2: '1.00' }, theirs: { 0: '1.00', 1: '2.00' }, end: '1.00' },
+    { ours: { 0: '1.00', 2: '1.00' }, theirs: { 0: '1.00', 1: '2.00', 2: '3.00' }, end: '1.00' },
+    { ours: { 0: '1.00', 2: '1.00' }, theirs: { 0: '1.00', 1: null }, end: '1.00' },
+    { ours: { 2: null }, theirs: { 1: '2.00' }, end: null },
+    { ours: { 0: '1.00' }, theirs: { 0: '1.00', 1: '2.00', 2: '3.00', 3: '4.00' }, end: '4.00' },
+    { ours: { 0: '1.00' }, theirs: { 0: '1.00', 1: '2.00', 2: '1.00' }, end: '1.00' },
+    { ours: { 0: '1.00', 2: '1.00' }, during: { 1: '7.00' }, theirs: { 0: '1.00', 1: '2.00' }, end: '2.00' },
+  ];
+  const { stdout } = await run(folder.write('reversing.mjs', REVERSING), {
+    STORIES: JSON.stringify(stories),
+  });
+  const lines = stdout.trim().split('\n');
+  expect(JSON.parse(lines.at(-1)!)).toEqual(stories.map(({ end }) => end));
+  for (const id of [10, 11, 12, 13]) expect(lines).toContain(`for a person: { id: ${id}n } reversed`);
 });
 
 const MIRRORING = `

@@ -84,7 +84,7 @@ export async function checkTable(manifest: Manifest, seal: Seal, table: TableWit
   if (tree === undefined) {
     throwWrongType(
       'table.tree',
-      'a Uint8Array, or a stream of them; a copy such as { ...result } and JSON leave it out, so add tree: result.tree',
+      'a Uint8Array, or a stream of them; a copy such as { ...result } and JSON leave it out, so add tree: result.tree, or save its bytes separately',
     );
   }
 
