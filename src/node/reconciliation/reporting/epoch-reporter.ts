@@ -95,9 +95,8 @@ export class EpochReporter {
     const { isCatchingUp } = this.barrier;
     const { failure } = this.service.readState;
     const unreadable = failure && `its records cannot be read${codeOf(failure)}: ${failure.reason}`;
-    const abstention = bank.hasAmnesia ? AMNESIA : ABSTENTION;
     // An abstaining bank needs its records to follow an epoch, so waiting alone would not help it.
-    if (bank.abstentionLength > 0) return unreadable ? `${unreadable}; ${abstention}` : abstention;
+    if (bank.abstentionLength > 0) return unreadable ? `${unreadable}; ${this.#lostLog}` : this.#lostLog;
     if (bank.diskFailure) return 'its disk has no room for the sealed table';
     if (base.name === 'fetching' && !isCatchingUp) {
       return 'it is fetching the sealed table from the other banks';
@@ -106,6 +105,13 @@ export class EpochReporter {
     if (unreadable) return unreadable;
     if (oprf?.wait) return describeWait(oprf.wait, this.service.config.bank, this.consortium.manifest);
     return isCatchingUp ? 'it is catching up' : null;
+  }
+
+  /** The state of a bank that abstains. It advises further epochs only if some are known to remain. */
+  get #lostLog(): string {
+    const { hasAmnesia, abstentionLength } = this.machine.parts.bank;
+    if (hasAmnesia) return AMNESIA;
+    return abstentionLength > 0 ? ABSTENTION : 'it has lost its log, and signs again from the next epoch';
   }
 
   /**
@@ -181,7 +187,7 @@ export class EpochReporter {
   ownAbsenceAdvice(epoch: number): string {
     if (this.#unreadable?.mayBeLate) return `${this.#failedRead}. Or, ${this.#lateBankAdvice}`;
     if (this.#failedRead) return this.#failedRead;
-    if (this.machine.parts.bank.abstains) return ABSTENTION;
+    if (this.machine.parts.bank.abstains) return this.#lostLog;
     return this.#attendedEpoch === epoch ? this.#lateBankAdvice : OWN_OUTAGE;
   }
 
@@ -342,7 +348,7 @@ export class EpochReporter {
         log.throttled('warn', event.type, { epoch: event.epoch, peer: this.nameOf(event.bank) });
         return;
       case 'amnesia':
-        log.write('warn', event.type, { epoch: event.epoch, reason: ABSTENTION });
+        log.write('warn', event.type, { epoch: event.epoch, reason: AMNESIA });
         return;
       case 'recovered': {
         const { epoch, through } = event;
