@@ -121,7 +121,7 @@ const PAYMENTS: Readonly<Record<string, object>> = {
 
 const FIELDS: Stories = {
   'one field lags, and one is news': ['00000 00000 21111', 'own 2'],
-  'a row with news is deleted': ['00000 20000 2----', 'own 1'],
+  'a row with news is deleted': ['00000 20000 2----', 'own 2'],
   'two fields lag': ['00000 01111 03333', 'behind 1'],
   // The others have sealed the bank's note, which the correction keeps.
   'one field lags after news in another': ['00000 22222 23333', 'behind 2'],
