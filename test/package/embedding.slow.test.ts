@@ -54,9 +54,11 @@ for (let night = 0; night < 4; night++) {
   };
   enter(ours, 'ours');
   enter(theirs, 'theirs');
-  const { epoch } = await consortium.runEpoch();
+  await consortium.runEpoch();
   enter(ours, 'during');
-  await correct(ours, await consortium.banks.north.result(epoch));
+  // A late service catches up after the last night, and is called once for each result.
+  const calls = process.env.LATE ? (night === 3 ? 4 : 0) : 1;
+  for (let call = 0; call < calls; call++) await correct(ours, consortium.banks.north);
 }
 await consortium.close();
 console.log(JSON.stringify(stories.map((_, i) => ours.rows.get(BigInt(10 + i))?.balance ?? null)));
@@ -71,7 +73,8 @@ it('the service never undoes the reversal of a correction, and still corrects a 
     { ours: { 2: null }, theirs: { 1: '2.00' }, end: null },
     { ours: { 0: '1.00' }, theirs: { 0: '1.00', 1: '2.00', 2: '3.00', 3: '4.00' }, end: '4.00' },
     { ours: { 0: '1.00' }, theirs: { 0: '1.00', 1: '2.00', 2: '1.00' }, end: '1.00' },
-    { ours: { 0: '1.00', 2: '1.00' }, during: { 1: '7.00' }, theirs: { 0: '1.00', 1: '2.00' }, end: '2.00' },
+    { ours: { 0: '1.00', 2: '1.00' }, during: { 1: '7.00' }, theirs: { 0: '1.00', 1: '2.00' }, end: '1.00' },
+    { ours: { 0: '1.00', 2: '1.00' }, during: { 1: '2.00' }, theirs: { 0: '1.00', 1: '2.00' }, end: '1.00' },
   ];
   const { stdout } = await run(folder.write('reversing.mjs', REVERSING), {
     STORIES: JSON.stringify(stories),
@@ -79,6 +82,19 @@ it('the service never undoes the reversal of a correction, and still corrects a 
   const lines = stdout.trim().split('\n');
   expect(JSON.parse(lines.at(-1)!)).toEqual(stories.map(({ end }) => end));
   for (const id of [10, 11, 12, 13]) expect(lines).toContain(`for a person: { id: ${id}n } reversed`);
+});
+
+it('a late service applies no outdated correction', async () => {
+  const stories = [
+    { ours: { 0: '1.00', 2: '2.00', 3: '1.00' }, theirs: { 0: '1.00', 1: '2.00' }, end: '1.00' },
+    { ours: { 0: '1.00' }, theirs: { 0: '1.00', 1: '2.00', 2: '3.00' }, end: '3.00' },
+    { ours: { 0: '1.00' }, theirs: { 0: '1.00', 1: null, 2: '1.00' }, end: '1.00' },
+  ];
+  const { stdout } = await run(folder.write('late.mjs', REVERSING), {
+    STORIES: JSON.stringify(stories),
+    LATE: '1',
+  });
+  expect(JSON.parse(stdout.trim().split('\n').at(-1)!)).toEqual(stories.map(({ end }) => end));
 });
 
 const MIRRORING = `
