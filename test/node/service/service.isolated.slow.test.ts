@@ -387,7 +387,7 @@ describe('the tutorial with four nodes', () => {
   // On free ports, with a cheap keystore, and in one process. The installation is that of test/package.
   it('leads four banks to the second epoch in sixteen commands', async ({ onTestFinished }) => {
     const addresses = await freeAddresses(5);
-    const blocks = blocksOf(guide.replaceAll(/127\.0\.0\.1:74\d(\d)/g, (_, i) => addresses[i]!));
+    const blocks = blocksOf(guide.replaceAll(/127\.0\.0\.1:[78]4\d(\d)/g, (_, i) => addresses[i]!));
     const [install, keygen, init, start, check, ...more] = blocks
       .filter(({ language }) => language === 'sh')
       .map(({ code }) => code.trim().split('\n'));
