@@ -44,11 +44,13 @@ const fewestRowsAfter = (previous: number): number => Math.ceil(previous / 2);
 
 /** The size of a read, and that of the sealed table. */
 export interface RowCount {
-  /** The rows that the node would offer. */
+  /** The rows that the node would offer, apart from those that other members own. */
   readonly own: number;
   /** The rows that belong to other partitions. */
   readonly others: number;
   readonly sealed: BaseSummary;
+  /** The rows that the bank owns, in the read and in the sealed table, unless that has no rows at all. */
+  readonly owned?: { readonly rows: number; readonly sealed: number | null };
 }
 
 /**
@@ -63,12 +65,14 @@ function isCollapse({ own, others, sealed }: RowCount, previous: number): boolea
 }
 
 /**
- * Checks the number of a bank's rows against the setting `minRows` or, if that is unset, for a collapse.
- * @param previous the rows of the last accepted read
+ * Checks the number of a bank's rows against the setting `minRows` or, if that is unset, for a collapse. A
+ * collapse of the rows that it owns is refused unless `minRows` is 0, because no vote would stop it.
  * @throws `RECORDS_TOO_FEW`
  */
-export function expectEnoughRows(count: RowCount, previous: number, minRows: number | undefined): void {
+export function expectEnoughRows(count: RowCount, last: LastExport, minRows: number | undefined): void {
   const rows = count.own + count.others;
+  const previous = last.rows;
+  if (count.owned && minRows !== 0) expectOwnedRows(count.owned.rows, count.owned.sealed ?? last.ownedRows);
   if (minRows !== undefined && rows < minRows) {
     throw bankError(
       { code: 'RECORDS_TOO_FEW', rows, minRows },
@@ -92,14 +96,30 @@ export function expectEnoughRows(count: RowCount, previous: number, minRows: num
   }
 }
 
+function expectOwnedRows(rows: number, previous: number): void {
+  const minRows = fewestRowsAfter(previous);
+  if (rows >= minRows) return;
+  throw bankError(
+    { code: 'RECORDS_TOO_FEW', rows, minRows, previous },
+    [
+      `the export has ${counted(rows, 'row')} that this bank owns, but the table had ${grouped(previous)},`,
+      'and the epoch would remove the others for all banks.',
+      'Complete the export.',
+      'If they are really gone, set "minRows" to 0 until they have been removed, and restart the node',
+    ].join(' '),
+  );
+}
+
 /** The facts about an accepted export with which the next one is compared. */
 interface LastExport {
   readonly rows: number;
+  /** The number of those that the bank owns. The results do not have it. */
+  readonly ownedRows: number;
   readonly hasLineEnd: boolean;
 }
 
 /** The facts that are assumed before the first export. They refuse nothing. */
-export const NO_EXPORT: LastExport = { rows: 0, hasLineEnd: false };
+export const NO_EXPORT: LastExport = { rows: 0, ownedRows: 0, hasLineEnd: false };
 
 /** Returns the last export that the results mention. Unlike the state folder, they are part of a backup. */
 function lastOffered(results: string): LastExport {
@@ -107,7 +127,7 @@ function lastOffered(results: string): LastExport {
   for (const epoch of epochs.reverse()) {
     const details = epochNotes.firstDetails(results, epoch);
     const { records, otherPartitionRows = 0, hasLineEnd = false } = details ?? {};
-    if (records !== undefined) return { rows: records + otherPartitionRows, hasLineEnd };
+    if (records !== undefined) return { rows: records + otherPartitionRows, ownedRows: 0, hasLineEnd };
   }
   return NO_EXPORT;
 }
@@ -119,9 +139,10 @@ function lastOffered(results: string): LastExport {
 export function lastExport(state: StateFile, results: string): LastExport {
   const rows = state.get('export-rows', u53);
   const hasLineEnd = state.get('export-line-end', bool);
-  if (rows !== null && hasLineEnd !== null) return { rows, hasLineEnd };
+  const ownedRows = state.get('export-owned-rows', u53) ?? 0;
+  if (rows !== null && hasLineEnd !== null) return { rows, ownedRows, hasLineEnd };
   const offered = lastOffered(results);
-  return { rows: rows ?? offered.rows, hasLineEnd: hasLineEnd ?? offered.hasLineEnd };
+  return { rows: rows ?? offered.rows, ownedRows, hasLineEnd: hasLineEnd ?? offered.hasLineEnd };
 }
 
 /**
@@ -171,7 +192,7 @@ export class RowWatch {
    * @throws `RECORDS_TOO_FEW`
    */
   expectEnough(count: RowCount): void {
-    expectEnoughRows(count, this.#last.rows, minRowsInForce()(this.minRows));
+    expectEnoughRows(count, this.#last, minRowsInForce()(this.minRows));
   }
 
   /**
@@ -184,15 +205,16 @@ export class RowWatch {
     const last = this.#last;
     const minRows = minRowsInForce()(this.minRows);
     if (rows >= (minRows ?? 0) && isCollapse(count, last.rows)) this.#reportCollapse(epoch, rows);
-    expectEnoughRows(count, last.rows, minRows);
+    expectEnoughRows(count, last, minRows);
 
-    const next = { rows, hasLineEnd: hasLineEnd ?? last.hasLineEnd };
+    const next = { rows, ownedRows: count.owned?.rows ?? 0, hasLineEnd: hasLineEnd ?? last.hasLineEnd };
     // Unless the state file has both facts, every start would search the results for them.
     const isStored = this.state.get('export-line-end', bool) !== null;
     if (isStored && isDeepStrictEqual(next, last)) return;
     this.#loaded = next;
     this.#save(() => {
       this.state.set('export-rows', u53, rows);
+      if (next.ownedRows !== last.ownedRows) this.state.set('export-owned-rows', u53, next.ownedRows);
       if (!isStored || next.hasLineEnd !== last.hasLineEnd) {
         this.state.set('export-line-end', bool, next.hasLineEnd);
       }

@@ -89,7 +89,9 @@ export class FolderWriter {
       const earlier = this.#latest?.tableEpoch === tableEpoch ? latest : null;
       const sketchKey = draft ? sketchKeyOf(manifest, this.vrf.proofToHash(draft.saltProof)) : null;
       const trails = new TrailFinder(this.config, stored, pending);
-      const added = yield* stored.add(epoch, sealed.outcome!, sketchKey, earlier, sealed.proofs, (own) =>
+      // A bank that mirrors the others' rows takes them from the changes, and has no copy to correct.
+      const computed = this.config.ownRowsOnly ? { ...sealed.outcome!, news: [] } : sealed.outcome!;
+      const added = yield* stored.add(epoch, computed, sketchKey, earlier, sealed.proofs, (own) =>
         trails.find(own),
       );
       // A damaged store has been set aside. Waiting for its rows would keep the bank out of all later epochs.
@@ -106,8 +108,8 @@ export class FolderWriter {
       const files = new Map<string, FileContent>();
       // Only the banks that computed a result know its breaks.
       for (const hook of isFetched ? [] : this.hooks) {
-        const computed = { epoch, manifest, outcome, silent, isSkipped: wasSkipped };
-        const further = yield* hook.filesOf(computed, earlierRows, results);
+        const sealedEpoch = { epoch, manifest, outcome, silent, isSkipped: wasSkipped };
+        const further = yield* hook.filesOf(sealedEpoch, earlierRows, results);
         for (const [name, content] of further) files.set(name, content);
       }
       const mayBeCertified =
@@ -119,7 +121,7 @@ export class FolderWriter {
         isFiltered: this.facts.isFiltered(pending) || undefined,
         isUncertified: mayBeCertified || undefined,
       };
-      const doubts = removalDoubtsIn(manifest, outcome, reference, latest);
+      const doubts = removalDoubtsIn({ manifest, seal }, outcome, reference, latest);
       const forgotten: OutcomeRow[] = [];
       const changes = storedChanges(earlierRows, { ...added.result, ...doubts }, forgotten);
       files.set(CHANGES_FILE, changesCsv(manifest.schema, changes, tableStyleOf(added.result.list)));

@@ -92,7 +92,7 @@ export class ResultRows {
   /** Returns where this result's changes start, given its outcome. */
   changesStart(outcome: ReportedOutcome): ChangesStart {
     const { result, previous } = this.list;
-    return { previous, doubts: removalDoubtsIn(this.result.manifest, outcome, result, previous) };
+    return { previous, doubts: removalDoubtsIn(this.result, outcome, result, previous) };
   }
 
   /** Checks the rows that the store has given against the seal. */

@@ -57,7 +57,7 @@ export class ResultWriter {
     this.state = new StateFile(config.directory);
     this.progress = progressIn(this.state);
     this.state.close();
-    this.interrupted = new InterruptedResults(this.state, config.directory);
+    this.interrupted = new InterruptedResults(this.state, config.directory, config.bank);
     this.pruner = new ResultPruner(
       config,
       this.index,

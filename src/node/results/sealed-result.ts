@@ -56,4 +56,8 @@ export const outcomeOfFetched = ({ seal, base, list }: FetchedResult): Outcome =
 });
 
 /** The settings by which results are written and pruned. */
-export type ResultSettings = NodeFolders & { readonly keepResults?: number | undefined };
+export type ResultSettings = NodeFolders & {
+  readonly bank: string;
+  readonly keepResults?: number | undefined;
+  readonly ownRowsOnly?: boolean | undefined;
+};

@@ -4,6 +4,7 @@
  * the row has the fewest honest holders, and only the f + 1 banks that leave first store the base.
  */
 
+import { DEFAULT_PARAMETERS } from '../../../src/consortium/manifest/parameters.js';
 import { keepsTable, type TableTerms } from '../../../src/consortium/reconfiguration/inheritance.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { breadthFirst, type Search } from './breadth-first.js';
@@ -49,6 +50,7 @@ function* allTerms(): Generator<TableTerms> {
             schema,
             ...privacy,
             faults,
+            parameters: DEFAULT_PARAMETERS,
             banks: Array.from({ length: 7 }, (_, i) => ({ id: `${first + i}` })),
           };
 }

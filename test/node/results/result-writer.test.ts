@@ -13,7 +13,7 @@ let writer: ResultWriter;
 beforeEach(() => {
   folder = new Folder();
   const config = { results: folder.at('results'), directory: folder.path, ledger: folder.at('ledger') };
-  writer = new ResultWriter({ ...config, keepResults: 1 });
+  writer = new ResultWriter({ ...config, bank: manifest.banks[0]!.id, keepResults: 1 });
   writer.add({ manifest, bank: manifest.banks[0]!.id, sealed, tableEpoch: 0 }, null);
   for (const _ of writer.flush(() => {}));
 });

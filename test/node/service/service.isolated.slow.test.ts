@@ -59,7 +59,7 @@ const COMPLETE = BANKS.map(() => 'complete');
 
 /** Changes the first epoch whose results a state folder records as unwritten. */
 function setPublished(folder: string, published: number): void {
-  const writer = new ResultWriter({ directory: world.at(folder), results: '' });
+  const writer = new ResultWriter({ bank: 'a', directory: world.at(folder), results: '' });
   writer.progress.published = published;
   writer.save();
   writer.state.close();
@@ -304,6 +304,7 @@ describe('results', () => {
     setPublished('.', 8);
     const pruned = (keepResults?: number): number[] => {
       const results = new ResultWriter({
+        bank: 'a',
         results: world.at('results'),
         directory: world.path,
         keepResults,

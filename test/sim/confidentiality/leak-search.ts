@@ -3,9 +3,10 @@ import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { OPRF_ELEMENT_LENGTH } from '../../../src/data/oprf/wire-record.js';
 import type { Dataset, Entry } from '../../../src/data/records/dataset.js';
 import { integerCodec } from '../../../src/data/schema/integer.js';
+import { NO_TABLE } from '../../../src/data/schema/schema.js';
 import { unlessRefused } from '../../../src/errors/error.js';
 import { MAX_CLAIMS } from '../../../src/protocol/model/slices/slice-header.js';
-import { decodePadded } from '../../../src/protocol/model/slices/slice-payload.js';
+import { decodePayload } from '../../../src/protocol/model/slices/slice-payload.js';
 import { messageCodec, messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 
 /** A byte string that reveals something about a record to anyone who finds it. */
@@ -105,7 +106,7 @@ export function inflatedMessage(bytes: Uint8Array): Uint8Array {
 
 /** Returns the bytes of a payload, followed by its records, since those may be compressed. */
 export function inflatedPayload(bytes: Uint8Array): Uint8Array {
-  const payload = unlessRefused(() => decodePadded(MAX_CLAIMS, bytes));
+  const payload = unlessRefused(() => decodePayload(NO_TABLE, MAX_CLAIMS, bytes).voted);
   return payload ? joinBytes([bytes, ...payload.records]) : bytes;
 }
 

@@ -1,6 +1,5 @@
 /**
- * The encoding of the records in a payload and in a `records` message, the only bytes of an epoch that are
- * compressed.
+ * The encoding of the records in a payload and in a `records` message, apart from those that their owner deals.
  */
 
 import { decompress } from '../../../crypto/encoding/decompression.js';

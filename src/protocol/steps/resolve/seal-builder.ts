@@ -5,7 +5,13 @@ import { equalBytes, toHex } from '../../../crypto/encoding/bytes.js';
 import type { BaseSummary } from '../../../data/base/base.js';
 import { getOrInsert } from '../../../data/maps.js';
 import type { AgreedSlices, DraftHeader } from '../../model/draft/draft.js';
-import { executorsOf, type ResultClaim, resultStatement, type Seal } from '../../model/seal/seal.js';
+import {
+  executorsOf,
+  type ResultClaim,
+  resultClaimOf,
+  resultStatement,
+  type Seal,
+} from '../../model/seal/seal.js';
 import type { CompactSealMessage, MessageOf } from '../../wire/messages.js';
 import { wantStatement } from '../../wire/statements.js';
 import type { EpochContext } from '../shared/context.js';
@@ -153,15 +159,14 @@ export class SealBuilder {
   #sealOf(claim: ResultClaim, { certificate: commit, executors, signature }: CompactSealMessage): Seal {
     const { consortiumId } = this.context.manifest;
     const { header, agreed } = this.#decided!;
-    const { root, base, totals, unopened } = claim;
-    return { consortiumId, header, agreed, commit, root, base, totals, unopened, executors, signature };
+    const { value: _, ...result } = resultClaimOf(claim);
+    return { consortiumId, header, agreed, commit, ...result, executors, signature };
   }
 
   #count(from: number, message: MessageOf<'result'>): void {
     const { manifest, suite, chain } = this.context;
     if (!this.#executors.includes(from) || !equalBytes(message.value, this.#decided!.decision.value)) return;
-    const { value, root, base, totals, unopened } = message;
-    const claim = { value, root, base, totals, unopened };
+    const claim = resultClaimOf(message);
     const statement = resultStatement(chain.epoch, claim);
     const key = toHex(statement.body);
     const tally = getOrInsert(this.#tallies, key, () => {

@@ -22,7 +22,7 @@ import {
 } from '../../../../src/protocol/model/slices/slice-header.js';
 import {
   checkPayload,
-  decodePadded,
+  decodePayload,
   encodePadded,
   payloadLimit,
 } from '../../../../src/protocol/model/slices/slice-payload.js';
@@ -319,13 +319,15 @@ describe('a payload', () => {
     const bomb = compressed([new Uint8Array(60_000)]);
     expect(bomb.length).toBeLessThan(1000);
     expect(check(bomb).verdict).toBe('malformed');
-    expect(() => decodePadded(2, bomb, payloadLimit(fixture.manifest, 2))).toThrow(/inflated bytes/);
+    expect(() => decodePayload(fixture.manifest.schema, 2, bomb, payloadLimit(fixture.manifest, 2))).toThrow(
+      /inflated bytes/,
+    );
   });
 
   it('is read for no more records than were claimed', () => {
     const two = plain([zeros, zeros]);
-    expect(decodePadded(2, two).records).toHaveLength(2);
-    expect(() => decodePadded(1, two)).toThrow(/records/);
+    expect(decodePayload(fixture.manifest.schema, 2, two).voted.records).toHaveLength(2);
+    expect(() => decodePayload(fixture.manifest.schema, 1, two)).toThrow(/records/);
   });
 
   it.each([1, 200, 16_384])(
