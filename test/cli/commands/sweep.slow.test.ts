@@ -148,6 +148,19 @@ describe('concordat sweep', () => {
     },
   );
 
+  it('prints a command that it accepts again, also with tiny shares', async () => {
+    const args =
+      '-n 4 --records 10 --divergence 0,0.0000001 --churn 0.0000000012 --epochs 2 --report page.html';
+    await concordat(folder.path, 'sweep', ...args.split(' '));
+    const page = folder.text('page.html');
+    expect(page).toContain('0.00000012% churn');
+
+    const [, again] = /<pre[^>]*>npx concordat (.*?)<\/pre>/.exec(page)!;
+    folder.write('page.html', '');
+    expect(await concordat(folder.path, ...again!.split(' '))).toMatchObject({ code: 0 });
+    expect(folder.text('page.html')).toBe(page);
+  });
+
   it('tolerates as many Byzantine banks as -f says, and names that number', async () => {
     const args = '-n 7 -f 1 --records 10 --report page.html'.split(' ');
     const { code, stdout } = await concordat(folder.path, 'sweep', ...args);
