@@ -30,7 +30,8 @@ const PLACES = `## Where a code appears
 - **With \`--json\`**, the commands \`verify\`, \`token\`, \`ceremony\`, \`breaks\` and \`partitions\` also print an error with exit code 1
   as \`{ "valid": false, "code": …, "reason": … }\`. For \`verify\`, \`code\` is that of the underlying error.
 - **In a node's log**, the code is the field \`code\`, and the message is \`reason\`. Lower-case values of \`code\` are not error codes. They say why
-  [a link was refused](../guides/runbook.md#find-out-why-a-link-is-refused), or which rule of the protocol a peer broke.
+  [a link was refused](../guides/runbook.md#find-out-why-a-link-is-refused), or which check of the protocol a peer's message failed.
+  That need not be the peer's fault: after a delay or a restart, an honest leader's draft can get \`voucher-omitted\`.
 - **Over HTTP**, a refused request under \`/log\` or \`/decisions\` has the body \`{ "code": …, "error": … }\`.
 
 If the event \`message refused\` or \`log message refused\` has a code and names another bank as \`peer\`, your node has dropped that bank's message and carries on.

@@ -7,6 +7,8 @@ import { GALLERY } from '../../../tools/playground/play/gallery.js';
 import { laterDay } from '../../../tools/playground/play/later-day.js';
 import { NEEDS, NEEDS_LATER_EPOCH, unmetNeeds } from '../../../tools/playground/play/needs.js';
 import { play } from '../../../tools/playground/play/play.js';
+import { prepare } from '../../../tools/playground/play/prepare.js';
+import { recordEpoch } from '../../../tools/playground/play/record-epoch.js';
 import type { RecordedTrace } from '../../../tools/playground/play/recorded-trace.js';
 import {
   DEFAULT_SCENARIO,
@@ -126,6 +128,28 @@ describe('whether an attack happened', () => {
   ])('is told by the first message that differs: %s', (strategy, text) => {
     const { attacks } = runOf(read(`byzantine=1&strategy=${strategy}&records=10`));
     expect(attacks![0]!.departures[0]!.text).toMatch(text);
+  });
+
+  it('begins with falsified records, and not with the routine messages that follow from them', () => {
+    const scenario = read('banks=5&byzantine=1&strategy=falsify&records=1500&errors=1&network=lossy&seed=42');
+    const prepared = prepare(scenario, bls, () => {});
+    const { trace, record } = recordEpoch(prepared, () => {});
+    const bank = trace.byzantine[0]!;
+    const own = new Set(prepared.data.datasets[bank]!.entries.map(({ values }) => values.join()));
+    const lies = record.datasets[bank]!.entries.filter(({ values }) => !own.has(values.join()));
+    expect(trace.attacks![0]!.departures).toEqual([
+      { bank, at: 0, text: expect.stringContaining(`Bank ${bank + 1} alters ${lies.length} records`) },
+    ]);
+    expect(storyOf(trace)).not.toContain('sketch-request');
+  });
+
+  it('is not laid on an honest leader whose drafts a partition has delayed', () => {
+    const trace = runOf(read('banks=4&byzantine=1&strategy=long-sketch&lead=last&network=partition&seed=86'));
+    expect(trace.byzantine).toEqual([1]);
+    expect(storyOf(trace)).toMatch(
+      /heals.*Bank 4 cannot yet check what the draft of Bank 1.*Neither has broken/,
+    );
+    expect(storyOf(trace)).not.toContain('thrown out');
   });
 
   it('is judged for each strategy, so that one attacker’s effects do not count for another', () => {

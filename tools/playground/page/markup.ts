@@ -170,6 +170,6 @@ In the broadcast, each sends only its changed payments, compressed with deflate.
 <li><strong>Real:</strong> the code of a bank, every byte of every message, and all signatures. Nothing stands in for the cryptography; it runs in plain JavaScript, so 31 banks can take minutes.</li>
 <li><strong>Remembered:</strong> when several banks check or add up the very same signatures or commitments, that is computed once. Keys come from a public seed, are kept between runs, and their proofs of possession are not checked.</li>
 <li><strong>Simulated:</strong> payments, network and clock; computing takes no simulated time. A run is computed first and then played back slowly, long waits shortened. A lost or held message is drawn on its last way only, and of more than 2,000 at once a sample.</li>
-<li><strong>Left out:</strong> attacks on later days, restarts and zero-knowledge proofs, so strategies aimed at those find nothing to attack. To see which banks attacked, the run is repeated with honest banks in the attackers’ places, and their messages are compared. One run shows what can happen, not that nothing else can. Nothing leaves your browser.</li>
+<li><strong>Left out:</strong> attacks on later days, restarts and zero-knowledge proofs, so strategies aimed at those find nothing to attack. To see which banks attacked, the run is repeated with honest banks in the attackers’ places, and their records and messages are compared. One run shows what can happen, not that nothing else can. Nothing leaves your browser.</li>
 </ul></section>
 </main>`;

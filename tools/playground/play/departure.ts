@@ -1,9 +1,11 @@
-// Finds out which banks really attacked. The epoch is run again with the attackers disarmed, and what they
-// send there is compared with what they really sent. Runs are deterministic, so the two are identical up to
-// the attack's first effect. Later differences may be mere consequences, and are not reported.
+// Finds out which banks really attacked. A bank that falsified its records did so before its first message.
+// The epoch is run again with the other attackers disarmed, and what they send there is compared with what
+// they really sent. Runs are deterministic, so the two are identical up to the attack's first effect. Later
+// differences may be mere consequences, and are not reported.
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
+import type { Dataset } from '../../../src/data/records/dataset.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
-import { duration } from '../../../src/report/text/numbers.js';
+import { counted, duration } from '../../../src/report/text/numbers.js';
 import { disarmed } from '../../../src/sim/hosts/disarmed.js';
 import type { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { type PreparedScenario, simulationOf } from './prepare.js';
@@ -22,12 +24,20 @@ const isSameMessage = (a: Send, b: Send): boolean =>
 
 /**
  * Returns the first departure of each Byzantine bank from the protocol, in the order of their times. A bank
- * has none if it sent the same bytes at the same times as an honest bank in its place.
+ * has none if it kept its records, and sent the same bytes at the same times as an honest bank in its place.
+ * @param committed the records with which each bank really took part
  * @param sends the messages that Byzantine banks really sent, in order
  */
-export function firstDepartures(prepared: PreparedScenario, sends: readonly Send[]): Departure[] {
-  const departures: Departure[] = [];
-  let suspects = [...prepared.adversaries.keys()];
+export function firstDepartures(
+  prepared: PreparedScenario,
+  committed: readonly Dataset[],
+  sends: readonly Send[],
+): Departure[] {
+  const byzantine = [...prepared.adversaries.keys()];
+  const departures = byzantine.flatMap(
+    (bank) => falsification(bank, prepared.data.datasets[bank]!, committed[bank]!) ?? [],
+  );
+  let suspects = byzantine.filter((suspect) => !departures.some(({ bank }) => bank === suspect));
   // The banks that have departed attack in the next run, which is therefore identical to the real one for longer.
   while (suspects.length > 0) {
     const earliest = earliestDepartures(prepared, suspects, sends);
@@ -36,6 +46,26 @@ export function firstDepartures(prepared: PreparedScenario, sends: readonly Send
     suspects = suspects.filter((suspect) => !earliest.some(({ bank }) => bank === suspect));
   }
   return departures;
+}
+
+/** Returns the departure of a bank that took part with other records than its own, or else null. */
+function falsification(bank: number, own: Dataset, committed: Dataset): Departure | null {
+  const altered = own.entries.filter(({ keyDigest, digest }) => {
+    const stated = committed.get(keyDigest);
+    return stated && !equalBytes(stated.digest, digest);
+  });
+  const counts = {
+    alters: altered.length,
+    adds: committed.entries.filter(({ keyDigest }) => !own.get(keyDigest)).length,
+    hides: own.entries.filter(({ keyDigest }) => !committed.get(keyDigest)).length,
+  };
+  const deeds = Object.entries(counts)
+    .filter(([, count]) => count > 0)
+    .map(([verb, count]) => `${verb} ${counted(count, 'record')}`);
+  if (deeds.length === 0) return null;
+
+  const list = new Intl.ListFormat('en-GB').format(deeds);
+  return { bank, at: 0, text: `${bankName(bank)} ${list} before it sends anything.` };
 }
 
 /**

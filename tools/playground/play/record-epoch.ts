@@ -18,6 +18,7 @@ import { type PreparedScenario, simulationOf } from './prepare.js';
 import {
   type Attack,
   bankName,
+  type Departure,
   type RecordedTrace,
   type RunSummary,
   TraceRecorder,
@@ -90,14 +91,32 @@ function narrateOutput(recorder: TraceRecorder, at: number, output: Output, { ma
   }
 }
 
+/**
+ * Describes a bank's refusal of a message. Its sender is named only if it has attacked by then, because honest
+ * banks can refuse each other too. One that gets a second draft while it still waits for late banks does not
+ * attest that draft: see rule 6 of "Blind claims" in the specification.
+ */
+function refusalInWords(
+  at: number,
+  bank: number,
+  { from, code }: Extract<Output, { type: 'refused' }>,
+  departures: readonly Departure[],
+): string {
+  const hasAttacked = departures.some((departure) => departure.bank === from && departure.at <= at);
+  if (hasAttacked) return `A message of ${bankName(from)} is checked and thrown out.`;
+  return code === 'voucher-omitted'
+    ? `${bankName(bank)} cannot yet check what the draft of ${bankName(from)} says about a late bank, so it does not sign. Neither has broken a rule.`
+    : `${bankName(bank)} cannot use a message, although its sender has broken no rule.`;
+}
+
 const bytesSentBy = (banks: Iterable<number>, { sent }: Traffic): number =>
   [...banks].reduce((sum, bank) => sum + sent[bank]!.bytes, 0);
 
-/** Returns what became of each strategy, from the messages that the Byzantine banks sent. */
-function attacksOf(prepared: PreparedScenario, sends: readonly Send[]): Attack[] {
+/** Returns what became of each strategy, from the records and the messages that the Byzantine banks sent. */
+function attacksOf(prepared: PreparedScenario, { datasets }: EpochRecord, sends: readonly Send[]): Attack[] {
   const { adversaries } = prepared;
   const banksByAdversary = groupBy([...adversaries.keys()], (bank) => adversaries.get(bank)!);
-  const departures = firstDepartures(prepared, sends);
+  const departures = firstDepartures(prepared, datasets, sends);
   return [...banksByAdversary].map(([{ name, description = '' }, banks]) => ({
     strategy: name,
     description,
@@ -152,11 +171,6 @@ export function recordEpoch(
     },
     onOutput: (bank, output) => {
       if (adversaries.has(bank)) return;
-      if (output.type === 'refused')
-        return recorder.narrate(
-          simulation.now,
-          `A message of ${bankName(output.from)} is checked and thrown out.`,
-        );
       narrateOutput(recorder, simulation.now, output, consortium);
       outputs.push({ at: simulation.now, bank, output });
     },
@@ -164,11 +178,13 @@ export function recordEpoch(
   const record = simulation.runEpoch();
 
   onProgress('the same run without the attack');
-  const attacks = attacksOf(prepared, sends);
-  for (const { at, text } of attacks.flatMap(({ departures }) => departures)) recorder.narrate(at, text);
+  const attacks = attacksOf(prepared, record, sends);
+  const departures = attacks.flatMap((attack) => attack.departures);
+  for (const { at, text } of departures) recorder.narrate(at, text);
 
   const { valuesIn, ...sample } = sampleOf(data.truth, record.datasets);
   for (const { at, bank, output } of outputs) {
+    if (output.type === 'refused') recorder.narrate(at, refusalInWords(at, bank, output, departures));
     if (output.type === 'view') recorder.change(at, bank, { state: 'its own data' });
     if (output.type === 'agreed') recorder.change(at, bank, { state: 'the agreed draft' });
     if (output.type !== 'sealed') continue;

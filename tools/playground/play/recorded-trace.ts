@@ -15,7 +15,7 @@ export interface BankDisplay {
   readonly proven: boolean;
 }
 
-/** The first moment at which a Byzantine bank sent something other than an honest bank would have. */
+/** The first moment at which a Byzantine bank did something that an honest bank would not have done. */
 export interface Departure {
   readonly bank: number;
   readonly at: number;
