@@ -195,7 +195,7 @@ test('a document’s links to source files open their pages', async () => {
   }
 });
 
-test('the first result for an error code is the section that explains it', async () => {
+test('the first result for an error code is the row that explains it', async () => {
   const codes = ['errors', 'other-errors'].flatMap((name) => {
     const rows = readFileSync(resolve(import.meta.dirname, `../../docs/generated/${name}.md`), 'utf8');
     const url = `documents/docs_generated_${name}.html`;
@@ -206,12 +206,38 @@ test('the first result for an error code is the section that explains it', async
   const missed = [];
   // All codes are indexed alike, and each query takes the browser a while.
   for (const { code, url } of codes.filter((_, i) => i % 10 === 0)) {
-    if ((await search(code))[0] !== url) missed.push(code);
+    await search(code);
+    const href = await page.getAttribute('#tsd-search-results a', 'href');
+    if (!href.endsWith(`${url}#${code}`)) missed.push(code);
   }
   assert.deepEqual(missed, []);
 
-  await search('LOG_LOCKED');
-  assert.match(await page.getAttribute('#tsd-search-results a', 'href'), /#opening-a-bank$/);
+  const isAnchored = ({ code, url }) =>
+    readFileSync(resolve(SITE, url), 'utf8').includes(`<tr id="${code}">`);
+  assert.deepEqual(
+    codes.filter((each) => !isAnchored(each)),
+    [],
+  );
+});
+
+test('searching for an error code brings its row into view, also on a phone and on the open page', async () => {
+  for (const width of [1280, PHONE_WIDTH]) {
+    await page.setViewportSize({ width, height: 660 });
+    await open('index.html');
+    for (const code of ['LOG_LOCKED', 'not_verified']) {
+      await page.click('#tsd-search-trigger');
+      await search(code);
+      await page.keyboard.press('Enter');
+      await page.waitForSelector('#tsd-search', { state: 'hidden' });
+      await page.waitForFunction((text) => {
+        const row = document.querySelector('tr:target');
+        if (row?.cells[0].textContent !== text) return false;
+        const { left, top } = row.getBoundingClientRect();
+        return row.contains(document.elementFromPoint(left + 5, top + 5));
+      }, code.toUpperCase());
+    }
+  }
+  await page.setViewportSize({ width: 1280, height: 720 });
 });
 
 test('no single character and no operator of lunr makes the search throw', async () => {
@@ -359,6 +385,25 @@ test('no page is wider than a phone', async () => {
   }
   await phone.close();
   assert.deepEqual(wide, []);
+});
+
+test('no table hides a column on a phone or a tablet, and a stacked cell names its column', async () => {
+  const phone = await browser.newPage({ viewport: { width: PHONE_WIDTH, height: 660 } });
+  for (const path of ['index', 'documents/docs_generated_other-errors', 'documents/docs_generated_errors']) {
+    await phone.goto(`${SITE_URL}${path}.html`);
+    await phone.waitForSelector('.col-content table');
+    for (const width of [PHONE_WIDTH, 800, PHONE_WIDTH]) {
+      await phone.setViewportSize({ width, height: 660 });
+      await phone.waitForFunction(() =>
+        [...document.querySelectorAll('table')].every((table) => table.scrollWidth <= table.clientWidth),
+      );
+    }
+  }
+  const titles = await phone.$$eval('.too-wide tr[id]:first-child > td', (cells) =>
+    cells.slice(0, 4).map((cell) => getComputedStyle(cell, '::before').content),
+  );
+  await phone.close();
+  assert.deepEqual(titles, ['"Code: "', '"Cause: "', '"Remedy: "', '"Exit code: "']);
 });
 
 test('the menu opens on the screen of a phone, also beside long addresses', async () => {

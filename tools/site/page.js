@@ -26,6 +26,33 @@
   if (blocks.length > 0) document.head.append(script);
 }
 
+// Marks each table that is wider than the page. On a narrow screen, the style sheet stacks the cells of its rows, each
+// with the title of its column.
+{
+  const tables = [...document.querySelectorAll('.tsd-typography table:has(thead)')];
+  for (const table of tables) {
+    const titles = [...table.tHead.rows[0].cells].map(({ textContent }) => textContent);
+    for (const cell of table.querySelectorAll('td')) cell.dataset.title = titles[cell.cellIndex];
+  }
+
+  let measuredWidth;
+  const markWideTables = () => {
+    // A phone also reports a new size when scrolling hides its address bar.
+    if (innerWidth === measuredWidth) return;
+    measuredWidth = innerWidth;
+
+    // TypeDoc hides the body until the navigation has loaded, and a hidden table has no width.
+    const { display } = document.body.style;
+    document.body.style.display = '';
+    for (const table of tables) table.classList.remove('too-wide');
+    const wide = tables.filter((table) => table.scrollWidth > table.clientWidth);
+    for (const table of wide) table.classList.add('too-wide');
+    document.body.style.display = display;
+  };
+  markWideTables();
+  addEventListener('resize', markWideTables);
+}
+
 // Adds keyboard access where the theme needs a mouse: the menu on narrow screens, and blocks that scroll
 // sideways.
 {

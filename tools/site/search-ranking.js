@@ -12,7 +12,7 @@ const SECOND_SECTION_WEIGHT = 0.3;
 
 /**
  * Returns a function that finds the best pages for a query, and gives the best entry of each. A query is plain text, in
- * which no character is an operator. The section that explains an error code comes first if the query is that code, and
+ * which no character is an operator. The row that explains an error code comes first if the query is that code, and
  * then any page whose title, or a synonym of it, is the query.
  */
 export function createSearch({ entries, index: serialised }) {
@@ -24,7 +24,11 @@ export function createSearch({ entries, index: serialised }) {
     const titled = ['title', 'alias', 'synonyms'].flatMap((name) =>
       pages.filter((page) => [page[name] ?? []].flat().map(lettersOf).includes(typed)),
     );
-    const explaining = entries.filter(({ codes }) => codes?.some((code) => lettersOf(code) === typed));
+    const explaining = entries.flatMap(({ codes = [], ...entry }) =>
+      codes
+        .filter((code) => lettersOf(code) === typed)
+        .map((code) => ({ ...entry, url: `${pageOf(entry)}#${code}`, heading: code })),
+    );
     const exact = [...new Set([...explaining, ...titled])];
 
     const matches = scoredMatches(index, query).map(({ ref, score }) => {

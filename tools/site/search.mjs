@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { deflateSync } from 'node:zlib';
 import lunr from 'lunr';
-import { IndexEvent } from 'typedoc';
+import { IndexEvent, Renderer } from 'typedoc';
 import { bundle } from '../bundle.mjs';
 import { readContents } from './contents.mjs';
 import { commentsOf } from './modules.mjs';
@@ -24,6 +24,8 @@ const SYNONYMS = {
 };
 
 const ERROR_PAGES = ['docs/generated/errors', 'docs/generated/other-errors'];
+/** Matches the start of a table's row that explains an error code. */
+const ERROR_ROW = /<tr[^>]*>(?<cell>\s*<td><code>(?<code>\w+)<\/code>)/g;
 
 /** The contents have the title of every page, so only their own title is indexed. */
 const CONTENTS_ENTRY = { url: 'documents/docs_contents.html', title: 'Contents', place: 'Home', weight: 1 };
@@ -43,6 +45,11 @@ export function load({ renderer }) {
   renderer.on(IndexEvent.PREPARE_INDEX, (event) => {
     declarations = event.searchResults.filter((each) => each.isDeclaration() && !each.isReference());
     event.searchResults = [];
+  });
+  // The row of an error code gets that code as its anchor.
+  renderer.on(Renderer.EVENT_END_PAGE, (page) => {
+    if (!ERROR_PAGES.some((name) => page.url === `documents/${name.replaceAll('/', '_')}.html`)) return;
+    page.contents = page.contents.replaceAll(ERROR_ROW, '<tr id="$<code>">$<cell>');
   });
   renderer.postRenderAsyncJobs.push(async ({ outputDirectory }) => {
     const entries = [
@@ -96,7 +103,7 @@ export function documentEntries(readArticle) {
 }
 
 /** Returns the error codes that a section explains, each of which begins a row of its table. */
-const codesIn = (html) => [...html.matchAll(/<tr>\s*<td><code>(\w+)<\/code>/g)].map(([, code]) => code);
+const codesIn = (html) => [...html.matchAll(ERROR_ROW)].map(({ groups }) => groups.code);
 
 function declarationEntry(declaration, router) {
   const parts = commentsOf(declaration).flatMap(({ summary }) => summary);
