@@ -74,6 +74,7 @@ export interface ScriptedCampaign {
     | 'nodes'
     | 'oprf-epoch'
     | 'oprf-protocol'
+    | 'owned-tables'
     | 'placeholders'
     | 'profiles'
     | 'recovery-checks'

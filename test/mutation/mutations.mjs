@@ -15,6 +15,7 @@ import { linearStart } from './mutations/linear-start.mjs';
 import { log } from './mutations/log.mjs';
 import { lostLogs } from './mutations/lost-logs.mjs';
 import { oprf } from './mutations/oprf.mjs';
+import { ownedTables } from './mutations/owned-tables.mjs';
 import { placeholders } from './mutations/placeholders.mjs';
 import { recovery } from './mutations/recovery.mjs';
 import { recoveryChecks } from './mutations/recovery-checks.mjs';
@@ -34,6 +35,7 @@ export const MUTATIONS_BY_SUBJECT = {
   Placeholders: placeholders,
   'Unreadable rows': unreadableRows,
   Corrections: corrections,
+  'Tables with owners': ownedTables,
   Confidentiality: confidentiality,
   'Blind claims': blindClaims,
   'Inclusion in the linear start': linearStart,

@@ -44,6 +44,7 @@ const NODE_ATTACKS = {
   fetching: '../attacks/fetching.ts',
   'lost-logs': '../attacks/lost-logs.ts',
   nodes: '../campaign/nodes/regressions.ts',
+  'owned-tables': '../attacks/owned-tables.ts',
   'recovery-checks': '../attacks/recovery-checks.ts',
   restart: '../node/restart-attacks.ts',
   positions: '../attacks/positions.ts',

@@ -32,6 +32,7 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
   primitives: timed('primitives'),
   report: { ...timed('report'), trial: '--rows 200' },
   'busy-days': { ...timed('nodes busy-days'), trial: '--records 10000 --pairs 1' },
+  'owned-nights': { ...timed('nodes owners'), trial: '--records 10000' },
   reconcile: { ...timed('nodes reconcile'), trial: '--records 8000' },
   differences: { ...timed('nodes differences'), trial: '--records 50000' },
 
@@ -46,6 +47,12 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
     trial: '--trial',
     legend:
       'Whole nodes run as services on simulated computers, under `shared`, with default settings and one epoch a day. Their messages are replayed over the real link layer on a fake clock. The bytes are those of all banks, with the headers of TLS, TCP, IPv4 and Ethernet, and without the first handshakes. The generated tables have an error at one bank on 1% of the keys, and no honest bank\'s table changes. "Compressed" counts only the messages of one broadcast, with no header, heartbeat or attacker. The ratio is that of the second day. "Compressed changes" is that day\'s broadcast if banks send only their changed rows.',
+  },
+  'owned-changes': {
+    ...counted('owners'),
+    trial: '--trial',
+    legend:
+      'Each row is the second epoch of a generated directory of 2,000 accounts under `guarded`, in which only the owners have changed rows. In the broadcast, each owner sends its changed rows to all others as CSV, compressed with brotli. That agrees on nothing, and has no signature.',
   },
   'later-epochs': {
     ...counted('later-epochs'),

@@ -23,6 +23,8 @@ export interface ExportedTable {
   readonly schema: object;
   /** The number of rows. */
   readonly size: number;
+  /** The number of wrong rows at each bank, if it is another. */
+  readonly wrongRows?: number;
   /** Changes so many rows at all banks. */
   change(count: number, bank: number): unknown;
   /** Writes each bank's copy as a CSV file. */
@@ -37,8 +39,8 @@ export interface Setup {
   readonly banks?: number;
   /** Whether the last bank is a job, which runs `concordat node --once` for each epoch. The others keep running. */
   readonly hasJob?: boolean;
-  /** Whether the banks are `concordat node` on CSV exports, or programs that call `bank.apply`. */
-  readonly input: 'export' | 'feed';
+  /** Whether the banks are `concordat node` on CSV exports, programs that read those, or programs that call `bank.apply`. */
+  readonly input: 'export' | 'program' | 'feed';
   /** The table to export in place of the payments. `node init` does not read it, and so derives no limits from it. */
   readonly table?: ExportedTable;
   /** Whether some of the exported payments are unreadable at all banks throughout. */
@@ -135,11 +137,12 @@ export class Consortium {
   startBank(index: number): void {
     const { build, input, records } = this.setup;
     const config = `${this.#banks[index]}/node.json`;
-    const feedBank = fileURLToPath(new URL('./feed-bank.js', import.meta.url));
-    const args =
-      input === 'export'
-        ? [this.#command, 'node', '--config', config]
-        : [feedBank, build.folder, config, String(index), String(records)];
+    const script = (name: string) => fileURLToPath(new URL(`./${name}-bank.js`, import.meta.url));
+    const args = {
+      export: [this.#command, 'node', '--config', config],
+      program: [script('program'), build.folder, config, `${this.#banks[index]}.csv`],
+      feed: [script('feed'), build.folder, config, String(index), String(records)],
+    }[input];
     const profiling =
       index === 0 && process.env.PROFILE ? ['--cpu-prof', `--cpu-prof-dir=${process.env.PROFILE}`] : [];
     const stdio = ['ignore', 'pipe', 'pipe', ...(input === 'feed' ? (['ipc'] as const) : [])] as const;
@@ -158,7 +161,7 @@ export class Consortium {
   /** Changes rows at every bank, in its export or through its feed. */
   async change(): Promise<void> {
     this.#table.change(CHANGES, 0);
-    if (this.setup.input === 'export') this.#writeExports();
+    if (this.setup.input !== 'feed') this.#writeExports();
     else await Promise.all(this.processes.map((child) => child.send('change') && once(child, 'message')));
   }
 
@@ -234,7 +237,7 @@ export class Consortium {
       const { unanimous, settled } = seal.totals;
       const isWhole =
         unanimous! + settled! + this.payments.unreadableRows === this.#table.size &&
-        settled! >= (this.#banks.length - 1) * WRONG_ROWS;
+        settled! >= (this.#banks.length - 1) * (this.#table.wrongRows ?? WRONG_ROWS);
       if (state !== 'complete' || !isWhole)
         throw new Error(
           `epoch ${epoch} is ${state} at ${this.#banks[index]}, with ${JSON.stringify(seal.totals)}`,

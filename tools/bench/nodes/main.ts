@@ -9,7 +9,8 @@ import { buildOf } from '../epochs/build.js';
 import type { Cost } from '../epochs/cost.js';
 import { describeHost } from '../machine.js';
 import { duration, line, times } from '../table.js';
-import { Consortium, type EpochCost, PATIENT, type Setup } from './consortium.js';
+import { Consortium, type EpochCost, NAMES, PATIENT, type Setup } from './consortium.js';
+import { Directory } from './directory.js';
 import { CHANGES, UNREADABLE_ROWS, WRONG_ROWS } from './payments.js';
 import { fourFiles, wrongColumn } from './reconcile.js';
 import { soak } from './soak.js';
@@ -33,6 +34,7 @@ const command = new Command('npm run bench -- nodes')
       'feeds',
       'busy-days',
       'unreadable',
+      'owners',
       'reconcile',
       'differences',
       'soak',
@@ -233,6 +235,39 @@ async function unreadableSection(): Promise<string[]> {
   ];
 }
 
+const OWNED_CHANGES = 9000;
+
+async function ownersSection(): Promise<string[]> {
+  const size = Math.max(OWNED_CHANGES, Math.ceil(records / 20));
+  const nightMs = (input: Setup['input'], hasOwners: boolean): Promise<number> => {
+    const table = new Directory(NAMES, size, OWNED_CHANGES, hasOwners);
+    const terms = { ...PATIENT, profile: 'guarded', disclosureRateLimit: OWNED_CHANGES, ...table.terms };
+    return withConsortium('owners', { build, records: size, input, table, terms }, async (consortium) => {
+      await consortium.measureEpoch(0);
+      const costs: number[] = [];
+      for (let epoch = 1; epoch <= LATER_EPOCHS; epoch++)
+        costs.push((await consortium.measureEpoch(epoch)).ms);
+      return median(costs);
+    });
+  };
+
+  const rows: string[] = [];
+  for (const [input, name] of [
+    ['export', '`concordat node`'],
+    ['program', '`openBank`'],
+  ] as const) {
+    const voted = await nightMs(input, false);
+    const owned = await nightMs(input, true);
+    rows.push(line(name, duration(voted), duration(owned), times(owned / voted)));
+  }
+  return [
+    `Four services under \`guarded\` read exports of ${grouped(size)} rows, of which ${grouped(OWNED_CHANGES)} change each night. Without owners, all banks make every change. With owners, only a row's home bank does, and the others follow a night later. The programs also read their changes and corrections. Times are a node's processor time, as the median of ${LATER_EPOCHS} nights.`,
+    [line('bank', 'without owners', 'with owners', 'ratio'), line('---', '--:', '--:', '--:'), ...rows].join(
+      '\n',
+    ),
+  ];
+}
+
 async function reconcileSection(): Promise<string[]> {
   const size = Math.ceil(records / 4);
   const { ours, peer } = await fourFiles(build, size, join(scratch, 'four'));
@@ -305,6 +340,7 @@ const PARTS = {
   feeds: feedsSection,
   'busy-days': busyDaysSection,
   unreadable: unreadableSection,
+  owners: ownersSection,
   reconcile: reconcileSection,
   differences: differencesSection,
   soak: soakSection,
