@@ -23,6 +23,7 @@ import {
   basic,
   four,
   guarded,
+  owned,
   pair,
   range,
   signLink,
@@ -38,7 +39,7 @@ import {
 import { type Input, isObject, type Question } from './vectors.js';
 
 const CONSORTIA = new Map(
-  [basic, four, guarded, pair, solo, ten, three, typed].map((each) => [
+  [basic, four, guarded, owned, pair, solo, ten, three, typed].map((each) => [
     toHex(each.manifest.consortiumId),
     each,
   ]),

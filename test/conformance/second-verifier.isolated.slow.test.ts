@@ -1,10 +1,12 @@
 import { describe, expect, it } from 'vitest';
+import { reconcile } from '../../src/index.js';
 import { compareVerifiers, vectorsWithout } from './differential.js';
 import { tableOfLength } from './generator/tables.js';
 import { REDUNDANT_CHECKS, SKIPPED_SEALS_CHECK } from './redundant-checks.js';
 import { removeEachCheck } from './removed-checks.js';
 import { CACHED_MODULES, loadSecondVerifier, OMITTED } from './second-verifier.isolated.js';
-import { DOCUMENT_KINDS } from './vectors.js';
+import { DIRECTORY, OWNED, range } from './signing.js';
+import { DOCUMENT_KINDS, type Vector } from './vectors.js';
 import { ours, verdictOf } from './verifiers.js';
 
 const second = await loadSecondVerifier();
@@ -29,6 +31,44 @@ describe('the second verifier', () => {
     const question = { name: 'two frames', kind: 'table', input: tableOfLength(4096) } as const;
     for (const verifier of [ours, second])
       expect(await verdictOf(verifier, question)).toMatchObject({ valid: true, facts: { rows: 4096 } });
+  });
+
+  it('agrees with ours on 100 altered documents of tables with owners', async () => {
+    const only = ({ name }: Vector) => name.includes('/owners');
+    const { faults } = await compareVerifiers(second, { count: 100, seed: 4, omitted: OMITTED, only });
+    expect(faults.slice(0, 3), `${faults.length} differences`).toEqual([]);
+  });
+
+  it('accepts the receipts of a real run with owners, as ours does', async () => {
+    const row = (account: string) => ({ account, branch: 7, name: 'Ada' });
+    // Half of the banks hold each of these keys, which nobody owns, so they stay undecided.
+    const tied = range(6).map((number) => `DE99${number}`);
+    const [a, b] = [[row('DE10001'), ...tied.map(row)], tied.map(row)];
+    const result = await reconcile({
+      schema: DIRECTORY,
+      datasets: { a, b, c: [row('DE30001')], d: [row('DE10002')] },
+      owners: OWNED.parameters.owners,
+      profile: 'shared',
+      seed: 1,
+    });
+    const states = [['DE30001', 'present'], ['DE10002', 'absent'], ...tied.map((key) => [key, 'undecided'])];
+    for (const [account, state] of states) {
+      const receipt = await result.receipt({
+        key: { branch: 7, account: account! },
+        absent: state === 'absent',
+      });
+      const question = {
+        name: account!,
+        kind: 'receipt',
+        input: { manifest: result.manifest, receipt },
+      } as const;
+      for (const verifier of [ours, second]) {
+        expect(await verdictOf(verifier, question)).toMatchObject({
+          valid: true,
+          facts: { claim: { state } },
+        });
+      }
+    }
   });
 
   it('agrees with ours on 300 altered documents', async () => {

@@ -50,6 +50,7 @@ const FACTS: Record<Kind, readonly string[]> = {
     'inputs',
     'signers',
     'executors',
+    'pendingOwners',
     'skipped',
   ],
   history: ['seals', 'lastEpoch', 'reconfigurations', 'recoveries', 'skippedEpochs'],

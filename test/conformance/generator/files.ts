@@ -1,10 +1,11 @@
 // Turns the vectors into the files of conformance/.
 
 import { isDeepStrictEqual } from 'node:util';
-import { isObject, KINDS, type Vector } from '../vectors.js';
+import { isObject, KINDS, type Kind, type Vector } from '../vectors.js';
 import { ours, verdictOf } from '../verifiers.js';
 import { historyVectors, linkedSealVectors } from './histories.js';
 import { manifestVectors } from './manifests.js';
+import { ownersVectors } from './owners.js';
 import { partitionsVectors } from './partitions.js';
 import { receiptVectors } from './receipts.js';
 import { recordedVectors } from './recorded.js';
@@ -69,28 +70,38 @@ async function withFacts(vector: Vector): Promise<Vector> {
   return { ...vector, facts: verdict.facts };
 }
 
-/** Returns the text of each file by its path, with one line for each vector or document. */
-export async function generateFiles(): Promise<Map<string, string>> {
-  const vectors = await Promise.all(
-    [
-      ...manifestVectors,
-      ...schemaVectors,
-      ...sealVectors,
-      ...historyVectors,
-      ...linkedSealVectors,
-      ...receiptVectors,
-      ...tableVectors,
-      ...partitionsVectors,
-      ...recordedVectors,
-    ].map(withFacts),
-  );
+/** Returns files of vectors, and the file of the documents that they share, each with one line for an item. */
+async function filesOf(
+  vectorsByName: [string, Vector[]][],
+  documentsName: string,
+): Promise<[string, string][]> {
   const store = new DocumentStore();
   const lineOf = (vector: Vector) =>
     JSON.stringify({ ...vector, input: store.share(JSON.parse(JSON.stringify(vector.input)), vector.name) });
-  const files = new Map<string, string>();
-  for (const kind of KINDS) {
-    const lines = vectors.filter((vector) => vector.kind === kind).map(lineOf);
-    files.set(`conformance/${kind}.json`, `[\n${lines.join(',\n')}\n]\n`);
+  const files: [string, string][] = [];
+  for (const [name, vectors] of vectorsByName) {
+    const lines = (await Promise.all(vectors.map(withFacts))).map(lineOf);
+    files.push([`conformance/${name}.json`, `[\n${lines.join(',\n')}\n]\n`]);
   }
-  return files.set('conformance/documents.json', `{\n${store.lines.join(',\n')}\n}\n`);
+  return [...files, [`conformance/${documentsName}.json`, `{\n${store.lines.join(',\n')}\n}\n`]];
+}
+
+/** Returns the text of each file by its path. */
+export async function generateFiles(): Promise<Map<string, string>> {
+  const vectors = [
+    ...manifestVectors,
+    ...schemaVectors,
+    ...sealVectors,
+    ...historyVectors,
+    ...linkedSealVectors,
+    ...receiptVectors,
+    ...tableVectors,
+    ...partitionsVectors,
+    ...recordedVectors,
+  ];
+  const ofKind = (kind: Kind): [string, Vector[]] => [kind, vectors.filter((vector) => vector.kind === kind)];
+  return new Map([
+    ...(await filesOf(KINDS.map(ofKind), 'documents')),
+    ...(await filesOf([['owners', ownersVectors]], 'owners-documents')),
+  ]);
 }

@@ -61,13 +61,15 @@ export const cofactored = amended(
 
 const { BASE } = ristretto255.Point;
 const commitmentsTo = (coefficients: bigint[]) => coefficients.map((each) => BASE.multiply(each).toBytes());
-const dealt = consortiumOf('known-oprf', 'abcd', { oprf: {} });
 
 export const OPRF_KEY = 5n;
+
+/** Replaces the secret OPRF key of four banks by {@link OPRF_KEY}. */
+export const withKnownOprf = (dealt: typeof solo) =>
+  amended(dealt, { oprf: { ...dealt.manifest.body.oprf!, commitments: commitmentsTo([OPRF_KEY, 6n, 7n]) } });
+
 /** Four banks under the `private` profile, whose secret OPRF key is {@link OPRF_KEY}. */
-export const knownOprf = amended(dealt, {
-  oprf: { ...dealt.manifest.body.oprf!, commitments: commitmentsTo([OPRF_KEY, 6n, 7n]) },
-});
+export const knownOprf = withKnownOprf(consortiumOf('known-oprf', 'abcd', { oprf: {} }));
 
 /**
  * Returns a transcript with only the first share of a polynomial, and the element and name that follow from it. They

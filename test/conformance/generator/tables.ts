@@ -34,7 +34,7 @@ function listedRow({ manifest }: Consortium, values: (Value | undefined)[]) {
   return { values, keyDigest: name, oprfElement: element };
 }
 
-function leafOf(consortium: Consortium, values: Value[], state: number = LEAF_STATE.live) {
+export function leafOf(consortium: Consortium, values: Value[], state: number = LEAF_STATE.live) {
   const { keyDigest: name, oprfElement = new Uint8Array() } = listedRow(consortium, values);
   return {
     state,
@@ -63,7 +63,7 @@ interface Options extends Partial<ResultList> {
 }
 
 /** Seals a result, and returns it with this table. Under a reconcile function, the result is the resolution. */
-function tableOf(consortium: Consortium, leaves: Leaf[], table: string, options: Options = {}) {
+export function tableOf(consortium: Consortium, leaves: Leaf[], table: string, options: Options = {}) {
   const { manifest } = consortium;
   const { isUnresolved = false, unsealed = [], ...changes } = options;
   const encoded = encodeLeaves(leaves);
