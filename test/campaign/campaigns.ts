@@ -24,6 +24,7 @@ import { MIN_PLACEHOLDER_COVERAGE, placeholderCoverage } from './epochs/bad-rows
 import { type BaseSituation, MIN_BASE_COVERAGE } from './epochs/base-coverage.js';
 import { drawEpochScenario, VARIANTS, variantOf } from './epochs/draw-scenario.js';
 import { MIN_NEWER_VALUE_COVERAGE, newerValueCoverage } from './epochs/newer-values.js';
+import { MIN_OWNER_COVERAGE, ownerCoverage } from './epochs/owners.js';
 import { EpochCampaign } from './epochs/run.js';
 import type { Scenario } from './epochs/scenario.js';
 import { ledgerCampaign } from './ledger/run.js';
@@ -93,6 +94,7 @@ async function epochs(banks?: number, isGuarded = false): Promise<Campaign<Scena
         ...protocolCoverage(scenario),
         ...placeholderCoverage(verdict.placeholders),
         ...newerValueCoverage(scenario, verdict),
+        ...ownerCoverage(scenario, verdict.owners),
         'a change that adds or removes unreadable rows':
           verdict.reconfigured &&
           !scenario.badRows !== !(scenario.reconfiguration!.badRows ?? scenario.badRows),
@@ -145,6 +147,8 @@ async function epochs(banks?: number, isGuarded = false): Promise<Campaign<Scena
       'a kept table': 0.2,
       'a kept table and a new bank': 0.1,
       ...MIN_BASE_COVERAGE,
+      owners: 0.08,
+      ...MIN_OWNER_COVERAGE,
     },
     variants: { names: VARIANTS.filter((name) => !isGuarded || name.startsWith('guarded/')), of: variantOf },
   };

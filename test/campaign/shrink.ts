@@ -65,6 +65,8 @@ export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {
   if (scenario.scattered) yield { ...scenario, scattered: 0 };
   if (scenario.badRows) yield { ...scenario, badRows: 0 };
   if (scenario.newer) yield { ...scenario, newer: 0 };
+  if (scenario.owners?.news) yield { ...scenario, owners: { ...scenario.owners, news: 0 } };
+  if (scenario.owners?.ownOnly.length) yield { ...scenario, owners: { ...scenario.owners, ownOnly: [] } };
   if (scenario.mixed) yield { ...scenario, mixed: 0 };
   if (scenario.differenceMargin !== undefined && scenario.outlier === undefined)
     yield without(scenario, 'differenceMargin');
@@ -73,7 +75,12 @@ export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {
   // Proofs need statistics, so they go first.
   if (scenario.provenRows !== undefined) yield without(scenario, 'provenRows');
   else if (scenario.statistics !== 'none') yield { ...scenario, statistics: 'none' };
-  if (!scenario.reconfiguration && !scenario.outages && scenario.firstLeader === undefined)
+  if (
+    !scenario.reconfiguration &&
+    !scenario.outages &&
+    !scenario.owners &&
+    scenario.firstLeader === undefined
+  )
     yield* withFewerBanks(scenario);
   if (records > 1) yield { ...scenario, records: Math.floor(records / 2) };
   for (const [i, each] of byzantine.entries())

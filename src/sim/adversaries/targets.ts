@@ -16,6 +16,7 @@ import * as leaderElection from './strategies/leader-election.js';
 import * as omission from './strategies/omission.js';
 import * as openings from './strategies/openings.js';
 import * as oprf from './strategies/oprf.js';
+import * as owners from './strategies/owners.js';
 import * as resolution from './strategies/resolution.js';
 import * as statistics from './strategies/statistics.js';
 import * as sync from './strategies/sync.js';
@@ -29,6 +30,7 @@ const MODULES_BY_TARGET = {
   'privacy and the OPRF': [disclosure, guessing, oprf],
   'totals and their proofs': [openings, statistics],
   'the reconcile function': [resolution],
+  'rows with owners': [owners],
   'later epochs and catching up': [base, sync],
   'bandwidth and memory': [flooding, amplification],
 };

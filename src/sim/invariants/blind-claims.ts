@@ -10,6 +10,7 @@ import type { ConflictRow } from '../../protocol/model/conflict/conflict.js';
 import { SketchKey } from '../../protocol/model/sketch/sketch-key.js';
 import type { InclusionRequestMessage } from '../../protocol/wire/messages.js';
 import { type Alarm, type CheckerFacts, stopsBlindTheft } from './facts.js';
+import { idStating, ownerOf } from './owners.js';
 
 /** The inputs of a sealed draft, with their roles and vouchers. */
 export interface SealedDraft {
@@ -80,9 +81,12 @@ export function provenByTag(
   late: number,
   sketchKey: Uint8Array,
   receiver: Dataset,
+  facts?: CheckerFacts,
 ): Entry[] {
   const key = new SketchKey(sketchKey);
-  const entryById = new Map(receiver.entries.map((entry) => [toHex(key.keyId(entry.keyDigest)), entry]));
+  const idOf = ({ keyDigest, values }: Entry): Uint8Array =>
+    facts?.owners ? idStating(key.keyId(keyDigest), ownerOf(facts, values)) : key.keyId(keyDigest);
+  const entryById = new Map(receiver.entries.map((entry) => [toHex(idOf(entry)), entry]));
   const shared = rows.flatMap((item) => entryById.get(toHex(item.subarray(0, 8))) ?? []);
   const tagged = joinBytes([Uint8Array.of(7), uint64(late), ...shared.map(({ keyDigest }) => keyDigest)]);
   return tag && equalBytes(tag, hash('draft', sketchKey, tagged).subarray(0, 8)) ? shared : [];

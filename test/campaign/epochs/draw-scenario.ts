@@ -12,6 +12,7 @@ import { FALSE_PLACEHOLDERS, withBadRows } from './bad-rows.js';
 import { BASE_STRATEGIES, withHistory } from './history.js';
 import { idsOf } from './inputs.js';
 import { banksForLatest, STALE_VALUES, withNewerValues } from './newer-values.js';
+import { OWNER_STRATEGIES, withOwners } from './owners.js';
 import { withChangeTo, withGuardedProfile, withPrivateProfile } from './profiles.js';
 import { drawCrashes, drawReconfiguration, drawRecovery } from './recovery.js';
 import { withRuns } from './runs.js';
@@ -120,7 +121,7 @@ export function variantOf(scenario: Scenario): string {
  */
 export function drawEpochScenario(seed: number, banks = banksForLatest(seed), isGuarded = false): Scenario {
   const drawn = withMinorityVersions(withAttackOnVouchers(drawUnderAnyProfile(seed, banks, isGuarded)));
-  return withBadRows(withNewerValues(withProtocol(withStop(withByzantineAuthority(drawn)))));
+  return withOwners(withBadRows(withNewerValues(withProtocol(withStop(withByzantineAuthority(drawn))))));
 }
 
 /** Puts some scenarios under an older protocol. Half of their reconfigurations move to the newest. */
@@ -372,7 +373,9 @@ function drawByzantine(banks: number, faults: number, delta: number, random: Ran
             (name) =>
               ![...OPRF_STRATEGIES, ...BASE_STRATEGIES, ...ON_NOTICES, ...ON_DISPUTES].includes(name) &&
               ![...PROVING, ...ON_OPENINGS, ...ON_RESOLUTIONS, ...ON_REVEALS].includes(name) &&
-              !['stale-run', 'omit-vouchers', FALSE_PLACEHOLDERS, STALE_VALUES].includes(name),
+              !['stale-run', 'omit-vouchers', FALSE_PLACEHOLDERS, STALE_VALUES, ...OWNER_STRATEGIES].includes(
+                name,
+              ),
           ),
         )
         .slice(0, several);

@@ -12,6 +12,7 @@ import { Random } from '../../../src/virtual/random.js';
 import { spoilRows } from './bad-rows.js';
 import { applyHistory } from './history.js';
 import { renewAccounts } from './newer-values.js';
+import { giveToOwners, ownerTermsOf } from './owners.js';
 import { honestOf, profileIn, type Scenario } from './scenario.js';
 
 /** The number of records that only an outlier has. It is more than a sketch within `maxDifferences` can decode. */
@@ -20,8 +21,12 @@ const OUTLIER_RECORDS = 400;
 /** Returns the names of the banks of the genesis manifest. */
 export const idsOf = (banks: number): string[] => Array.from({ length: banks }, (_, i) => `bank-${i}`);
 
-/** Returns the manifest parameters in which a scenario differs from the defaults. */
-export const parametersOf = (scenario: Scenario): Partial<ProtocolParameters> => ({
+/** Returns the manifest parameters in which a scenario, whose banks have these names, differs from the defaults. */
+export const parametersOf = (
+  scenario: Scenario,
+  ids: readonly string[] = idsOf(scenario.banks),
+): Partial<ProtocolParameters> => ({
+  ...ownerTermsOf(scenario, ids),
   // Outside `shared`, 'none' is the default. It is left to the protocol so that the invariant checker tests
   // that.
   ...((profileIn(scenario) === 'shared' || scenario.statistics !== 'none') && {
@@ -51,7 +56,9 @@ function boundOf({ outlier: _, ...scenario }: Scenario, room: number): number {
       ...[datasets, ...later].map((each) => countDifferingKeys(honest.map((bank) => each[bank]!))),
     );
   });
-  return Math.max(MIN_DIFFERENCES, ...counts.map((count) => count + room));
+  // Two owners may use half of the limit for changes against the base, on which all datasets agree.
+  const factor = scenario.owners ? 2 : 1;
+  return Math.max(MIN_DIFFERENCES, ...counts.map((count) => factor * count + room));
 }
 
 /** Counts the keys on which these datasets are not all equal. */
@@ -90,6 +97,7 @@ function readableDatasetsOf(scenario: Scenario, epoch: number): GeneratedDataset
   if (scenario.newer) generated = renewAccounts(generated, scenario, random.fork('newer'));
   if (scenario.scattered) generated = scatter(generated, scenario.scattered, random.fork('scattered'));
   if (scenario.falseAuthority) generated = falsifyAuthorities(generated, scenario);
+  if (scenario.owners) generated = giveToOwners(generated, scenario, epoch);
   if (scenario.outlier === undefined) return generated;
   const { truth } = generate({ ...options, records: OUTLIER_RECORDS, divergence: 0, disputed: 0, noise: 0 });
   const own = generated.datasets[scenario.outlier]!.update({

@@ -22,6 +22,7 @@ import { Random } from '../../../src/virtual/random.js';
 import type { CampaignConsortium } from './consortium.js';
 import { networkOf } from './draw-scenario.js';
 import { parametersOf } from './inputs.js';
+import { successorPlan } from './owners.js';
 import { honestOf, profileIn, type Scenario } from './scenario.js';
 
 /** The banks of one manifest, with the scenario that they run. */
@@ -153,7 +154,16 @@ export class ReconfigurationRun {
     if (profileIn(this.scenario) === 'shared') return true;
     const successor = this.#successor;
     if (successor.faults > faults) return false;
+    if (oprf && this.#movesCode()) return false;
     return !oprf || equalBytes(oprf.commitments[0]!, successor.oprf!.commitments[0]!);
+  }
+
+  /** Returns whether a code that had an owner has another one under the successor, or none. */
+  #movesCode(): boolean {
+    const { scenario, ids } = this.#next;
+    return (this.scenario.owners?.holders ?? []).some(
+      (bank, code) => bank !== null && ids[scenario.owners!.holders[code] ?? -1] !== `bank-${bank}`,
+    );
   }
 
   get #successor(): Manifest {
@@ -162,7 +172,8 @@ export class ReconfigurationRun {
 
   #nextConfiguration(): Configuration & { readonly consortium: Consortium } {
     const { scenario } = this;
-    const { joining, leaving, rekeyed, profile, raisesProtocol, badRows } = scenario.reconfiguration!;
+    const { joining, leaving, rekeyed, profile, raisesProtocol, badRows, passesCode } =
+      scenario.reconfiguration!;
     const staying = [...Array(scenario.banks).keys()].filter((bank) => !leaving.includes(bank));
     const spare = this.spare(joining + rekeyed.length);
     const added = Array.from({ length: joining }, (_, i) => scenario.banks + i);
@@ -186,6 +197,7 @@ export class ReconfigurationRun {
       epochs: 1,
       ...(raisesProtocol && { protocol: PROTOCOL_VERSION }),
       ...(badRows !== undefined && { badRows }),
+      ...(scenario.owners && { owners: successorPlan(scenario.owners, staying, { banks, passesCode }) }),
       ...(profile === 'guarded' && { guarded: true }),
       ...(profile === 'private' && { oprf: {} }),
     };
@@ -206,7 +218,7 @@ export class ReconfigurationRun {
       schema: this.#old.schema,
       suite: this.suite,
       random: new Random(scenario.seed).fork(name),
-      parameters: { delta: networkOf(scenario).deltaMs, ...parametersOf(scenario) },
+      parameters: { delta: networkOf(scenario).deltaMs, ...parametersOf(scenario, ids) },
       keys,
       profile: profileIn(scenario),
       oprf: scenario.oprf,

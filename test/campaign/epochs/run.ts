@@ -4,12 +4,14 @@
 // The start barrier is left out, so that a scenario can choose when each bank begins. Each day's OPRF requests have a network
 // of their own, so that the same faults strike both them and the epoch. In half of the scenarios, the Byzantine banks hold
 // minority versions, which no honest bank deals for them, so that their attacks on slices can affect the rows.
+
 import { genesisChain } from '../../../src/consortium/manifest/chain.js';
 import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { type Bls, type ProvenKey, proveEach } from '../../../src/crypto/bls/bls.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { checkEvidence } from '../../../src/protocol/model/evidence/evidence.js';
 import type { Evidence } from '../../../src/protocol/model/evidence/format.js';
+import type { ReconcileRequest } from '../../../src/protocol/model/outcome/request.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import { type BankKeys, createConsortium, drawKeys } from '../../../src/virtual/consortium.js';
 import type { EpochRecord, OprfRecord } from '../../../src/virtual/epoch-record.js';
@@ -27,6 +29,7 @@ import { networkOf, startsOf } from './draw-scenario.js';
 import { hideDecision } from './hide-decision.js';
 import { datasetsOf, idsOf, parametersOf } from './inputs.js';
 import { disputesClearMajority } from './newer-values.js';
+import { type OwnerSituation, ownerSituations, ownerTermsOf } from './owners.js';
 import { type Configuration, ReconfigurationRun } from './reconfiguration.js';
 import { plannedRuns } from './runs.js';
 import { honestOf, profileIn, type Scenario, type StopPlan } from './scenario.js';
@@ -66,6 +69,8 @@ export interface EpochVerdict {
   readonly resolutions: ReadonlySet<ResolutionSituation>;
   /** The situations of unreadable rows that occurred. */
   readonly placeholders: ReadonlySet<PlaceholderSituation>;
+  /** The situations of owners that occurred. */
+  readonly owners: ReadonlySet<OwnerSituation>;
   /** The OPRF rounds; empty except under the private profile. */
   readonly oprf: readonly OprfRecord[];
   /**
@@ -95,6 +100,7 @@ export class EpochCampaign {
   #situations = new Set<BaseSituation>();
   #resolutions = new Set<ResolutionSituation>();
   #placeholders = new Set<PlaceholderSituation>();
+  #owners = new Set<OwnerSituation>();
   /** The checker of the current simulation, if that has a reconcile function. */
   #resolutionChecker: ResolutionChecker | undefined;
 
@@ -128,6 +134,7 @@ export class EpochCampaign {
     this.#situations = new Set();
     this.#resolutions = new Set();
     this.#placeholders = new Set();
+    this.#owners = new Set();
     let violations: string[];
     try {
       violations = this.#check(scenario, records, acted);
@@ -149,6 +156,7 @@ export class EpochCampaign {
       situations: this.#situations,
       resolutions: this.#resolutions,
       placeholders: this.#placeholders,
+      owners: this.#owners,
       oprf: records.flatMap(({ oprf }) => oprf ?? []),
       reconfigured: this.#reconfigured,
       stoppedBegunEpoch: this.#stoppedBegunEpoch,
@@ -248,6 +256,7 @@ export class EpochCampaign {
   ): CampaignConsortiumOptions {
     const { schema, datasets } = datasetsOf(scenario, chain?.epoch ?? 0);
     const coverage = new BaseCoverage(this.#situations);
+    const requests = new Map<string, ReconcileRequest>();
     const checker =
       scenario.reconcileFunction && new ResolutionChecker(scenario, this.#suite, this.#resolutions);
     this.#resolutionChecker = checker;
@@ -278,6 +287,12 @@ export class EpochCampaign {
         coverage.onOutput(bank, output);
         for (const situation of placeholderSituations(output, acted.has(FALSE_PLACEHOLDERS)))
           this.#placeholders.add(situation);
+        if (output.type === 'reconcile-by-rules') requests.set(`${bank}/${output.epoch}`, output.request);
+        if (output.type === 'sealed' && output.outcome) {
+          const request = requests.get(`${bank}/${output.epoch}`);
+          for (const situation of request ? ownerSituations(request, output.outcome) : [])
+            this.#owners.add(situation);
+        }
         checker?.onOutput(bank, output);
       },
       suite: this.#suite,
@@ -285,7 +300,7 @@ export class EpochCampaign {
       keys,
       ...(consortium && { consortium }),
       ...(chain && { chain }),
-      parameters: parametersOf(scenario),
+      parameters: parametersOf(scenario, ids),
       voteRoute: scenario.votes,
       sharesStatistics: scenario.sharesStatistics,
       initialSymbols: scenario.initialSymbols,
@@ -359,6 +374,7 @@ export class EpochCampaign {
       schema,
       suite: this.#suite,
       random: new Random(seed).fork('consortium'),
+      parameters: ownerTermsOf(scenario, idsOf(banks)),
       keys,
     });
     const [leader] = genesisChain(manifest).schedule as [number];

@@ -89,12 +89,31 @@ export interface Scenario {
   readonly undecidedViews?: number;
   /** Makes the epochs work on one table that changes. */
   readonly history?: History;
+  /** Gives rows to owners. */
+  readonly owners?: OwnersPlan;
   /** Forces this bank to lead the first view. */
   readonly firstLeader?: number;
   /** A reconfiguration that follows the epochs. */
   readonly reconfiguration?: ReconfigurationPlan;
   /** Makes the manifest name a reconcile function. Only the campaign `resolution` draws one. */
   readonly reconcileFunction?: FunctionPlan;
+}
+
+/** The owners of a scenario's table. */
+export interface OwnersPlan {
+  /** The bank that has each code, or null for nobody. The keys are spread evenly among the codes. */
+  readonly holders: readonly (number | null)[];
+  /** Whether a code is a range of its field. */
+  readonly hasBranch: boolean;
+  /** The share of its rows that an owner changes in each epoch. The other banks follow an epoch later. */
+  readonly news: number;
+  /** The banks that hold no row of another member in the first `ownOnlyEpochs` epochs. */
+  readonly ownOnly: readonly number[];
+  readonly ownOnlyEpochs: number;
+  /** The term `maxOwnedRows`. */
+  readonly maxRows?: number;
+  /** An epoch in which the owners lack all rows of this many first codes. */
+  readonly emptied?: { readonly codes: number; readonly epoch: number };
 }
 
 /** The reconcile function of a scenario. */
@@ -136,6 +155,8 @@ export interface ReconfigurationPlan {
   readonly raisesProtocol?: boolean;
   /** The share of unreadable keys under the successor. When left out, it stays. */
   readonly badRows?: number;
+  /** Gives the first code of a table with owners to the successor's last bank. */
+  readonly passesCode?: boolean;
   /** The successor's profile, if it is stronger. */
   readonly profile?: 'guarded' | 'private';
   /** Generates a new OPRF key even if the old one could be reshared. */
