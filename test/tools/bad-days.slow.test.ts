@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { OWNER_STRATEGIES } from '../../src/sim/adversaries/adversaries.js';
 import { adversaries } from '../../src/sim/index.js';
 import { MILD_DAYS, measureDay } from '../../tools/measurements/bad-day-cases.js';
 import { COSTS_PAGE, passageOf } from '../../tools/measurements/passages.js';
@@ -13,6 +14,8 @@ describe('the table that `npm run measure -- bad-days` writes', () => {
   });
 
   it('has ranked as many strategies as there are', () => {
-    expect(Number(/^Of all (\d+) strategies/m.exec(measurements)?.[1])).toBe(Object.keys(adversaries).length);
+    expect(Number(/^Of all (\d+) strategies/m.exec(measurements)?.[1])).toBe(
+      Object.keys(adversaries).length - OWNER_STRATEGIES.length,
+    );
   });
 });

@@ -149,7 +149,10 @@ function costOf(strategy: Adversary, bank: number) {
 const names =
   only?.split(',') ??
   Object.keys(adversaries).filter(
-    (name) => !/^(private profile|with a reconcile function)/.test(resolveAdversary(name).description ?? ''),
+    (name) =>
+      !/^(private profile|with owners|with a reconcile function)/.test(
+        resolveAdversary(name).description ?? '',
+      ),
   );
 printHeader(['strategy', 'follows', 'leads', 'views', 'time', 'tables drawn', 'buffered, bytes']);
 for (const name of names) {

@@ -4,7 +4,7 @@
 //
 // With `--trial`, it runs three strategies, and only among four banks.
 
-import { adversaries, resolveAdversary } from '../../src/sim/adversaries/adversaries.js';
+import { adversaries, OWNER_STRATEGIES, resolveAdversary } from '../../src/sim/adversaries/adversaries.js';
 import {
   attackDay,
   COLUMNS,
@@ -21,7 +21,9 @@ const EPOCHS = 2;
 /** The titles of the attacks that get rows. */
 const RANKS = ['costliest attack', 'second attack', 'third attack'];
 
-const strategies = Object.keys(adversaries).slice(0, isTrial ? RANKS.length : undefined);
+const strategies = Object.keys(adversaries)
+  .filter((name) => !OWNER_STRATEGIES.includes(name))
+  .slice(0, isTrial ? RANKS.length : undefined);
 const costs = await measureAttacks(strategies, BANKS[0], EPOCHS);
 const attacks = RANKS.map((title, i) => attackDay(title, costs[i]!));
 
@@ -33,6 +35,8 @@ for (const banks of BANKS)
     printRow(cells);
   }
 
-console.log(`\nOf all ${costs.length} strategies, these drew the most bytes among ${BANKS[0]} banks:\n`);
+console.log(
+  `\nOf all ${costs.length} strategies for a table without owners, these drew the most bytes among ${BANKS[0]} banks:\n`,
+);
 for (const { strategy } of costs.slice(0, RANKS.length))
   console.log(`- \`${strategy}\` ${resolveAdversary(strategy).description}.`);

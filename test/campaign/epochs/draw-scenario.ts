@@ -1,7 +1,12 @@
 import { PROFILES, type Profile, STATISTICS_MODES } from '../../../src/consortium/manifest/parameters.js';
 import { OLDEST_PROTOCOL } from '../../../src/consortium/manifest/protocol-version.js';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
-import { adversaries, LEADER_STRATEGIES, OPRF_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
+import {
+  adversaries,
+  LEADER_STRATEGIES,
+  OPRF_STRATEGIES,
+  OWNER_STRATEGIES,
+} from '../../../src/sim/adversaries/adversaries.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import type { NetworkModel, Partition } from '../../../src/virtual/network.js';
 import { Random } from '../../../src/virtual/random.js';
@@ -12,7 +17,7 @@ import { FALSE_PLACEHOLDERS, withBadRows } from './bad-rows.js';
 import { BASE_STRATEGIES, withHistory } from './history.js';
 import { idsOf } from './inputs.js';
 import { banksForLatest, STALE_VALUES, withNewerValues } from './newer-values.js';
-import { OWNER_STRATEGIES, withOwners } from './owners.js';
+import { withOwners } from './owners.js';
 import { withChangeTo, withGuardedProfile, withPrivateProfile } from './profiles.js';
 import { drawCrashes, drawReconfiguration, drawRecovery } from './recovery.js';
 import { withRuns } from './runs.js';

@@ -5,19 +5,12 @@ import type { Dataset } from '../../../src/data/records/dataset.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { Outcome } from '../../../src/protocol/model/outcome/outcome.js';
 import type { ReconcileRequest } from '../../../src/protocol/model/outcome/request.js';
+import { OWNER_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
 import type { GeneratedDatasets } from '../../../src/sim/datasets/generate.js';
 import { codeAt, OwnedPayments } from '../../../src/sim/datasets/owned-payments.js';
 import { Random } from '../../../src/virtual/random.js';
 import type { OwnersPlan, Scenario } from './scenario.js';
 
-/** The strategies that are drawn only here. */
-export const OWNER_STRATEGIES = [
-  'forge-rows',
-  'withhold-rows',
-  'flood-rows',
-  'claim-seen-rows',
-  'second-rows',
-];
 /** The share of the scenarios that have owners, among those whose terms allow them. */
 const OWNERS_SHARE = 0.8;
 /** The share of those in which the Byzantine banks attack the rules on owners. */
@@ -80,7 +73,9 @@ function withAttack(scenario: Scenario, random: Random): Scenario {
   // While an honest bank is down, an extra Byzantine bank must not withhold anything.
   if (scenario.outages?.length || !random.chance(ATTACK_SHARE)) return scenario;
   const strategy =
-    scenario.oprf && random.chance(0.4) ? 'second-rows' : random.pick(OWNER_STRATEGIES.slice(0, -1));
+    scenario.oprf && random.chance(0.4)
+      ? 'second-rows'
+      : random.pick(OWNER_STRATEGIES.filter((name) => name !== 'second-rows'));
   const byzantine = scenario.byzantine.map((member) => ({
     ...member,
     strategies: [strategy, ...member.strategies],
