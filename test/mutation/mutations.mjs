@@ -15,6 +15,7 @@ import { linearStart } from './mutations/linear-start.mjs';
 import { log } from './mutations/log.mjs';
 import { lostLogs } from './mutations/lost-logs.mjs';
 import { oprf } from './mutations/oprf.mjs';
+import { owners } from './mutations/owners.mjs';
 import { placeholders } from './mutations/placeholders.mjs';
 import { recovery } from './mutations/recovery.mjs';
 import { recoveryChecks } from './mutations/recovery-checks.mjs';
@@ -31,6 +32,7 @@ export const MUTATIONS_BY_SUBJECT = {
   Validity: validity,
   'The newest value': latest,
   'The reconcile function': resolution,
+  Owners: owners,
   Placeholders: placeholders,
   'Unreadable rows': unreadableRows,
   Corrections: corrections,
