@@ -1,9 +1,12 @@
 /** Turns generated payments into a table with owners, whose key also names the bank that keeps the payment. */
 
 import { parseSchema } from '../../data/definition/schema-json.js';
+import type { OwnerCodes } from '../../data/owners/owners.js';
 import { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
+import type { GeneratedDatasets } from './generate.js';
+import { shareRecords } from './share-records.js';
 
 /** The characters of a code, which are digits. */
 const CODE_LENGTH = 4;
@@ -47,4 +50,30 @@ export class OwnedPayments {
     const records = payments.map((values) => [...values, codeAt(this.codeOf(values)) + suffix]);
     return Dataset.fromRecords(this.schema, records);
   }
+}
+
+/** Returns the term `owners` for the datasets of {@link withOwners}, in which each bank has one code. */
+export const oneCodeEach = (banks: readonly string[]): OwnerCodes =>
+  Object.fromEntries(banks.map((bank, i) => [bank, [codeAt(i)]]));
+
+/**
+ * Gives each bank an equal share of the generated payments. An owner holds the true version of its rows. The other
+ * banks copy them an epoch later, and only those copies have errors.
+ */
+export function withOwners(epochs: readonly GeneratedDatasets[]): GeneratedDatasets[] {
+  const [first] = epochs;
+  const table = new OwnedPayments(first!.schema, first!.datasets.length);
+  const paymentsIn = ({ entries }: Dataset) => entries.map(({ values }) => values);
+
+  return epochs.map(({ truth }, epoch) => {
+    const today = paymentsIn(truth);
+    const datasets = epochs[Math.max(0, epoch - 1)]!.datasets.map((copy, bank) =>
+      table.datasetOf([
+        ...today.filter((values) => table.codeOf(values) === bank),
+        ...paymentsIn(copy).filter((values) => table.codeOf(values) !== bank),
+      ]),
+    );
+    const [shared, ...copies] = shareRecords(table.schema, [table.datasetOf(today), ...datasets]);
+    return { schema: table.schema, truth: shared!, datasets: copies };
+  });
 }

@@ -17,6 +17,7 @@ import { Random } from '../../virtual/random.js';
 import { resolveAdversary } from '../adversaries/adversaries.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import { DEFAULT_CHURN, generateEpochs, type SourceTable, type TruthCache } from '../datasets/generate.js';
+import { oneCodeEach, withOwners } from '../datasets/owned-payments.js';
 import { checkDataOptions, type DataOptions, shareOption } from './generate-datasets.js';
 import {
   booleanOption,
@@ -51,6 +52,12 @@ export interface GeneratedOptions extends DataOptions {
    * Banks make new errors in each epoch.
    */
   readonly churn?: number;
+  /**
+   * Gives each bank an equal share of the rows, whose key then has the further field `bank`. Only the owner has a
+   * change at once, and the other banks copy it an epoch later. The default of `epochs` becomes 2.
+   * @experimental
+   */
+  readonly owned?: boolean;
 }
 
 /** The options of a simulation on generated data. */
@@ -69,6 +76,7 @@ const OPTIONS: Readonly<Record<keyof GeneratedPlanOptions, true | 'internal'>> =
   seed: true,
   epochs: true,
   churn: true,
+  owned: true,
   ...NETWORK_OPTIONS,
   ...DRY_RUN_OPTIONS,
 };
@@ -102,7 +110,11 @@ export async function planOnGeneratedData(
     throwOptionError('actualFaults', 'is above 0, but no adversary is named');
   }
   expectBankForEach(named, byzantine, banks);
-  const epochs = integerOption('epochs', options.epochs ?? 1, 1, 10_000);
+  const owned = booleanOption('owned', options.owned);
+  if (options.owners !== undefined) {
+    throwOptionError('owners', 'needs a table of your own; the option "owned" gives generated rows to banks');
+  }
+  const epochs = integerOption('epochs', options.epochs ?? (owned ? 2 : 1), 1, 10_000);
   const seed = integerOption('seed', options.seed ?? 1, 0, Number.MAX_SAFE_INTEGER);
   const shape = checkDataOptions(options, banks);
   const { records, divergence, disputed, noise } = shape;
@@ -114,11 +126,13 @@ export async function planOnGeneratedData(
   const chosen = places.slice(0, byzantine).sort((a, b) => a - b);
   const adversaries = new Map(chosen.map((bank, i) => [bank, named[i % named.length]!]));
   const honest = places.filter((bank) => !adversaries.has(bank)).sort((a, b) => a - b);
-  const data = generateEpochs({ ...shape, churn, banks, faults, random, honest, epochs, truths, table });
+  const voted = generateEpochs({ ...shape, churn, banks, faults, random, honest, epochs, truths, table });
+  const data = owned ? withOwners(voted) : voted;
   const epochDatasets = data.map(({ datasets }) => datasets);
   const { schema } = data[0]!;
-  const setup = await setUpDryRun(options, { schema, faults, seed, epochs: epochDatasets });
   const names = bankNames(schema, banks);
+  const terms = owned ? { ...options, owners: oneCodeEach(names) } : options;
+  const setup = await setUpDryRun(terms, { schema, faults, seed, epochs: epochDatasets });
   return {
     ...setup,
     manifestParameters: {
@@ -140,6 +154,7 @@ export async function planOnGeneratedData(
       ...(options.noise === undefined ? {} : { noise }),
       epochs,
       ...(epochs > 1 && { churn }),
+      ...(owned && { owned: 'yes' }),
     },
     compress: booleanOption('compress', options.compress),
   };

@@ -222,6 +222,13 @@ it('compares a later day with a broadcast of its changes, which has only digests
   expect(quiet.bytes).toBeLessThan(busy.bytes!);
 });
 
+it('brings a later day’s changes to the table if only their owners have them, who alone broadcast them', () => {
+  const day = laterDay(read('records=200&errors=0&changes=owner'), bls, () => {});
+  expect(day).toMatchObject({ changed: 2, arrived: 2 });
+  // Each of 12 links carries at most 64 bytes without a change, and each change goes to three banks.
+  expect(day.compressedChangesBytes).toBeLessThan(12 * 64 + 2 * 3 * 130);
+});
+
 it('lists each group of strategies in one piece, and sorted', () => {
   const groups = OFFERED.strategy.map(([, , , group]) => group);
   const sorted = [...new Set(groups)].flatMap((group) =>

@@ -9,7 +9,8 @@ import { BOUNDS, type Choice, DEFAULT_SCENARIO, fragmentOf } from '../play/scena
 type Option = readonly [value: string, label: string, hint?: string, group?: string];
 
 /** The conditions of a strategy that the playground's consortium and table never meet. */
-const UNMET = /^(with proofs|with a reconcile function|private profile|if a field has the rule latest)/;
+const UNMET =
+  /^(with proofs|with owners|with a reconcile function|private profile|if a field has the rule latest)/;
 
 const RUNNABLE = STRATEGY_TARGETS.filter(({ description }) => !UNMET.test(description));
 
@@ -44,6 +45,14 @@ export const OFFERED: Readonly<Record<Choice, readonly Option[]>> = {
   statistics: [
     ['none', 'no'],
     ['on', 'yes'],
+  ],
+  changes: [
+    ['all', 'all banks'],
+    [
+      'owner',
+      'only the row’s owner',
+      'Each bank owns a share of the payments. It affects only “A later day”, below.',
+    ],
   ],
   network: [
     ['synchronous', 'reliable'],
@@ -150,7 +159,7 @@ They can agree while fewer than a third are <em>Byzantine</em>, that is, break t
 <form><div class="fields">
 <fieldset><legend>Banks</legend>${number('banks', 'Banks')}${number('byzantine', 'Byzantine banks')}<p class="hint" id="tolerated"></p>${choice('lead', 'Byzantine banks lead')}</fieldset>
 <fieldset><legend>Attack</legend>${choice('strategy', 'Strategy')}${choice('second', 'Every second Byzantine bank')}<p class="hint" id="adjusted" role="status"></p>${choice('fault', 'In PBFT and Raft')}</fieldset>
-<fieldset><legend>Data</legend>${number('records', 'Payments per bank')}${number('errors', '% with one slip')}${number('disputes', '% in dispute')}${choice('statistics', 'Column totals')}${choice('profile', 'Privacy profile')}</fieldset>
+<fieldset><legend>Data</legend>${number('records', 'Payments per bank')}${number('errors', '% with one slip')}${number('disputes', '% in dispute')}${choice('statistics', 'Column totals')}${choice('profile', 'Privacy profile')}${choice('changes', 'Who has a later day’s changes')}</fieldset>
 <fieldset><legend>Network</legend>${choice('network', 'Links')}${number('latency', 'Delay in ms')}${number('seed', 'Seed of chance')}</fieldset>
 </div><div class="controls"><button class="primary">Run</button></div></form>
 </section>

@@ -136,8 +136,12 @@ export function showLaterDay(day) {
   $('#later-day').textContent = day ? laterDayInWords(day) : 'Not run yet.';
 }
 
-function laterDayInWords({ changed, bytes, compressedChangesBytes }) {
+function laterDayInWords({ changed, arrived, bytes, compressedChangesBytes }) {
   if (bytes === null) return 'The banks did not seal both days, so nothing is compared.';
-  const compared = comparedWith(bytes, compressedChangesBytes, 'a broadcast of compressed changes');
-  return `With ${counted(changed, 'changed payment')}, Concordat sends ${byteSize(bytes)}: ${compared} (${byteSize(compressedChangesBytes)}).`;
+  const hasOwners = arrived !== undefined;
+  const rival = hasOwners ? 'the owners’ compressed broadcast' : 'a broadcast of compressed changes';
+  const compared = comparedWith(bytes, compressedChangesBytes, rival);
+  const cost = `With ${counted(changed, 'changed payment')}, Concordat sends ${byteSize(bytes)}: ${compared} (${byteSize(compressedChangesBytes)}).`;
+  if (!hasOwners) return cost;
+  return `${cost} Only its owner knew of each change, and ${arrived} of ${changed} reached the sealed table.`;
 }

@@ -3,9 +3,11 @@ import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { defaultSuite, type Suite } from '../../../src/consortium/signing/suite.js';
 import type { Bls } from '../../../src/crypto/bls/bls.js';
 import { BankSecrets } from '../../../src/crypto/keys/keys.js';
+import { ownerField } from '../../../src/data/schema/field.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import { type GeneratedDatasets, generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
+import { oneCodeEach } from '../../../src/sim/datasets/owned-payments.js';
 import type { SimulatedConsortiumOptions } from '../../../src/sim/hosts/consortium-options.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
@@ -60,8 +62,16 @@ export const dataOptionsOf = ({ banks, records, errors, disputes }: Scenario) =>
   disputed: disputes / 100,
 });
 
-/** Builds the consortium, the network and the data of a scenario that `readScenario` has validated. */
-export function prepare(scenario: Scenario, bls: Bls, onProgress: (text: string) => void): PreparedScenario {
+/**
+ * Builds the consortium, the network and the data of a scenario that `readScenario` has validated.
+ * @param given the data, if it is not the scenario's first day. If it has owners, each bank has one code.
+ */
+export function prepare(
+  scenario: Scenario,
+  bls: Bls,
+  onProgress: (text: string) => void,
+  given?: GeneratedDatasets,
+): PreparedScenario {
   const { banks, seed, strategy, second, profile, statistics } = scenario;
   const all = Array.from({ length: banks }, (_, bank) => bank);
   const keys = all.map((bank) => {
@@ -77,7 +87,7 @@ export function prepare(scenario: Scenario, bls: Bls, onProgress: (text: string)
     name: 'Playground',
     ids: all.map((bank) => `bank-${bank + 1}`),
     faults,
-    schema: PAYMENTS,
+    schema: given?.schema ?? PAYMENTS,
     suite,
     random,
     keys,
@@ -85,7 +95,11 @@ export function prepare(scenario: Scenario, bls: Bls, onProgress: (text: string)
   const consortium = createConsortium({
     ...setup,
     profile,
-    parameters: { delta: network.deltaMs, statistics },
+    parameters: {
+      delta: network.deltaMs,
+      statistics,
+      ...(ownerField(setup.schema) >= 0 && { owners: oneCodeEach(setup.ids) }),
+    },
   });
   const { schedule } = genesisChain(consortium.manifest);
   const byzantine = (scenario.lead === 'first' ? schedule : schedule.toReversed()).slice(
@@ -99,7 +113,7 @@ export function prepare(scenario: Scenario, bls: Bls, onProgress: (text: string)
     ]),
   );
   const honest = all.filter((bank) => !adversaries.has(bank));
-  const data = generate({ ...dataOptionsOf(scenario), random, honest });
+  const data = given ?? generate({ ...dataOptionsOf(scenario), random, honest });
   const createOrderingConsortium = (): Consortium => createConsortium(setup);
   return { consortium, createOrderingConsortium, suite, network, adversaries, honest, data, seed };
 }
