@@ -23,8 +23,10 @@ describe('generated payments with owners', () => {
     const [withOwners, byAll] = [await sweep({ ...grid, owned: true }), await sweep(grid)];
     expect([withOwners.owned, byAll.owned]).toEqual([true, undefined]);
     // One of four banks sends each row, which is longer by its code.
-    const share = withOwners.rows[1]!.naiveChangesBytes / byAll.rows[1]!.naiveChangesBytes;
-    expect(share).toBeGreaterThan(1 / 4);
-    expect(share).toBeLessThan(1 / 3);
+    for (const epoch of [0, 1]) {
+      const share = withOwners.rows[epoch]!.naiveChangesBytes / byAll.rows[epoch]!.naiveChangesBytes;
+      expect(share).toBeGreaterThan(1 / 4);
+      expect(share).toBeLessThan(1 / 3);
+    }
   });
 });

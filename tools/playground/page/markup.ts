@@ -48,11 +48,7 @@ export const OFFERED: Readonly<Record<Choice, readonly Option[]>> = {
   ],
   changes: [
     ['all', 'all banks'],
-    [
-      'owner',
-      'only the row’s owner',
-      'Each bank owns a share of the payments. It affects only “A later day”, below.',
-    ],
+    ['owner', 'the owner', 'Each bank owns a share of the payments. It affects only “A later day”, below.'],
   ],
   network: [
     ['synchronous', 'reliable'],
