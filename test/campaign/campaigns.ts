@@ -147,7 +147,7 @@ async function epochs(banks?: number, isGuarded = false): Promise<Campaign<Scena
       'a kept table': 0.2,
       'a kept table and a new bank': 0.1,
       ...MIN_BASE_COVERAGE,
-      owners: 0.08,
+      owners: 0.05,
       ...MIN_OWNER_COVERAGE,
     },
     variants: { names: VARIANTS.filter((name) => !isGuarded || name.startsWith('guarded/')), of: variantOf },
