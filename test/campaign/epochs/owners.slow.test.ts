@@ -54,6 +54,17 @@ describe('on a table with owners, every guarantee holds', () => {
     expect(campaign.run(scenario).violations).toEqual([]);
   });
 
+  it('while an owner claims its rows of the base as new keys', () => {
+    const history = { changed: 0, removed: 0, lagging: 0 };
+    const scenario = {
+      ...attackedBy('false-new-keys'),
+      history,
+      owners: { ...owners, holders: [0], news: 0 },
+    };
+    const { violations, acted } = campaign.run({ ...scenario, disputed: 0, divergence: 0 });
+    expect([violations, [...acted]]).toEqual([[], ['false-new-keys']]);
+  });
+
   const others = Object.keys(adversaries).filter((name) => !OWNER_STRATEGIES.includes(name));
   it.each(others)('under the strategy %s', { tags: 'long' }, (strategy) => {
     expect(campaign.run(attackedBy(strategy)).violations).toEqual([]);
