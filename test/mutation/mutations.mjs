@@ -16,6 +16,7 @@ import { log } from './mutations/log.mjs';
 import { lostLogs } from './mutations/lost-logs.mjs';
 import { oprf } from './mutations/oprf.mjs';
 import { ownedTables } from './mutations/owned-tables.mjs';
+import { owners } from './mutations/owners.mjs';
 import { placeholders } from './mutations/placeholders.mjs';
 import { recovery } from './mutations/recovery.mjs';
 import { recoveryChecks } from './mutations/recovery-checks.mjs';
@@ -32,6 +33,7 @@ export const MUTATIONS_BY_SUBJECT = {
   Validity: validity,
   'The newest value': latest,
   'The reconcile function': resolution,
+  Owners: owners,
   Placeholders: placeholders,
   'Unreadable rows': unreadableRows,
   Corrections: corrections,
