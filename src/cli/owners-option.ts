@@ -1,7 +1,16 @@
+// The option `--owners`, which names a file with the term `owners`.
+
 import { Option } from 'commander';
-import { isOwnerCodes, OWNERS_FORM } from '../consortium/manifest/owner-terms.js';
+import {
+  isOwnerCodes,
+  OWNERS_FORM,
+  ownersFault,
+  unreadableCodeFault,
+} from '../consortium/manifest/owner-terms.js';
 import type { OwnerCodes } from '../data/owners/owners.js';
-import { throwInputError } from '../system/errors.js';
+import { ownerField } from '../data/schema/field.js';
+import type { Schema } from '../data/schema/schema.js';
+import { throwInputError, throwUsageError } from '../system/errors.js';
 import { readJson } from '../system/input.js';
 
 /** @throws `INPUT_UNREADABLE` */
@@ -10,9 +19,32 @@ function readOwners(file: string): OwnerCodes {
   return isOwnerCodes(json) ? json : throwInputError(file, `it ${OWNERS_FORM}`);
 }
 
-/** Returns the option that names a file with the term `owners`. Its value is the content of that file. */
-export const ownersOption = (): Option =>
-  new Option(
-    '--owners <owners.json>',
-    'the codes of each bank, if the schema has an "owner" (experimental)',
-  ).argParser(readOwners);
+/** Returns the option with the file's name as its value, for a command that repeats it in a hint. */
+export const ownersFileOption = (): Option =>
+  new Option('--owners <owners.json>', 'the codes of each bank, if the schema has an "owner" (experimental)');
+
+/** Returns the option with the file's content as its value. */
+export const ownersOption = (): Option => ownersFileOption().argParser(readOwners);
+
+/**
+ * Reads the file of `--owners`, and checks its codes against a schema.
+ * @param banks the only banks that it may name; by default any
+ * @throws `USAGE_INVALID` if the schema has no owner; `INPUT_UNREADABLE`
+ */
+export function readOwnersFor(schema: Schema, file: string, banks?: readonly string[]): OwnerCodes {
+  if (ownerField(schema) < 0) {
+    throwUsageError('--owners needs a --schema whose "owner" names a key field: see docs/guides/owners.md');
+  }
+  const owners = readOwners(file);
+  const table = { schema, parameters: { owners } };
+  const fault = ownersFault(table, banks ?? Object.keys(owners)) ?? unreadableCodeFault(table);
+  return fault ? throwInputError(file, fault) : owners;
+}
+
+/** Says that a schema with an owner needs `--owners`. Returns null for any other schema. */
+export function missingOwners(schema: Schema): string | null {
+  const field = schema.fields[ownerField(schema)];
+  return field
+    ? `the schema takes the owner of a row from "${field.name}", so add --owners owners.json. That file ${OWNERS_FORM}`
+    : null;
+}

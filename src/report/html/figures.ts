@@ -1,6 +1,6 @@
-import type { BankReport, KeyCounts, Report } from '../model/report.js';
+import type { BankReport, Report } from '../model/report.js';
 import { STATE_MARK } from '../text/bank-words.js';
-import { CLASS_WORD } from '../text/findings.js';
+import { CLASS_WORD, classWords } from '../text/findings.js';
 import { byteSize, comparedWith, counted, grouped, percent, ratio } from '../text/numbers.js';
 import { type Html, html } from './html.js';
 import { stepOf } from './phases.js';
@@ -41,10 +41,10 @@ export const bankAxis = (
 });
 
 /** Returns the chart of keys by class, or null if no key was classified. */
-export function keysFigure(keys: KeyCounts): Figure | null {
+export function keysFigure({ keys, owners }: Pick<Report, 'keys' | 'owners'>): Figure | null {
   const parts = [
     { name: CLASS_WORD.unanimous, count: keys.unanimous, colour: 'green' },
-    { name: CLASS_WORD.settled, count: keys.settled, colour: 'blue' },
+    { name: classWords(owners !== undefined).settled, count: keys.settled, colour: 'blue' },
     { name: 'disputed, decided', count: keys.disputed - keys.unresolved, colour: 'teal' },
     { name: 'disputed, unresolved', count: keys.unresolved, colour: 'amber' },
     { name: CLASS_WORD.unvouched, count: keys.unvouched, colour: 'red' },

@@ -7,7 +7,7 @@ import { dataTable, numberCell, tableRow } from './table.js';
 const SHADES = 4;
 
 /** Renders the totals of the breaks: a grid of banks against fields, and a table by field. */
-export function totalsTables({ byBank, byField, tolerated }: Differences): Html {
+export function totalsTables({ byBank, byField, tolerated, owned }: Differences): Html {
   const fields = byField.map((each) =>
     tableRow(
       html`<td class="word">${each.field ?? 'whole record'}</td>`,
@@ -20,7 +20,7 @@ export function totalsTables({ byBank, byField, tolerated }: Differences): Html 
   const heads = [
     'Field',
     ['Rows without a result'],
-    ['Rows outvoted'],
+    [owned?.decided ? 'Rows decided' : 'Rows outvoted'],
     ...(tolerated > 0 ? ([['Within tolerance']] as const) : []),
     ['Largest difference'],
   ] as const;

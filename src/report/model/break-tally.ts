@@ -1,4 +1,4 @@
-import { firstBreaks } from './break-order.js';
+import { firstBreaks, type ShownState, shownState } from './break-order.js';
 import type { NamedBreak } from './outcome-details.js';
 import type { ShownBreak } from './shown-break.js';
 
@@ -15,7 +15,7 @@ export class BreakTally {
   loneKeys = 0;
   /** The breaks with which `breaks.csv` begins. */
   first: readonly NamedBreak[] = [];
-  readonly byState = new Map<NamedBreak['state'], number>();
+  readonly byState = new Map<ShownState, number>();
   /** The number of breaks in each field, and with each fault of a whole row. */
   readonly bySubject = new Map<string, number>();
 
@@ -24,7 +24,7 @@ export class BreakTally {
     this.first = firstBreaks(this.first.concat(breaks), MAX_SHOWN);
     for (const each of breaks) {
       if (isLoneKey(each)) this.loneKeys++;
-      increment(this.byState, each.state);
+      increment(this.byState, shownState(each));
       increment(this.bySubject, subjectOf(each));
     }
   }

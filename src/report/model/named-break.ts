@@ -78,7 +78,7 @@ export function nameBreak(
   agreedOf: (keyDigest: Uint8Array) => OutcomeRow | undefined,
 ): NamedBreak {
   const { id, entry, field: name, about, state, reason, cause, agreed } = found;
-  const { holders, dissenters, sides, support, unreadable } = found;
+  const { holders, dissenters, sides, support, owner, unreadable } = found;
   const keyText = entry === null ? null : formatKey(schema, entry.values);
   const fieldIndex = schema.fields.findIndex((each) => each.name === name);
   const field = schema.fields[fieldIndex];
@@ -98,6 +98,7 @@ export function nameBreak(
     sides: nameSides(schema, fieldIndex, found),
     ...(about && { about }),
     ...(cause && { cause }),
+    ...(owner && { owner }),
     ...(unreadable && { unreadable }),
     ...(row && { agreedRecord: recordOf(schema, row) }),
   };

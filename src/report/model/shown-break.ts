@@ -7,7 +7,7 @@ import type { NamedBreak, NamedRecord, NamedSide } from './named-break.js';
  * A break as a page shows it. It is plain JSON, and has no fact that the break's line in `breaks.csv` lacks.
  * Its texts are exact: they are neither cut nor escaped.
  */
-export interface ShownBreak extends Pick<NamedBreak, 'field' | 'state' | 'reason' | 'dissenters'> {
+export interface ShownBreak extends Pick<NamedBreak, 'field' | 'state' | 'reason' | 'dissenters' | 'owner'> {
   /** The key's text, or null if the reader may not know it. */
   readonly key: string | null;
   /** The key's id, if other banks know the key only by it. */
@@ -44,6 +44,7 @@ export function shownBreak(named: NamedBreak): ShownBreak {
     ),
     difference: named.difference?.text ?? null,
     isRepeat: named.isRepeat ?? false,
+    ...(named.owner && { owner: named.owner }),
   };
 }
 

@@ -11,7 +11,7 @@ import type { StatisticsReport } from './report.js';
 
 /** The parts of a manifest that the figures of an epoch depend on. */
 export type ReportedManifest = Pick<Manifest, 'banks' | 'parameters' | 'schema' | 'quorum' | 'faults'> &
-  Partial<Pick<Manifest, 'oprf' | 'proofs' | 'totalsRoute'>>;
+  Partial<Pick<Manifest, 'oprf' | 'owners' | 'proofs' | 'totalsRoute'>>;
 
 /**
  * Returns a sentence on why a sealed epoch has no statistics totals although the statistics mode is

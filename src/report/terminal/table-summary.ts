@@ -66,7 +66,7 @@ export function tableSummaryLines(table: TableReport, paint: Paint, lastFacts: r
     ...tableBreakLines(table, manifest, paint),
     ...labelledLines(differenceFacts(report, findings), paint),
     ...labelledLines(listed('Next', steps), paint),
-    ...(keys.total > 0 ? keyLines(keys, true, paint) : []),
+    ...(keys.total > 0 ? keyLines(report, true, paint) : []),
     ...labelledLines([['Notices', staleInWords(table)], ['Root hash', table.root], ...lastFacts], paint),
   ];
 }

@@ -86,7 +86,7 @@ export class HaltDetector {
     nameOf: NameOf,
     readFailure: string | null = null,
   ): Halt | null {
-    const { proofs, parameters } = machine.parts.manifest;
+    const { owners, proofs, parameters } = machine.parts.manifest;
     const workMs = (proofs?.provingTime ?? 0) + (parameters.reconcileFunction?.timeLimitMs ?? 0);
     const limitMs = PATIENCE_MS + (epochs.oprfWaitMs ?? 0) + (epochs.gatherMs ?? 0) + workMs;
     const isOverdue = stall.waitedMs - this.progress.waitedMs > limitMs || this.retries > TOLERATED_RETRIES;
@@ -97,8 +97,18 @@ export class HaltDetector {
     const banks = indices.map(nameOf).sort();
     const isGuess = !this.#findCause(stall, machine, false);
     const isFirstEpoch = !machine.parts.barrier!.core.isReplaceable;
+    const isOwnersStart = owners !== undefined && !machine.parts.bank.chain.base?.rows;
     const { maxDifferences } = parameters;
-    const reason = describeHalt({ epoch, cause, banks, isGuess, isFirstEpoch, maxDifferences, readFailure });
+    const reason = describeHalt({
+      epoch,
+      cause,
+      banks,
+      isGuess,
+      isFirstEpoch,
+      isOwnersStart,
+      maxDifferences,
+      readFailure,
+    });
     return { epoch, cause, banks, remedy, reason };
   }
 

@@ -13,7 +13,7 @@ import type { EpochMachine } from '../../../protocol/bank/machine/epoch-machine.
 import type { Output, SealedOutput } from '../../../protocol/effects/effects.js';
 import { notComparedOf } from '../../../protocol/effects/sealed-output.js';
 import { evidenceName } from '../../../protocol/model/evidence/format.js';
-import { notComparedInWords } from '../../../report/text/not-compared.js';
+import { notComparedInWords, OWNER_REMEDIES } from '../../../report/text/not-compared.js';
 import { allInWords } from '../../../report/text/numbers.js';
 import { now } from '../../epochs/node.js';
 import { bankError, type Halt } from '../../service/bank-error.js';
@@ -479,7 +479,11 @@ export class EpochReporter {
       const { bank: peer, keys, cause, field } = entry;
       const absenceAdvice =
         peer === config.bank ? this.ownAbsenceAdvice(epoch) : this.#absenceAdviceFor(peer, epoch);
-      const advice = cause === 'left-out' ? absenceAdvice : undefined;
+      const remedies: Partial<Record<typeof cause, string | undefined>> = {
+        ...OWNER_REMEDIES,
+        'left-out': absenceAdvice,
+      };
+      const advice = remedies[cause];
       const finding = `not compared in epoch ${epoch}: ${notComparedInWords([entry])}`;
       const reason = advice ? `${finding}; ${advice}` : finding;
       log.write('warn', 'not compared', { epoch, peer, keys, cause, field, advice });

@@ -71,6 +71,13 @@ const FIRST_EPOCH_ACTION = [
   `see "The first epoch of a manifest is halted" in ${RUNBOOK}.`,
 ].join(' ');
 
+/** Replaces that advice at the start of a table with owners, where a whole copy differs from a bank's own rows. */
+const OWNERS_START_ACTION = [
+  'Correct any wrong export.',
+  'All banks must start in the same way: each with a whole copy, or each with only its own rows, which need not fit into one epoch.',
+  'See docs/guides/owners.md.',
+].join(' ');
+
 const HEAVY_EPOCH =
   'Keep the nodes running, because it may only be slow. If it seals late, all operators should double Δ with `concordat node change --delta MILLISECONDS`.';
 
@@ -83,6 +90,8 @@ export interface HaltFindings {
   readonly isGuess: boolean;
   /** Whether the manifest in force has yet to seal an epoch. */
   readonly isFirstEpoch: boolean;
+  /** Whether the table has owners and no sealed rows, so that a bank with a copy claims all of it. */
+  readonly isOwnersStart: boolean;
   /** The manifest's limit on the keys in which two banks differ. */
   readonly maxDifferences: number;
   /** The reason why this bank's last read of its records failed, as a clause, or null. */
@@ -106,16 +115,21 @@ export function describeHalt(findings: HaltFindings): string {
 }
 
 /** Returns the sentences that follow the cause. */
-function adviceOn({ cause, isGuess, isFirstEpoch, maxDifferences, readFailure }: HaltFindings): string {
+function adviceOn(findings: HaltFindings): string {
+  const { cause, isGuess, readFailure } = findings;
   const [remedy] = HALT_CAUSES[cause];
-  const needsFirstSeal = remedy === 'reduce-differences' && isFirstEpoch;
-  const action = needsFirstSeal
-    ? FIRST_EPOCH_ACTION
-    : ACTIONS[remedy].replace('LIMIT', String(maxDifferences));
+  const action = actionOn(findings);
   // A recovery needs no export, so a failed read would only distract from it.
   if (remedy === 'recover') return action;
   if (readFailure && remedy === 'fix-records') return `At this bank, ${readFailure}. ${action}`;
   if (readFailure) return `${action} Also, at this bank ${readFailure}. Fix that first.`;
   const mayBeHeavy = isGuess && (remedy === 'start-banks' || remedy === 'inspect');
   return mayBeHeavy ? `${action} ${HEAVY_EPOCH}` : action;
+}
+
+function actionOn({ cause, isFirstEpoch, isOwnersStart, maxDifferences }: HaltFindings): string {
+  const [remedy] = HALT_CAUSES[cause];
+  if (remedy !== 'reduce-differences') return ACTIONS[remedy];
+  if (isOwnersStart) return OWNERS_START_ACTION;
+  return isFirstEpoch ? FIRST_EPOCH_ACTION : ACTIONS[remedy].replace('LIMIT', String(maxDifferences));
 }

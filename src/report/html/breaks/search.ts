@@ -4,6 +4,7 @@
  */
 
 import { countOccurrences } from '../../../data/maps.js';
+import { type ShownState, shownState } from '../../model/break-order.js';
 import { subjectOf } from '../../model/break-tally.js';
 import { WHOLE_RECORD, wholeOf } from '../../model/differences.js';
 import { concerns, type ShownBreak } from '../../model/shown-break.js';
@@ -32,7 +33,7 @@ export interface BreakFilter {
   readonly key: string;
   /** A bank that the break {@link concerns}. */
   readonly bank: string;
-  readonly state: ShownBreak['state'] | '';
+  readonly state: ShownState | '';
 }
 
 /** Filters the breaks of one report or ledger. */
@@ -59,7 +60,7 @@ export class BreakSearch {
     const named = [bank, owner, ...banksNamedBy(typed, templates)].filter(Boolean);
     // For each template, these are the words that its rows must supply. Null excludes the template.
     const wantedWords = templates.map((template) => {
-      if ((state && template.state !== state) || (bank && !concerns(template, bank))) return null;
+      if ((state && shownState(template) !== state) || (bank && !concerns(template, bank))) return null;
       const text = words.length > 0 ? templateText(template, named) : '';
       return words.filter((isIn) => !isIn(text));
     });
@@ -83,7 +84,7 @@ export class BreakSearch {
     const all = counted(rows.length, 'break');
     if (found.length === rows.length) return `All ${all} match.`;
     if (found.length === 0) return `0 of ${all} match.`;
-    const states = countOccurrences(found.map((i) => templates[rows[i]![0]]!.state));
+    const states = countOccurrences(found.map((i) => shownState(templates[rows[i]![0]]!)));
     return `${grouped(found.length)} of ${all} match: ${countsByState(states)}.`;
   }
 }
@@ -143,8 +144,8 @@ function templateText(template: ShownBreak, named: readonly string[]): string {
     ...(field === null ? dissenters.map((bank) => wholeOf({ ...template, holders, unreadable }, bank)) : []),
     unreadable.length > 0 ? WHOLE_RECORD.unreadable : '',
     state,
-    STATE_NAMES[state],
-    COUNT_WORDS[state],
+    STATE_NAMES[shownState(template)],
+    COUNT_WORDS[shownState(template)],
     ...sides.filter(({ hasRecord }) => hasRecord || isLacked).map((side) => sideWords(side, template)),
     reason,
     ...banks,

@@ -4,11 +4,11 @@
  */
 
 import { isAgreedAbsent, ownSide } from '../../files/breaks-csv.js';
-import { URGENCY } from '../../model/break-order.js';
+import { SHOWN_STATES, type ShownState, shownState } from '../../model/break-order.js';
 import type { NamedRecord, NamedSide } from '../../model/named-break.js';
 import type { ShownBreak } from '../../model/shown-break.js';
 import { visibleText } from '../../text/excerpts.js';
-import { CLASS_WORD } from '../../text/findings.js';
+import { CLASS_WORD, DECIDED_BY_OWNER } from '../../text/findings.js';
 import { allInWords, counted, distance } from '../../text/numbers.js';
 import { type Html, html } from '../html.js';
 import { asCode, foldedText, foldedTexts } from '../long-text.js';
@@ -24,8 +24,9 @@ const MIN_BANK_WIDTH = 9.5;
 const KEY_SHARE = 1.4;
 
 /** The name of each state for people. breaks.csv has the names on the left. */
-export const STATE_NAMES: Readonly<Record<ShownBreak['state'], string>> = {
+export const STATE_NAMES: Readonly<Record<ShownState, string>> = {
   divergent: 'outvoted',
+  owned: DECIDED_BY_OWNER,
   unresolved: 'unresolved',
   unvouched: CLASS_WORD.unvouched,
 };
@@ -204,8 +205,8 @@ const FIELD: BreakColumn = {
 const STATE: BreakColumn = {
   title: 'State',
   kind: 'word',
-  render: ({ state }) => STATE_NAMES[state],
-  sortValue: ({ state }) => ({ kind: 'number', value: URGENCY.indexOf(state) }),
+  render: (shown) => STATE_NAMES[shownState(shown)],
+  sortValue: (shown) => ({ kind: 'number', value: SHOWN_STATES.indexOf(shownState(shown)) }),
 };
 
 const AGREED: BreakColumn = {
@@ -324,9 +325,10 @@ function marked(text: Html, side: NamedSide, shown: ShownBreak): Html {
 
 /** Renders what a bank holds, for its own column. */
 function bankHolding(shown: ShownBreak, texts: BreakTexts, bank: string): Html | string {
-  const { sides, isRepeat } = shown;
+  const { sides, isRepeat, owner } = shown;
   const side = ownSide(shown, bank);
-  if (!side) return isRepeat ? '' : html`<span class="soft">no input</span>`;
+  // A bank's copy of an owned row is known only to that bank.
+  if (!side) return isRepeat ? '' : html`<span class="soft">${owner ? 'unknown' : 'no input'}</span>`;
   const textOf = (each: NamedSide): Html => html`${holdingOf(each, shown, texts)}${toleranceNote(each)}`;
   const own = textOf(side);
   // Hidden or masked versions can look alike, so a number shows which banks hold the same one.

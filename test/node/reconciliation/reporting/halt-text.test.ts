@@ -33,13 +33,14 @@ const READ_FAILURES = [
 const textsOf = (cause: HaltFindings['cause'], banks: readonly string[]): string[] =>
   READ_FAILURES.flatMap((readFailure) =>
     [false, true].flatMap((isGuess) =>
-      [false, true].map((isFirstEpoch) =>
+      ['later', 'first', 'owners'].map((start) =>
         describeHalt({
           epoch: 123_456,
           cause,
           banks,
           isGuess,
-          isFirstEpoch,
+          isFirstEpoch: start !== 'later',
+          isOwnersStart: start === 'owners',
           maxDifferences: 1_000_000,
           readFailure,
         }),
@@ -47,7 +48,7 @@ const textsOf = (cause: HaltFindings['cause'], banks: readonly string[]): string
     ),
   );
 
-const PLAIN = { epoch: 0, isGuess: false, isFirstEpoch: false, maxDifferences: 1000, readFailure: null };
+const PLAIN = { epoch: 0, isGuess: false, isFirstEpoch: false, isOwnersStart: false, maxDifferences: 1000, readFailure: null };
 
 describe('the text of a halt', () => {
   it.each(CAUSES)('has at most 400 characters for %s, however many banks it concerns', (cause) => {
