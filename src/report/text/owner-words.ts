@@ -14,6 +14,10 @@ import { counted, fewInWords, grouped } from './numbers.js';
 /** The most codes that one line lists. */
 const MAX_CODES = 40;
 
+/** The advice for a table with owners that starts empty. */
+export const START_ALIKE =
+  'for the first epoch, all banks should export a whole copy, or all only their own rows: see docs/guides/owners.md';
+
 /** Lists the rows of each owner: `north 120, south 80, 3 without an owner`. */
 export function ownerRowsInWords({ owned, unowned }: OwnerRows): string {
   const counts = owned.map(({ bank, rows }) => `${quotedName(bank)} ${grouped(rows)}`);
