@@ -13,18 +13,18 @@ import type { Schema } from '../data/schema/schema.js';
 import { throwInputError, throwUsageError } from '../system/errors.js';
 import { readJson } from '../system/input.js';
 
-/** @throws `INPUT_UNREADABLE` */
-function readOwners(file: string): OwnerCodes {
+/**
+ * Reads the file of `--owners`.
+ * @throws `INPUT_UNREADABLE`
+ */
+export function readOwners(file: string): OwnerCodes {
   const json = readJson(file);
   return isOwnerCodes(json) ? json : throwInputError(file, `it ${OWNERS_FORM}`);
 }
 
-/** Returns the option with the file's name as its value, for a command that repeats it in a hint. */
-export const ownersFileOption = (): Option =>
+/** `--owners`. Its value is the name of the file. */
+export const ownersOption = (): Option =>
   new Option('--owners <owners.json>', 'the codes of each bank, if the schema has an "owner" (experimental)');
-
-/** Returns the option with the file's content as its value. */
-export const ownersOption = (): Option => ownersFileOption().argParser(readOwners);
 
 /**
  * Reads the file of `--owners`, and checks its codes against a schema.

@@ -2,7 +2,6 @@
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-// @ts-expect-error The example has no declarations.
 import { readSnapshots } from '../../../examples/bank-branches/snapshots.mjs';
 import { createKeys } from '../../../src/node/index.js';
 import { csvLine } from '../../../src/report/text/formats.js';
