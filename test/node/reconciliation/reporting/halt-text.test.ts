@@ -48,7 +48,14 @@ const textsOf = (cause: HaltFindings['cause'], banks: readonly string[]): string
     ),
   );
 
-const PLAIN = { epoch: 0, isGuess: false, isFirstEpoch: false, isOwnersStart: false, maxDifferences: 1000, readFailure: null };
+const PLAIN = {
+  epoch: 0,
+  isGuess: false,
+  isFirstEpoch: false,
+  isOwnersStart: false,
+  maxDifferences: 1000,
+  readFailure: null,
+};
 
 describe('the text of a halt', () => {
   it.each(CAUSES)('has at most 400 characters for %s, however many banks it concerns', (cause) => {
