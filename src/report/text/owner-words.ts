@@ -25,7 +25,7 @@ export function ownerRowsInWords({ owned, unowned }: OwnerRows): string {
 }
 
 /** Returns a short digest by which operators can compare maps that are too long to read out. */
-export const ownersDigest = (owners: OwnerCodes): string =>
+const ownersDigest = (owners: OwnerCodes): string =>
   toHex(sha256(encode(ownerCodesCodec, owners))).slice(0, 16);
 
 /** Counts the codes of each member: `north 2 codes, south 1 code; digest …`. */
