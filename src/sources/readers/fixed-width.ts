@@ -155,7 +155,9 @@ class RecordReader {
     this.#encoding = textStart(file) > 0 ? 'utf-8' : (dialect.encoding ?? 'utf-8');
     this.#isSingleByte = isSingleByte(this.#encoding);
     // The bytes of packed and binary numbers are no text, and may be valid UTF-8 by chance.
-    if (packed.length + binary.length === 0) expectNoUtf8(file.name, this.#encoding, blocksOf(file));
+    if (packed.length + binary.length === 0) {
+      expectNoUtf8(file.name, this.#encoding, recordsOf(file, layout, 0));
+    }
     const ofTrailer = [trailer?.count, trailer?.total];
     this.names = Object.keys(positions).filter((name) => name === trailer?.of || !ofTrailer.includes(name));
     this.#unpadded = new Set([...packed, ...binary].map((name) => this.names.indexOf(name)));
@@ -329,12 +331,6 @@ function unpacked(bytes: Buffer): string | null {
 function withLeadingSign(text: string): string {
   const index = /^\d*\D$/.test(text) ? SIGNED_DIGITS.indexOf(text.at(-1)!) : -1;
   return index < 0 ? text : `${index < 10 ? '' : '-'}${text.slice(0, -1)}${index % 10}`;
-}
-
-function* blocksOf(file: SourceBytes): Generator<Uint8Array> {
-  for (let offset = 0; offset < file.size; offset += MAX_RECORD_BYTES) {
-    yield file.read(offset, Math.min(file.size, offset + MAX_RECORD_BYTES));
-  }
 }
 
 function* recordsOf(

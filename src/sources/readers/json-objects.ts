@@ -2,11 +2,13 @@
 // member. This one only notes where each value is written, and allocates nothing until a cell is asked for.
 import { isUtf8 } from 'node:buffer';
 import { withoutExponent } from '../dialects/plain-number.js';
-import { ENCODING_ADVICE } from '../encodings/decode-text.js';
+import { notEncodedReason } from '../encodings/decode-text.js';
 import { throwSourceError } from '../source-error.js';
 import { JOINED_PARTS, type SourceBytes } from '../source-file.js';
 
 const CHUNK_BYTES = 2 ** 16;
+/** The length of the start of a file that chooses the remedy for an invalid byte. */
+const EXAMINED_BYTES = 2 ** 24;
 export const MAX_OBJECT_BYTES = 2 ** 20;
 export const MAX_DEPTH = 32;
 export const MAX_NAME_LENGTH = 256;
@@ -267,7 +269,8 @@ export class JsonObjects {
 
   #expectUtf8(end: number): void {
     if (isUtf8(this.#bytes.subarray(this.#start, end))) return;
-    this.#refuse(`the object is not UTF-8: ${ENCODING_ADVICE}`);
+    const start = this.file.read(0, Math.min(this.file.size, EXAMINED_BYTES));
+    this.#refuse(`the object ${notEncodedReason('utf-8', [start])}`);
   }
 
   #refuseObject(): never {

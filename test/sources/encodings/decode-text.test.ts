@@ -31,7 +31,7 @@ describe('the text of a file without a declared encoding', () => {
       utf8('\r\n4,x'),
     );
     expect(() => text(bytes)).toThrow(refused({ code: 'CSV_ENCODING', line: 4 }));
-    expect(() => text(bytes)).toThrow(/^b\.csv:4: the text is not UTF-8: .*"encoding".*--encoding/);
+    expect(() => text(bytes)).toThrow(/^b\.csv:4: the text is not UTF-8 here, but has UTF-8 in line 2/);
   });
 
   it('is refused where most bytes outside ASCII are of another encoding, even if some pass for letters', () => {

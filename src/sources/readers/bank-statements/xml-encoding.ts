@@ -1,8 +1,8 @@
 /** The choice of an XML file's encoding, after appendix F of XML 1.0. */
 
-import { isAscii, isUtf8 } from 'node:buffer';
 import { markedEncoding } from '../../../system/unicode.js';
 import { type Encoding, encodingNamed, isUtf16 } from '../../encodings/encodings.js';
+import { linesBeyondAscii, utf8Evidence } from '../../encodings/utf8-evidence.js';
 import type { Diagnostics } from './bank-statement.js';
 
 const DECLARATION = /^\s*<\?xml\s[^>]*?encoding\s*=\s*["']([^"']*)["']/;
@@ -37,8 +37,11 @@ export function xmlEncoding(bytes: Buffer, ofDialect: Encoding | null, diagnosti
     diagnostics.refuse(1, `the XML declares ${reason}: declare the true "encoding" in a dialect`);
   if (!declared) return refuse('an encoding that is not supported');
   if (isUtf16(declared)) refuse(`${declared}, but is not written in it`);
-  // Text in another encoding is hardly ever valid UTF-8 by chance, so the file was probably converted.
-  if (declared !== 'utf-8' && !isAscii(bytes) && isUtf8(bytes)) refuse(`${declared}, but looks like utf-8`);
+  if (declared === 'utf-8') return declared;
+
+  // A program that converts a file may leave its declaration as it was.
+  const { utf8Line, invalidLine } = utf8Evidence(linesBeyondAscii([bytes]), declared);
+  if (utf8Line !== null && invalidLine === null) refuse(`${declared}, but looks like utf-8`);
   return declared;
 }
 

@@ -293,6 +293,11 @@ describe('the encoding of camt', () => {
     expect(rows).toMatchObject([{ debtor }]);
   });
 
+  it('is the declared one if the bytes are valid UTF-8 only by chance', async () => {
+    const { rows } = await read(latin1(day(0, { label: 'ISO-8859-2' }).replace('Jörg', 'SP\xd3\xa3KA')));
+    expect(rows).toMatchObject([{ debtor: 'SPÓŁKA' }]);
+  });
+
   it.each([
     ['looks like utf-8', Buffer.from(day(0, { label: 'ISO-8859-1' })), 'utf-8'],
     ['is not written in it', Buffer.from(day(0, { label: 'UTF-16' })), 'utf-8'],
