@@ -12,7 +12,7 @@ import { parseCondition } from '../dialects/condition.js';
 import type { Dialect } from '../dialects/dialect.js';
 import type { SourceRow } from '../source-row.js';
 import { readCellAt } from '../table/cell.js';
-import { meets } from '../table/row-filter.js';
+import { excludesShortRow, meets } from '../table/row-filter.js';
 import type { SampledTable } from './column.js';
 
 /** A field of each type that a condition can have, in the order in which they are tried. */
@@ -38,7 +38,8 @@ export function conditionTest(
   { columns, fields }: SampledTable,
   dialect: Dialect,
 ): (row: SourceRow) => boolean | null {
-  const { name, operator, values } = parseCondition(condition)!;
+  const parsed = parseCondition(condition)!;
+  const { name, operator, values } = parsed;
   const named = fields.indexOf(name);
   const column = named >= 0 ? named : columns.findIndex((header) => columnKey(header) === columnKey(name));
   const parsedAs = (type: Field) => unlessRefused(() => values.map((text) => parseValue(type, text)));
@@ -46,7 +47,8 @@ export function conditionTest(
   const field = { ...(TYPES.find(parsedAs) ?? TYPES.at(-1)!), name: fields[column]! };
   const wanted = parsedAs(field) ?? values;
   return (row) => {
-    if (row.cells.length !== columns.length) return true;
+    if (row.cells.length < columns.length) return !excludesShortRow(parsed, column, row);
+    if (row.cells.length > columns.length) return true;
     const text = row.cells[column]!.trim();
     const trimmed = { ...row, cells: row.cells.with(column, text) };
     const holds = unlessRefused(() => meets(readCellAt(field, trimmed, column, dialect), operator, wanted));
