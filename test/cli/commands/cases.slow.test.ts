@@ -135,7 +135,7 @@ it('surplus zeros are noted with an example, and are thousands where that is dec
 
 it('one invalid UTF-8 byte is reported with its position, and does not switch the file’s encoding', async () =>
   expect(refusal(await reconcile(enter('stray-byte')), 2)).toBe(
-    'bank-d.csv:4: the text is not UTF-8: export it as UTF-8, or name its encoding, such as windows-1252, as "encoding" in a dialect, or with --encoding',
+    'bank-d.csv:4: the text is not UTF-8 here, but has UTF-8 in line 2: correct this line, or export the whole file as UTF-8',
   ));
 
 it('invisible characters are escaped in breaks, and normalisation steps remove them', async () => {
