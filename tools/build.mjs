@@ -118,7 +118,10 @@ async function emitJavaScript() {
   await import('./playground/build.mjs');
 }
 
-/** Gives the decoder for browsers the characters that the decoder for Node.js reads in the code pages of DOS and Windows. */
+/**
+ * Gives the decoder for browsers the code pages of DOS, which a `TextDecoder` lacks, and windows-1252, which
+ * some releases of Node.js misread.
+ */
 async function addCodePages() {
   const { getEncodings } = await import('iconv-lite');
   const { encodingNamed } = await import('../dist/sources/encodings/encodings.js');
@@ -127,7 +130,7 @@ async function addCodePages() {
     const codeOf = (_, byte) => (decodeStrictly(encoding, Uint8Array.of(byte)) ?? '\ufffd').charCodeAt(0);
     return Array.from({ length: 256 }, codeOf).map((code, byte, codes) => code - (codes[byte - 1] ?? 0));
   };
-  const numbered = getEncodings().filter((name) => /^(cp[478]\d\d|windows125\d)$/.test(name));
+  const numbered = getEncodings().filter((name) => /^(cp[478]\d\d|windows1252)$/.test(name));
   const encodings = [...numbered, 'iso-8859-1'].map(encodingNamed);
   const pages = encodings.map((encoding) => [encoding, pageOf(encoding)]);
   const file = join(ROOT, 'dist/sources/encodings/browser-decoder.js');

@@ -2,8 +2,8 @@
 // Bundlers cannot drop iconv-lite's tables for Asian encodings, which every browser has already.
 
 /**
- * The character of each byte in the numbered code pages, or U+FFFD. Each is given as its distance from that of
- * the byte before, because alphabets then compress well. The build takes them from iconv-lite.
+ * The character of each byte in the DOS code pages and windows-1252, or U+FFFD. Each is given as its distance
+ * from that of the byte before, because alphabets then compress well. The build takes them from iconv-lite.
  */
 declare const CODE_PAGES: ReadonlyMap<string, readonly number[]>;
 
