@@ -104,22 +104,22 @@ export interface LedgerBreak {
   /**
    * The status. A break is `resolved` by two people, and `cleared` when the datasets agree again, when a row
    * that was only deleted late is gone, or under `masterTable` when its row is deleted. It has `lapsed` if it
-   * left the comparison otherwise. It is `superseded` while the same difference is listed in a later form,
+   * left the comparison otherwise. It is `superseded` while the same difference is listed in another form,
    * such as under its field instead of `(record)`.
    */
   readonly status: 'open' | 'lapsed' | 'proposed' | 'resolved' | 'cleared' | 'superseded';
   /**
    * Whether the break is on the bank's working list: it persists, or it has lapsed and awaits a resolution
-   * here. That is so if this bank differed, or has given it an owner or a proposal. An earlier form is on
-   * the list only while its proposal awaits approval.
+   * here. That is so if this bank differed, or has given it an owner or a proposal. Only one form of a
+   * difference is on the list.
    */
   readonly isCurrent: boolean;
-  /** The record's key as text, or a missed epoch or day, such as `epoch 7` or `day 2030-01-02`. */
+  /** The record's key as text, or missed epochs or days, such as `epochs 7 to 9` or `day 2030-01-02`. */
   readonly key: string;
   /**
    * The name of the field, or `(record)` or `(existence)` if the break concerns the whole record. A missed
    * epoch has `(left out)` if this bank's records were not compared, and `(no result)` if this bank lacks the
-   * result. A scheduled day that no epoch compared has `(not run)`.
+   * result. Consecutive epochs share an entry, which has `(no result)` if any of them does. A scheduled day that no epoch compared has `(not run)`.
    */
   readonly field: string;
   /**

@@ -31,8 +31,16 @@ import { createFiles, DATA_FILE, makeDirectory } from '../../system/output.js';
 import { randomBytes } from '../../system/random.js';
 import { monotonicTime, nextTurn, wallTime } from '../../system/time.js';
 import type { LedgerAudit, LedgerBreak, LedgerOptions, SignFunction } from './contract.js';
-import { LedgerJournal, type PersonalAction } from './journal.js';
-import { type MissedCause, type MissedEntry, missedDays, missedEpochs } from './missed-epochs.js';
+import { type BreakWork, LedgerJournal, type PersonalAction } from './journal.js';
+import {
+  gapsOf,
+  type MissedCause,
+  type MissedEntry,
+  type MissedRange,
+  missedDays,
+  missedEpochs,
+  missedEpochsDigest,
+} from './missed-epochs.js';
 import { type BreakRecords, type Observations, readObservations } from './observations.js';
 import {
   actionShape,
@@ -42,7 +50,7 @@ import {
   signStatement,
   throwLedgerError,
 } from './statements.js';
-import { debtorsOf, type TrackedBreak, trackBreaks } from './tracking.js';
+import { debtorsOf, proposedFormsOf, type TrackedBreak, trackBreaks } from './tracking.js';
 
 /** The time after which reading pauses for the node's other work. */
 const TURN_MS = 10;
@@ -109,15 +117,17 @@ export class Ledger {
   readonly #tracked = new Map<string, TrackedBreak>();
   /** The id of each tracked break, by the digest of its key and field. */
   readonly #ids = new Map<string, string>();
-  /** The ids of the entries for missed epochs and days that have not been cleared. */
-  readonly #missedIds = new Set<string>();
-  /** The number of epochs whose breaks this bank lacks. */
-  #missedCount = 0;
+  /** The ids of the entries for missed days that have not been cleared. */
+  readonly #missedDayIds = new Set<string>();
+  /** The epochs whose breaks this bank lacks, in ascending order. */
+  readonly #missedRanges: MissedRange[] = [];
+  /** The last epoch and statement for which the missed epochs were joined into entries. */
+  #joinedAt = '';
   /**
    * The ranges of epochs without a folder that recoveries have skipped. They do not count towards the age of
    * a break.
    */
-  readonly #gaps: { readonly first: number; last: number }[] = [];
+  readonly #skipped: { readonly first: number; last: number }[] = [];
   readonly #read = new Set<string | number>();
   readonly #epochs = new Map<number, { readonly manifest: Manifest; readonly seal: Seal }>();
   /**
@@ -165,6 +175,7 @@ export class Ledger {
       const action = parseJsonAs(actionShape, signed.text, file);
       this.journal.add(this.#manifestOf(action), action, signed);
     });
+    this.#joinMissedEpochs();
     return this;
   }
 
@@ -208,7 +219,12 @@ export class Ledger {
     const observations = folder === null ? null : readObservations(folder, this.#observations);
     const days = missedDaysFile.read(results, epoch);
     this.#trackMissingFolders(epoch);
-    if (days) this.#addMissed(missedDays(this.options.bank, epoch, days), epoch, epoch);
+    if (days) {
+      const entry = missedDays(this.options.bank, epoch, days);
+      const id = this.#pseudonym(entry.observation.secret.identity);
+      this.#addMissed(id, entry, { first: epoch, last: epoch, cleared: null });
+      this.#missedDayIds.add(id);
+    }
     if (observations) this.#track(epoch, observations);
     const own = manifest.indexOf(this.options.bank);
     if (own >= 0) {
@@ -279,15 +295,16 @@ export class Ledger {
       const { observation, cleared, otherForms } = tracked;
       const isOwed = cleared === null && debtorsOf(tracked).includes(this.options.bank);
       const secret = { identity: '', key: '', facts: observation.secret.facts };
-      const counted = { ...observation, secret, key: '', sides: [], records: undefined };
-      // The other forms of a break take their age from it.
+      const sides = otherForms.size > 0 ? observation.sides : [];
+      const counted = { ...observation, secret, key: '', sides, records: undefined };
+      // The other forms of a break take their age from it, and its sides decide which form is listed.
       if (!isOwed && otherForms.size === 0) this.#tracked.delete(id);
       else this.#tracked.set(id, { ...tracked, observation: counted });
     }
   }
 
   /**
-   * Lists the epochs before `next` that have no folder. Consecutive ones share an entry, because there may be
+   * Notes the epochs before `next` that have no folder. Consecutive ones share a range, because there may be
    * any number.
    */
   #trackMissingFolders(next: number): void {
@@ -298,43 +315,52 @@ export class Ledger {
     if (first === next || !(isMemberIn(first) || isMemberIn(next - 1))) return;
     for (let epoch = first; epoch <= next; epoch++) {
       if (epoch < next && !isSkipped(epoch) && isMemberIn(epoch)) continue;
-      if (epoch < next && isSkipped(epoch)) this.#addToGaps(epoch);
+      if (epoch < next && isSkipped(epoch)) this.#addToSkipped(epoch);
       if (first < epoch) this.#trackMissed(first, epoch - 1, '(no result)');
       first = epoch + 1;
     }
   }
 
-  #addToGaps(epoch: number): void {
-    const gap = this.#gaps.at(-1);
+  #addToSkipped(epoch: number): void {
+    const gap = this.#skipped.at(-1);
     if (gap && epoch <= gap.last + 1) gap.last = epoch;
-    else this.#gaps.push({ first: epoch, last: epoch });
+    else this.#skipped.push({ first: epoch, last: epoch });
   }
 
   /** Counts the epochs from `first` to just before `end`, without those that a recovery skipped. */
   #epochsBetween(first: number, end: number): number {
-    const within = this.#gaps.filter((gap) => gap.first > first && gap.last < end);
+    const within = this.#skipped.filter((gap) => gap.first > first && gap.last < end);
     return within.reduce((count, gap) => count - (gap.last - gap.first + 1), end - first);
   }
 
   #trackMissed(first: number, last: number, cause: MissedCause): void {
-    this.#addMissed(missedEpochs(this.options.bank, first, last, cause), first, last);
-    this.#missedCount += last - first + 1;
+    const id = this.#pseudonym(missedEpochsDigest(first, last));
+    this.#missedRanges.push({ first, last, cause, id, cleared: null });
   }
 
-  #addMissed(entry: MissedEntry, first: number, last: number): void {
-    const id = this.#pseudonym(entry.observation.secret.identity);
+  /** Lists each gap as one entry. Where a gap ends depends on the journal, as well as on the epochs. */
+  #joinMissedEpochs(): void {
+    const stamp = `${this.epoch} ${this.journal.head}`;
+    if (stamp === this.#joinedAt) return;
+    this.#joinedAt = stamp;
+    for (const { id } of this.#missedRanges) this.#tracked.delete(id);
+    for (const gap of gapsOf(this.#missedRanges, this.journal.work, (digest) => this.#pseudonym(digest))) {
+      const { id, first, cleared } = gap[0]!;
+      this.#addMissed(id, missedEpochs(this.options.bank, gap), { first, last: gap.at(-1)!.last, cleared });
+    }
+  }
+
+  #addMissed(id: string, entry: MissedEntry, epochs: Pick<TrackedBreak, 'first' | 'last' | 'cleared'>): void {
     this.#tracked.set(id, {
       ...entry,
-      first,
-      last,
-      since: last,
+      ...epochs,
+      since: epochs.last,
       returns: 0,
       overdue: [],
       otherForms: new Set(),
-      isSuperseded: false,
-      cleared: null,
+      isAboutValues: false,
+      supersededBy: [],
     });
-    this.#missedIds.add(id);
   }
 
   /**
@@ -342,8 +368,9 @@ export class Ledger {
    * still exist.
    */
   #clearMissed(epoch: number): void {
-    for (const id of this.#missedIds) this.#tracked.set(id, { ...this.#tracked.get(id)!, cleared: epoch });
-    this.#missedIds.clear();
+    for (const id of this.#missedDayIds) this.#tracked.set(id, { ...this.#tracked.get(id)!, cleared: epoch });
+    this.#missedDayIds.clear();
+    for (const range of this.#missedRanges) range.cleared ??= epoch;
   }
 
   /**
@@ -361,10 +388,12 @@ export class Ledger {
     return this.#copiedIds ? digest : createHmac('sha256', this.#ownSecret()).update(digest).digest('hex');
   }
 
-  /** Returns the id of each entry for missed epochs or days, by its digest. */
+  /** Returns the ids and the facts of the entries for missed epochs or days, by their digests. */
   missedEntryIds(): Record<string, string> {
-    const missed = [...this.#tracked].filter(([, { advice }]) => advice !== undefined);
-    return Object.fromEntries(missed.map(([id, { observation }]) => [observation.secret.identity, id]));
+    const digests = [...this.#tracked.values()].flatMap(({ advice, observation: { secret } }) =>
+      advice === undefined ? [] : [secret.identity, secret.facts],
+    );
+    return Object.fromEntries(digests.map((digest) => [digest, this.#pseudonym(digest)]));
   }
 
   #ownSecret(): string {
@@ -392,13 +421,12 @@ export class Ledger {
   }
 
   /**
-   * Returns one break. A resolution is valid for as long as the break does not change.
+   * Returns one break.
    * @throws `LEDGER_REFUSED` if there is no such break
    */
   row(id: string) {
-    const { observation, since, last, returns, cleared, otherForms, isSuperseded, advice } =
-      this.#trackedBreak(id);
-    const { secret, owing, owed, late, fate, endedIn, records, ...shown } = observation;
+    const { observation, last, returns, cleared, otherForms, advice } = this.#trackedBreak(id);
+    const { secret, owing, owed, hadRecord, late, fate, endedIn, records, ...shown } = observation;
     const work = this.journal.work.get(id);
     const forms = [id, ...otherForms];
     const first = Math.min(...forms.map((each) => this.#tracked.get(each)!.first));
@@ -406,21 +434,20 @@ export class Ledger {
       .flatMap((each) => this.journal.work.get(each) ?? [])
       .sort((a, b) => (b.assignedAt ?? -1) - (a.assignedAt ?? -1));
     const facts = this.#pseudonym(secret.facts);
-    const own = work?.proposal;
-    const proposal = own && own.facts === facts && own.epoch >= since ? own : undefined;
+    const proposal = this.#proposalOn(id);
+    const isSuperseded = this.#isSuperseded(id);
     const isOngoing = this.#ongoing.has(id);
     const isTakenUp = Boolean(assignment?.owner ?? proposal);
     const awaitsResolution = (this.isOwn(id) || isTakenUp) && !proposal?.approver;
-    const awaitsApproval = proposal !== undefined && !proposal.approver;
     let status: LedgerBreak['status'] = isOngoing ? 'open' : 'lapsed';
-    if (isSuperseded) status = 'superseded';
     if (proposal) status = 'proposed';
-    if (proposal?.approver) status = 'resolved';
     if (cleared !== null) status = 'cleared';
+    if (isSuperseded) status = 'superseded';
+    if (proposal?.approver && cleared === null) status = 'resolved';
     return {
       id,
       status,
-      isCurrent: cleared === null && (isSuperseded ? awaitsApproval : isOngoing || awaitsResolution),
+      isCurrent: cleared === null && !isSuperseded && (isOngoing || awaitsResolution),
       ...shown,
       advice: advice ?? null,
       first,
@@ -436,6 +463,33 @@ export class Ledger {
       proposal: proposal?.digest ?? null,
       facts,
     };
+  }
+
+  /** Returns the proposed or approved resolution of a break. It is valid for as long as the break does not change. */
+  #proposalOn(id: string): BreakWork['proposal'] {
+    const proposal = this.journal.work.get(id)?.proposal;
+    if (!proposal) return undefined;
+    const { observation, since } = this.#tracked.get(id)!;
+    const isUnchanged =
+      proposal.facts === this.#pseudonym(observation.secret.facts) && proposal.epoch >= since;
+    return isUnchanged ? proposal : undefined;
+  }
+
+  /** Returns the ids of the earlier forms that are listed in place of a break, until their proposals are decided. */
+  proposedFormsOf(id: string): string[] {
+    if (this.#proposalOn(id)) return [];
+    return proposedFormsOf(id, this.#tracked, (form) => {
+      const proposal = this.#proposalOn(form);
+      return proposal !== undefined && !proposal.approver;
+    });
+  }
+
+  /** Returns whether other forms are listed in place of a break. */
+  #isSuperseded(id: string): boolean {
+    const { otherForms, supersededBy } = this.#tracked.get(id)!;
+    if (otherForms.size === 0) return false;
+    if (supersededBy.length === 0) return this.proposedFormsOf(id).length > 0;
+    return !supersededBy.some((later) => this.proposedFormsOf(later).includes(id));
   }
 
   /**
@@ -461,7 +515,7 @@ export class Ledger {
   actionsOnEarlierForms(id: string): PersonalAction[] {
     const { otherForms } = this.#trackedBreak(id);
     return [...otherForms]
-      .filter((form) => this.#tracked.get(form)!.isSuperseded)
+      .filter((form) => this.#isSuperseded(form))
       .flatMap((form) => this.journal.work.get(form)?.actions ?? []);
   }
 
@@ -484,7 +538,7 @@ export class Ledger {
    */
   breaks(): BreakRow[] {
     return this.ids()
-      .filter((id) => !this.#tracked.get(id)!.isSuperseded || this.journal.work.has(id))
+      .filter((id) => !this.#isSuperseded(id) || this.journal.work.has(id))
       .map((id) => this.row(id))
       .sort(
         (a, b) =>
@@ -549,6 +603,7 @@ export class Ledger {
     const file = join(this.options.ledger, 'journal', `${String(this.journal.length).padStart(8, '0')}.json`);
     this.journal.add(this.#manifestOf(action), action, signed, () => createJsonFile(file, signed));
     this.#read.add(file);
+    this.#joinMissedEpochs();
   }
 
   /**
@@ -584,7 +639,7 @@ export class Ledger {
       dryRun: this.manifest.dryRun,
       seals,
       missing: Math.max(0, expected - seals),
-      missed: this.#missedCount,
+      missed: this.#missedRanges.reduce((count, { first, last }) => count + last - first + 1, 0),
       statements: this.journal.length,
       head: this.journal.head,
     };

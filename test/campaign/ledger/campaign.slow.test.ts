@@ -58,7 +58,34 @@ it.each<[string, Scenario]>([
       ],
     },
   ],
+  [
+    'an outage that leaves a private row undecided, while people work on its breaks',
+    {
+      ...DAILY,
+      profile: 'private',
+      outages: '.... ..d. .... ....',
+      keys: ['y-xx y-xx x-xx x-xx', 'y-xx y-xx yxxx xxxx', 'x-xx x-xx x-xx xxxx', 'xxxy xxxy xxxy xxxx'],
+      work: 1,
+    },
+  ],
+  [
+    'mistakes that follow an undecided row, and an outage during their correction',
+    {
+      ...DAILY,
+      profile: 'guarded',
+      outages: '...d d... .... .... ....',
+      keys: ['x-xx x-xx x-yx x-yx xxxx'],
+    },
+  ],
+  [
+    'a bank that owed on a tie, and is away after it has dropped the row',
+    { ...DAILY, outages: '.... .... d... ....', keys: ['xyxz -zxx -zxx xxxx'] },
+  ],
+  [
+    'a bank that owed on a tie, and is away when another corrects its value',
+    { ...DAILY, outages: '.d.. .... d... ....', keys: ['xxy- xxyx xxxx xxxx'] },
+  ],
   ['exports drawn from a seed', drawScenario(1)],
-])('no break vanishes, and no bank gets a false alarm, with %s', async (_, scenario) => {
+])('no break vanishes or is listed twice, and no bank gets a false alarm, with %s', async (_, scenario) => {
   expect((await runScenario(scenario)).violations).toEqual([]);
 });

@@ -11,20 +11,29 @@ const EPOCHS_TO_CORRECT = 6;
 /**
  * Yields what is wrong with the epochs that a bank's ledger lists as missed.
  * @param outages the bank's character in {@link Scenario.outages} for each epoch so far
+ * @param worked the key that each entry had when somebody last worked on it, by its id
  */
 export function* judgeMissedEpochs(
   outages: readonly string[],
   isMasterTable: boolean,
   entries: readonly LedgerBreak[],
+  worked: ReadonlyMap<string, string>,
 ): Generator<string> {
   const isSeen = (outage: string) => outage === '.' || outage === 'e';
+  const gaps = entries.filter(({ key }) => key.startsWith('epoch'));
+  for (const { key, last, proposer } of gaps) {
+    const next = gaps.find(({ first }) => first === last + 1);
+    if (next && !proposer && !worked.has(next.id)) yield `twice: one gap is listed as ${key} and ${next.key}`;
+  }
+  for (const { id, key, status } of gaps) {
+    if (status === 'resolved' && worked.get(id) !== key) yield `vanished: nobody has resolved all of ${key}`;
+  }
   for (const [epoch, outage] of outages.entries()) {
     const isComparedLater = isMasterTable && outages.slice(epoch).some(isSeen);
     const mustBeListed = !isSeen(outage) && !isComparedLater;
-    const isListed = entries.some(
-      ({ key, first, last, isCurrent }) =>
-        key.startsWith('epoch') && first <= epoch && epoch <= last && isCurrent,
-    );
+    const covering = gaps.filter(({ first, last }) => first <= epoch && epoch <= last);
+    const isListed = covering.some(({ isCurrent, status }) => isCurrent || status === 'resolved');
+    if (covering.length > 1) yield `twice: ${covering.length} entries list epoch ${epoch}`;
     if (mustBeListed && !isListed)
       yield `vanished: the bank lacks the breaks of epoch ${epoch}, and does not list it`;
     if (isListed && !mustBeListed) yield `false alarm: it lists epoch ${epoch} as missed`;

@@ -1,32 +1,43 @@
 // Runs a scenario's CSV exports through whole nodes in virtual time, and judges each bank's ledger after each epoch.
 import { loadSqlite } from '../../../src/host/storage/sqlite.js';
 import { defineSchema } from '../../../src/index.js';
-import { type BankStatus, type LedgerBreak, openLedger } from '../../../src/node/index.js';
+import { type BankStatus, type BreakLedger, type LedgerBreak, openLedger } from '../../../src/node/index.js';
 import { epochFolder } from '../../../src/node/results/folders.js';
 import { Cluster, type SimulatedNode } from '../../../src/testing/cluster.js';
 import { Random } from '../../../src/virtual/random.js';
 import { type Campaign, type Verdict, violationOf } from '../campaign.js';
 import { type Cryptography, loadCryptography } from '../nodes/cryptography.js';
 import { isAboutLastRead } from '../nodes/problems.js';
+import { judgeWork, OnceOracle } from './once-oracle.js';
 import { judgeMissedEpochs, KeyOracle, UNRESOLVED } from './oracle.js';
 import { drawScenario, MISSING, type Scenario, smallerScenarios } from './scenario.js';
+import { workOn } from './staff.js';
 import { CORRECTION_BESIDE_LACK, OUTAGE_BESIDE_BREAK, SurplusOracle } from './surplus-oracle.js';
 
 const PATIENCE_MS = 600_000;
 /** A row that all banks hold alike, so that every export has a key in common with the others. */
 const COMMON_ROW = '-1,x';
+/** The number of keys that have a twin with the same cells. People work only on the twins. */
+const TWINS = 16;
+/** The distance from a key to its twin. */
+const TWIN_OFFSET = 1000;
+const PROPOSAL_IN_OUTAGE = 'a proposal on a break that an epoch shows in another form';
 
 /** One bank's oracles, one of each kind for each key, and the last epoch that they have taken. */
 interface Reader {
   epoch: number;
   readonly oracles: KeyOracle[];
   readonly surplusOracles: SurplusOracle[];
+  readonly onceOracles: OnceOracle[];
+  /** The key that each entry had when somebody last worked on it, by its id. */
+  readonly worked: Map<string, string>;
 }
 
 class Run {
   readonly violations: string[] = [];
   /** The statuses that any ledger has shown for a key. */
   readonly statuses = new Set<string>();
+  hasProposalInOutage = false;
   readonly cluster: Cluster;
   readonly #banks: string[];
   readonly #readers = new Map<string, Reader>();
@@ -57,7 +68,8 @@ class Run {
     for (const bank of banks) {
       const oracles = keys.map(() => new KeyOracle(scenario, banks, bank));
       const surplusOracles = keys.map(() => new SurplusOracle(absence, banks, bank));
-      this.#readers.set(bank, { epoch: -1, oracles, surplusOracles });
+      const onceOracles = keys.map(() => new OnceOracle(absence));
+      this.#readers.set(bank, { epoch: -1, oracles, surplusOracles, onceOracles, worked: new Map() });
     }
   }
 
@@ -73,7 +85,9 @@ class Run {
     for (const node of nodes) {
       const outage = this.#cell(outages, epoch, node.name);
       const rows = keys
-        .map((history, key) => `${key},${this.#cell(history, epoch, node.name)}`)
+        .flatMap((history, key) =>
+          [key, ...this.#twinsOf(key)].map((each) => `${each},${this.#cell(history, epoch, node.name)}`),
+        )
         .filter((row) => !row.endsWith(MISSING));
       if (outage === 'u') rows.push('no number,x');
       node.write('export.csv', `${['k,v', ...(outage === 'e' ? [] : [COMMON_ROW, ...rows])].join('\n')}\n`);
@@ -96,6 +110,11 @@ class Run {
       await this.#informOracles(node, epoch);
       await this.#judgeLedger(node, epoch);
     }
+  }
+
+  #twinsOf(key: number): number[] {
+    const { keys, work } = this.scenario;
+    return work !== undefined && key >= keys.length - TWINS ? [key + TWIN_OFFSET] : [];
   }
 
   #cell(history: string, epoch: number, bank: string): string {
@@ -133,7 +152,11 @@ class Run {
             if (this.scenario.absence === 'vote') cells.set(bank, MISSING);
             else cells.delete(bank);
           reader.oracles[key]!.add(epoch, cells, sealed.get(key) ?? MISSING);
-          reader.surplusOracles[key]!.add({ epoch, cells, away, sealed: sealed.get(key) ?? MISSING });
+          const facts = { epoch, cells, away, sealed: sealed.get(key) ?? MISSING };
+          reader.surplusOracles[key]!.add(facts);
+          const exportOf = (bank: string) =>
+            empty.includes(bank) ? MISSING : this.#cell(history, epoch, bank);
+          reader.onceOracles[key]!.add(facts, new Map(this.#banks.map((bank) => [bank, exportOf(bank)])));
         }
       }
       reader.epoch = epoch;
@@ -142,7 +165,7 @@ class Run {
   }
 
   async #judgeLedger(node: SimulatedNode, epoch: number): Promise<void> {
-    const { masterTable, keys, outages } = this.scenario;
+    const { masterTable, work } = this.scenario;
     const options = {
       bank: node.name,
       results: node.path('results'),
@@ -151,20 +174,50 @@ class Run {
       suite: this.cluster.options.suite,
       manifestAt: () => this.cluster.generations[0]!.manifest,
     };
-    let breaks: LedgerBreak[] | undefined;
+    let ledger: BreakLedger | undefined;
     void node.computer.operate(async () => {
-      breaks = (await openLedger(options)).breaks();
+      ledger = await openLedger(options);
     });
-    await this.#until(() => breaks);
-    for (const { status, advice } of breaks!) if (!advice) this.statuses.add(status);
-    const own = Array.from({ length: epoch + 1 }, (_, each) => this.#cell(outages, each, node.name));
-    for (const violation of judgeMissedEpochs(own, masterTable, breaks!))
-      this.violations.push(`${violation} (at ${node.name} after epoch ${epoch})`);
-    const { oracles, surplusOracles } = this.#readers.get(node.name)!;
+    await this.#until(() => ledger);
+    const breaks = ledger!.breaks();
+    this.#judgeEntries(node.name, epoch, breaks);
+    if (work === undefined) return;
+
+    const { suite } = options;
+    const secrets = this.cluster.generations[0]!.secrets[this.#banks.indexOf(node.name)]!;
+    const staff = {
+      random: new Random(`work ${work} ${node.name} ${epoch}`),
+      suite,
+      signAsBank: (message: Uint8Array) => secrets.sign(message, suite.identity),
+    };
+    const entries = breaks.filter(({ key, advice }) => advice || Number(key) >= TWIN_OFFSET);
+    const { worked } = this.#readers.get(node.name)!;
+    for (const { id, key } of node.computer.operate(() => workOn(ledger!, entries, staff)))
+      worked.set(id, key);
+    this.#judgeEntries(node.name, epoch, ledger!.breaks());
+  }
+
+  #judgeEntries(bank: string, epoch: number, breaks: readonly LedgerBreak[]): void {
+    const { masterTable, keys, outages } = this.scenario;
+    const { oracles, surplusOracles, onceOracles, worked } = this.#readers.get(bank)!;
+    for (const { status, advice } of breaks) if (!advice) this.statuses.add(status);
+    const own = Array.from({ length: epoch + 1 }, (_, each) => this.#cell(outages, each, bank));
+    for (const violation of judgeMissedEpochs(own, masterTable, breaks, worked))
+      this.violations.push(`${violation} (at ${bank} after epoch ${epoch})`);
+    const entriesOf = (key: number) => breaks.filter((each) => each.key === `${key}`);
     for (const [key, history] of keys.entries()) {
-      const entries = breaks!.filter((each) => each.key === `${key}`);
-      for (const violation of [...oracles[key]!.judge(entries), ...surplusOracles[key]!.judge(entries)])
-        this.violations.push(`${violation} (${history}, at ${node.name} after epoch ${epoch})`);
+      const entries = entriesOf(key);
+      const violations = [oracles, surplusOracles, onceOracles].flatMap((each) => [
+        ...each[key]!.judge(entries),
+      ]);
+      for (const twin of this.#twinsOf(key).map(entriesOf)) {
+        violations.push(...judgeWork(twin, entries), ...onceOracles[key]!.judge(twin));
+        this.hasProposalInOutage ||= twin.some(
+          ({ proposer, field }) => proposer && !entries.some((each) => each.field === field),
+        );
+      }
+      for (const violation of violations)
+        this.violations.push(`${violation} (${history}, at ${bank} after epoch ${epoch})`);
     }
   }
 }
@@ -187,6 +240,7 @@ export async function runScenario(scenario: Scenario): Promise<Verdict> {
     'a cleared break': run.statuses.has('cleared'),
     'an outage': /[du]/.test(scenario.outages),
     'a restore': scenario.outages.includes('r'),
+    [PROPOSAL_IN_OUTAGE]: run.hasProposalInOutage,
     [CORRECTION_BESIDE_LACK]: run.hasJudged(CORRECTION_BESIDE_LACK),
     [OUTAGE_BESIDE_BREAK]: run.hasJudged(OUTAGE_BESIDE_BREAK),
   };
@@ -203,6 +257,7 @@ export const ledgerCampaign = (): Campaign<Scenario> => ({
     'a cleared break': 0.7,
     'an outage': 0.5,
     'a restore': 0.1,
+    [PROPOSAL_IN_OUTAGE]: 0.2,
     [CORRECTION_BESIDE_LACK]: 0.08,
     [OUTAGE_BESIDE_BREAK]: 0.15,
   },

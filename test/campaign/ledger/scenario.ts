@@ -16,10 +16,13 @@ export interface Scenario {
   readonly outages: string;
   /** The history of each key, in the same form. A character is the bank's value, or {@link MISSING}. */
   readonly keys: readonly string[];
+  /** The seed of the actions that people sign on the twins of the last keys, and on missed epochs. */
+  readonly work?: number;
 }
 
 const KEYS = 40;
 const CORRECTED_KEYS = 3;
+const PLAIN_KEYS = 8;
 
 /** Returns the business day that each epoch exports. Now and then, the banks reconcile an earlier day again. */
 function drawDays(random: Random): number[] {
@@ -65,6 +68,17 @@ function drawCorrection(random: Random, banks: readonly number[], epochs: number
   );
 }
 
+/** Returns the history of a lasting row, in which one bank has a wrong value for a while, or one lacks it, or both. */
+function drawPlainMistakes(random: Random, banks: readonly number[], epochs: number): string {
+  const cells = Array.from({ length: epochs }, () => banks.map(() => 'x'));
+  const careless = random.shuffle([...banks]);
+  for (const [i, cell] of random.pick([['y'], [MISSING], ['y', MISSING], ['y', MISSING]]).entries()) {
+    const first = random.pick([0, 0, 1, 2]);
+    for (const row of cells.slice(first, first + random.pick([1, 2, 3, 4]))) row[careless[i]!] = cell;
+  }
+  return cells.map((row) => row.join('')).join(' ');
+}
+
 /** Lets one bank lose an epoch by a restore. It then abstains for three epochs, in which no other bank is away. */
 function addRestore(random: Random, outages: string[]): void {
   const banks = outages[0]!.length;
@@ -104,6 +118,7 @@ export function drawScenario(seed: number): Scenario {
   // Chance alone seldom gives two banks these two mistakes in one row.
   const corrections = new Random(`ledger corrections ${seed}`);
   for (let i = 0; i < CORRECTED_KEYS; i++) keys.push(drawCorrection(corrections, banks, days.length));
+  for (let i = 0; i < PLAIN_KEYS; i++) keys.push(drawPlainMistakes(corrections, banks, days.length));
   const restores = new Random(`ledger restore ${seed}`);
   if (banks.length > 3 && restores.chance(0.5)) addRestore(restores, outages);
   return {
@@ -112,6 +127,7 @@ export function drawScenario(seed: number): Scenario {
     masterTable,
     outages: outages.join(' '),
     keys,
+    work: seed,
   };
 }
 

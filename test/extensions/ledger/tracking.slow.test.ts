@@ -1,6 +1,10 @@
+import { createHmac, hash } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { identity } from '../../../src/crypto/keys/identity.js';
+import { writeAuditFolder } from '../../../src/extensions/ledger/audit-folder.js';
+import { Ledger } from '../../../src/extensions/ledger/ledger.js';
+import { signStatement } from '../../../src/extensions/ledger/statements.js';
 import { defineSchema } from '../../../src/index.js';
 import {
   type BreakLedger,
@@ -87,7 +91,7 @@ it('a break that gets worse keeps its age and its owner, also under a sensitive 
     'v open 2 nora',
   ]);
   expect(summaryOf(await seal('1,x', '1,x', '1,x', '1,x'))).toEqual([
-    '(record) cleared 2 nora',
+    '(record) superseded 2 nora',
     'v cleared 2 nora',
   ]);
 });
@@ -127,11 +131,17 @@ it('a break is listed once whichever form it has, and what people signed on a fo
   const { id } = ledger.breaks()[0]!;
   act(ledger, 'nora', { type: 'propose', reason: 'own-error' });
   ledger = await withOutage();
-  expect(formsOf(ledger)).toEqual(['v open, listed', '(record) proposed, listed']);
+  expect(formsOf(ledger)).toEqual(['(record) proposed, listed']);
   act(ledger, 'nils', { type: 'approve', break: id });
   expect(formsOf(ledger)).toEqual(['v open, listed', '(record) resolved']);
   expect(formsOf(await withAll())).toEqual(['(record) resolved, listed']);
   expect(formsOf(await seal('1,x', '1,x', '1,x', '1,x'))).toEqual(['(record) cleared']);
+});
+
+it('a proposal gives way to a later form in which another bank differs too', async () => {
+  const { seal, act } = consortium('abcd');
+  act(await seal('1,x', '1,x', '1,x', '1,y'), 'nora', { type: 'propose', reason: 'own-error' });
+  expect(statusesOf(await seal('1,x', '1,x', '1,z', '1,y'))).toEqual(['open, listed', 'superseded']);
 });
 
 it('an earlier form stays listed while it alone stands for a bank that is away', async () => {
@@ -180,7 +190,7 @@ const statusesOf = (ledger: BreakLedger): string[] =>
 it.each([
   ['xyx yyx x.x', 'vote', '(record) open'],
   ['xyx yyx x.x xxx', 'vote', '(record) cleared'],
-  ['xyx yyx x.y x.x', 'vote', '(record) open'],
+  ['xyx yyx x.y x.x', 'vote', 'v open'],
   ['xyz xx- x.x ---', 'abstain', 'v cleared'],
 ])(
   'after the days %s under %s, where a point is an outage, the ledger has %s',
@@ -190,7 +200,7 @@ it.each([
     let summary: string[] = [];
     for (const day of days.split(' '))
       summary = summaryOf(await seal(...[...day].map((cell) => rows[cell]!)));
-    expect(summary.join()).toContain(entry);
+    expect(summary).toEqual([expect.stringContaining(entry)]);
   },
 );
 
@@ -293,20 +303,88 @@ it('a restored bank lists the epoch in which it was outvoted, until two people r
   await cluster.sealRows([null, '3,x', '3,x', '3,x']);
   const ledger = await seal('4,x', '4,x', '4,x', '4,x');
   // The bank was down in epoch 2, and is an input of epoch 3.
-  expect(entriesOf(ledger)).toEqual(['epoch 1 (no result) lapsed', 'epoch 2 (left out) lapsed']);
-  expect(ledger.breaks()[0]).toMatchObject({
-    isCurrent: true,
-    advice: expect.stringContaining('`concordat export --epoch 1`,'),
-  });
+  expect(entriesOf(ledger)).toEqual(['epochs 1 to 2 (no result) lapsed']);
+  const [gap] = ledger.breaks();
+  expect(gap).toMatchObject({ isCurrent: true, advice: expect.stringContaining('left out of the others') });
   expect(ledger.verify()).toMatchObject({ missing: 0, missed: 2 });
   act(ledger, 'nora', { type: 'propose', reason: 'own-error' });
-  const { id } = ledger.breaks().find(({ key }) => key === 'epoch 1')!;
-  act(ledger, 'nils', { type: 'approve', break: id });
+  act(ledger, 'nils', { type: 'approve' });
   const later = await seal('5,x', '5,x', '5,x', '5,x');
-  expect(later.breaks().find((each) => each.id === id)).toMatchObject({
-    status: 'resolved',
-    isCurrent: false,
-  });
+  expect(later.breaks()).toMatchObject([{ id: gap!.id, status: 'resolved', isCurrent: false }]);
+});
+
+/** Returns a consortium in which bank a runs, and a function that leaves it out of the next epochs. */
+async function withUnreadableExport() {
+  const world = consortium('abcd');
+  await world.seal('1,x', '1,x', '1,x', '1,x');
+  async function miss(epochs: number): Promise<BreakLedger> {
+    for (let i = 0; i < epochs; i++) await world.cluster.sealRows(['no number,x', '1,x', '1,x', '1,x']);
+    return world.open();
+  }
+  return { ...world, miss };
+}
+
+it('a gap keeps its id and its owner while it grows, but a resolution covers no later epoch', async () => {
+  const { miss, act, open, cluster } = await withUnreadableExport();
+  let ledger = await miss(1);
+  const { id } = ledger.breaks()[0]!;
+  act(ledger, 'nora', { type: 'assign', owner: 'nils' });
+  ledger = await miss(1);
+  expect(ledger.breaks()).toMatchObject([{ id, key: 'epochs 1 to 2', field: '(left out)', owner: 'nils' }]);
+
+  act(ledger, 'nora', { type: 'propose', reason: 'own-error' });
+  ledger = await miss(2);
+  act(ledger, 'nils', { type: 'approve', break: id });
+  const entries = ['epochs 3 to 4 (left out) lapsed', 'epochs 1 to 2 (left out) resolved'];
+  expect(entriesOf(ledger)).toEqual(entries);
+
+  const node = cluster.node('a');
+  const manifestAt = () => cluster.generations[0]!.manifest;
+  const options = {
+    bank: 'a',
+    results: node.path('results'),
+    ledger: node.path('ledger'),
+    suite,
+    manifestAt,
+  };
+  const own = await cluster.node('a').computer.operate(() => new Ledger(options).refresh());
+  const paths = { manifest: node.path('manifest.json'), reconfigurations: [] };
+  node.computer.operate(() => writeAuditFolder(node.path('audit'), own, paths));
+  const copy = await open({ results: node.path('audit/results'), ledger: node.path('audit/ledger') });
+  expect(copy.breaks()).toEqual(ledger.breaks());
+
+  act(ledger, 'nils', { type: 'reopen', break: id });
+  expect(entriesOf(ledger)).toEqual(['epochs 1 to 4 (left out) lapsed']);
+});
+
+it('the resolution of one epoch of a gap, as release 3.0.0 signed it, stays valid for that epoch', async () => {
+  const { miss, act, open, cluster } = await withUnreadableExport();
+  act(await miss(5), 'nora', { type: 'comment', comment: 'The export was cut short' });
+  const node = cluster.node('a');
+  const { secret } = cluster.json('a', 'ledger/secret.json');
+  const digest = hash('sha256', 'missed 3 3');
+  const id = createHmac('sha256', secret).update(digest).digest('hex').slice(0, 16);
+  function append(position: number, by: keyof typeof KEYS, members: object): void {
+    const fileAt = (i: number) => `ledger/journal/0000000${i}.json`;
+    const { text } = cluster.json('a', fileAt(position - 1));
+    const previous = hash('sha256', text);
+    const { reason, ...before } = JSON.parse(text);
+    const proposal = reason && previous;
+    const statement = { ...before, previous, by, break: id, facts: id, proposal, ...members };
+    node.write(
+      fileAt(position),
+      signStatement(statement, (message) => identity.sign(KEYS[by], message)),
+    );
+  }
+  append(2, 'nora', { type: 'propose', reason: 'own-error' });
+  append(3, 'nils', { type: 'approve' });
+  const ledger = await open();
+  expect(entriesOf(ledger)).toEqual([
+    'epochs 1 to 2 (left out) lapsed',
+    'epochs 4 to 5 (left out) lapsed',
+    'epoch 3 (left out) resolved',
+  ]);
+  expect(ledger.breaks()[2]!.id).toBe(id);
 });
 
 it('a missed epoch of a master table is listed until a later epoch has compared the bank', async () => {

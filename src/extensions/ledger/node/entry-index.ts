@@ -89,7 +89,10 @@ class EntryIndex {
   /** Returns the entry for a break of an epoch, or null if the ledger has none. */
   entryOf(epoch: number, { key, field, about }: ShownBreak): BreakRow | null {
     if (key === null) return null;
-    return this.#lineByName.get(this.#nameOf(epoch, key, field ?? `(${about})`)) ?? null;
+    const line = this.#lineByName.get(this.#nameOf(epoch, key, field ?? `(${about})`));
+    if (!line) return null;
+    const [proposed] = this.ledger.proposedFormsOf(line.id);
+    return proposed === undefined ? line : this.ledger.row(proposed);
   }
 
   /** Returns the name that a break shares with its entry. Redacted keys are numbered anew in each epoch. */
