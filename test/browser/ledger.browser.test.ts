@@ -1,7 +1,7 @@
 import { cpSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import axe from 'axe-core';
-import type { Browser } from 'playwright-core';
+import type { Browser, Route } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { ledgerPanel } from '../../src/extensions/ledger/node/panel.js';
 import { loadPersonKey } from '../../src/extensions/ledger/person-keys.js';
@@ -26,7 +26,13 @@ async function openPage(browser: Browser) {
   const folder = new Folder();
   cpSync(example.at('o'), folder.at('o'), { recursive: true });
   const at = (name: string) => folder.at(`o/north/${name}`);
-  for (const name of readdirSync(at('results')).slice(5)) rmSync(at(`results/${name}`), { recursive: true });
+  const laterResults = readdirSync(at('results')).slice(5);
+  for (const name of laterResults) rmSync(at(`results/${name}`), { recursive: true });
+  /** Gives the bank the result of its next epoch. */
+  const sealEpoch = () => {
+    const name = laterResults.shift();
+    cpSync(example.at(`o/north/results/${name}`), at(`results/${name}`), { recursive: true });
+  };
   const laterStatements = () =>
     readdirSync(at('ledger/journal'))
       .slice(KEPT_STATEMENTS)
@@ -99,7 +105,7 @@ async function openPage(browser: Browser) {
   };
   /** Lists the comments that the journal's files have gained. */
   const comments = () => laterActions().map(({ comment }) => comment);
-  return { comments, stop, commentElsewhere, page, posted, look, chooseKey, says, sign, signed };
+  return { comments, sealEpoch, stop, commentElsewhere, page, posted, look, chooseKey, says, sign, signed };
 }
 
 describe.each(BROWSERS)('the ledger’s dialog in $name', ({ name, launch }) => {
@@ -146,6 +152,55 @@ describe.each(BROWSERS)('the ledger’s dialog in $name', ({ name, launch }) => 
       await sign('nora', 'comment', 'did not answer');
       await sign('nora', 'comment', 'Signed by nora');
       expect(signed()).toEqual(['nora comment']);
+    });
+
+    it('signs a comment again if an epoch or work on another break overtakes it', async () => {
+      const { page, sign, comments, sealEpoch, commentElsewhere, posted } = await openPage(browser);
+      const other = await page.locator('#ledger tbody button', { hasNotText: 'P-130' }).first().innerText();
+      await page.click('#ledger button:text("P-130")');
+      const events = { First: sealEpoch, Second: () => commentElsewhere('nils', other, 'Elsewhere') };
+      for (const [comment, overtake] of Object.entries(events)) {
+        const delay = async (route: Route) => {
+          await overtake();
+          await route.continue();
+        };
+        await page.route('**/ledger?*', delay, { times: 1 });
+        await page.fill('#work-comment', comment);
+        await sign('nora', 'comment', 'Signed by nora');
+        expect(await page.inputValue('#work-comment')).toBe('');
+      }
+      expect(comments()).toEqual(['First', 'Elsewhere', 'Second']);
+      expect(posted.filter(Boolean)).toHaveLength(4);
+    });
+
+    it('does not sign again if that action was on the same break', async () => {
+      const { page, sign, comments, commentElsewhere } = await openPage(browser);
+      await page.click('#ledger button:text("P-130")');
+      const delay = (route: Route) =>
+        commentElsewhere('nils', 'P-130', 'Theirs').then(() => route.continue());
+      await page.route('**/ledger?*', delay, { times: 1 });
+      await page.fill('#work-comment', 'Mine');
+      await sign('nora', 'comment', 'nils has worked on this break');
+      expect(comments()).toEqual(['Theirs']);
+      expect(await page.inputValue('#work-comment')).toBe('Mine');
+    });
+
+    it('keeps its answer and the Close button in view on a phone', async () => {
+      const { page, sign, look } = await openPage(browser);
+      await page.setViewportSize({ width: 360, height: 640 });
+      await page.click('#ledger button:text("P-130")');
+      const expectInView = async (selector: string) => {
+        const dialog = (await page.locator('#working').boundingBox())!;
+        const { y, height } = (await page.locator(selector).boundingBox())!;
+        expect(y + height, selector).toBeLessThan(dialog.y + dialog.height);
+      };
+      await page.locator('#work-key').waitFor();
+      await expectInView('#done');
+      await look('#working', 'phone');
+      await sign('nora', 'propose', 'choose the reason');
+      await expectInView('#done');
+      await expectInView('#work-said');
+      await look('#working', 'phone-answer');
     });
 
     it('signs a comment on Enter, and never lets an unsigned one pass for signed', async () => {

@@ -11,6 +11,9 @@ const unsignedComments = new Map();
 const pendingActions = new Set();
 let lastSending = Promise.resolve();
 
+/** The most times that an action is signed, while epochs or other people's actions keep overtaking it. */
+const MAX_SIGNINGS = 5;
+
 const NOT_SIGNED = 'This comment is not signed yet.';
 
 const hex = (bytes) => [...new Uint8Array(bytes)].map((byte) => byte.toString(16).padStart(2, '0')).join('');
@@ -89,7 +92,7 @@ const changedChoices = () =>
     ({ value, options }) => value !== ([...options].find((each) => each.defaultSelected)?.value ?? ''),
   );
 
-/** Returns the signer of an action, and its signed statement. */
+/** Returns the signer of an action, its signed statement, and the seal and the journal's head that it names. */
 async function signStatement({ type, id, facts, proposal, owner, reason, comment, keyFile }) {
   if (type === 'assign' && !owner) throw new Error('choose the owner');
   if (type === 'propose' && !reason) throw new Error('choose the reason');
@@ -104,7 +107,7 @@ async function signStatement({ type, id, facts, proposal, owner, reason, comment
   const more = { assign: { owner }, propose: { reason }, approve: { proposal } }[type];
   const text = JSON.stringify({ ...origin, type, by, break: id, facts, comment, ...more });
   const signature = hex(await crypto.subtle.sign('Ed25519', key, new TextEncoder().encode(prefix + text)));
-  return { by, body: JSON.stringify({ text, signature }) };
+  return { by, origin, body: JSON.stringify({ text, signature }) };
 }
 
 /**
@@ -126,8 +129,11 @@ function sign({ value: type, textContent: label }) {
   lastSending = lastSending.then(() => send(action));
 }
 
+const isSameOrigin = (a, b) =>
+  ['consortium', 'epoch', 'root', 'previous'].every((name) => a[name] === b[name]);
+
 /** Signs and sends an action, and says what became of it. By `seen`, the node recognises a repeat. */
-async function send(action) {
+async function send(action, signings = 1) {
   if (!pendingActions.has(action)) return;
   const { id, label, seen } = action;
   let statement;
@@ -142,6 +148,10 @@ async function send(action) {
     sayProgress(`Signed by ${statement.by}: ${label}.`);
   } catch (error) {
     const present = error.status === 409 && (await fetchBreak(id).catch(() => null));
+    // A seal or another action has come between signing and sending. The new statement names the same facts,
+    // so the node still refuses it if the break has changed.
+    const isOvertaken = present && statement && !isSameOrigin(statement.origin, present.origin);
+    if (isOvertaken && signings < MAX_SIGNINGS) return send(action, signings + 1);
     if (present && isShown(id)) showChanges(present);
     const isUnanswered = statement && !error.status;
     const outcome = isUnanswered

@@ -35,6 +35,8 @@ dialog { max-width: min(28rem, 90vw); padding: 1.4rem; background: var(--card); 
 @media (min-width: 60rem) { .number + :not(.number) { padding-left: 2rem; } td[data-title="Key"] { min-width: 10.5rem; }
   #ledger [data-title="Agreed"] { min-width: 7rem; } }
 #working { width: 40rem; max-width: 94vw; overflow-wrap: anywhere; } #work-signed, #work-said { margin-top: .8rem; font-weight: 600; } #work-title { outline: none; }
+#working { padding-bottom: 0; scroll-padding-bottom: 7rem; }
+#work-foot { position: sticky; bottom: 0; margin-top: 1rem; padding-bottom: 1rem; background: var(--card); border-top: 1px solid var(--line); }
 #working ul, #ledger ul { margin: .3rem 0; padding-left: 1.2rem; font-size: .9rem; } #working h3, #ledger h3 { margin: 1rem 0 0; }
 #working .sides { padding: 0; } button.entry { display: block; font-size: .8rem; font-weight: 400; }
 #working select { font: inherit; padding: .25rem; }
@@ -88,7 +90,7 @@ It is kept for this tab alone.</p>
 <div class="actions"><button id="cancel">Cancel</button><button id="asks" class="main">Ask</button></div>
 </dialog>
 <dialog id="working" aria-labelledby="work-title"><div id="work-body"></div>\
-<p id="work-signed" role="status" class="good"></p><p id="work-said" role="alert"></p><button id="done">Close</button></dialog>
+<div id="work-foot"><p id="work-signed" role="status" class="good"></p><p id="work-said" role="alert"></p><button id="done">Close</button></div></dialog>
 </main>
 <script type="module">${trusted(script)}</script>
 </body>
