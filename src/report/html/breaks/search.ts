@@ -20,9 +20,13 @@ export const PAGE_SIZE = 100;
  * Matches a word of a search. “No record” and “missing row” count as one each, because other breaks can have
  * both of their parts.
  */
-const WORD = /no record|missing row|[^\s␣“”"]+/g;
+const WORD = /(?:no record|missing row)[:,;]?|[^\s␣“”"]+/g;
 
-const wordsOf = (text: string): string[] => text.toLowerCase().replace(/\s+/g, ' ').match(WORD) ?? [];
+/** Matches the punctuation after a word, as in “no record: north, south”. */
+const SEPARATOR = /(?<=.)[:,;]$/;
+
+const wordsOf = (text: string): string[] =>
+  (text.toLowerCase().replace(/\s+/g, ' ').match(WORD) ?? []).map((word) => word.replace(SEPARATOR, ''));
 
 /** The conditions that a break must meet. An empty text sets none. */
 export interface BreakFilter {
