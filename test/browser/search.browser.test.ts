@@ -33,6 +33,8 @@ const SEARCHES = {
   de8937040044: [IBAN],
   '3704 0044': [IBAN],
   'missing row south': ['lost'],
+  'missing row: south': ['lost'],
+  'no record: south,': ['lost'],
   'North missing row': [],
   'no record south': ['lost'],
   'records it lacks': ['lost', 'undecided'],
@@ -225,6 +227,36 @@ it('the ledger clears a correction beside a missing row, and lists no break twic
   expect(await entriesAfter(corrected)).toEqual(['1 whole record', '2 whole record']);
   expect(await page.innerText('#ledger [value=open]')).toBe('open 2');
 });
+
+it.each([
+  ['vote', 'outvoted', 0],
+  ['abstain', 'too few holders', 2],
+] as const)(
+  'with a bank away, the page and the report count as open only the keys that they list so, under %s',
+  async (absence, state, open) => {
+    const fields = { k: { type: 'integer' }, v: { type: 'string' } } as const;
+    const schema = defineSchema({ name: 'x', version: 1, absence, key: ['k'], fields });
+    const cluster = new ServedCluster({ schema });
+    await cluster.sealRows(['0,x\n1,x\n2,x', '0,x', null, '0,x']);
+    const page = await visit(browser, cluster, 'a');
+    await cluster.during(page.locator('#own-breaks').waitFor());
+    expect(await page.locator('#breaks td[data-title=State]').allInnerTexts()).toEqual([state, state]);
+    expect(await page.innerText('.tile:has-text("left open") dd')).toBe(`${open}`);
+    expect(await page.innerText('#epochs td[data-title=Open]')).toBe(`${open}`);
+    await screenshots(page, `open-keys-${absence}`);
+
+    const [report] = await cluster.during(
+      Promise.all([page.waitForEvent('popup'), page.getByRole('button', { name: /^Report of/ }).click()]),
+    );
+    onTestFinished(() => report.close());
+    await cluster.during(report.locator('.tiles').first().waitFor());
+    expect(await report.innerText('.verdict')).toMatch(open ? /2 rows with too few holders/ : /without c;/);
+    expect(await report.innerText('.tile:has-text("agreed") dt')).toContain(
+      open ? '2 not agreed' : '2 more were voted out',
+    );
+    await screenshots(report, `open-keys-report-${absence}`);
+  },
+);
 
 it('the ledger calls an unreadable side so, and a record that decided is not called another one', async () => {
   const fields = { k: { type: 'integer' }, v: { type: 'integer' } } as const;

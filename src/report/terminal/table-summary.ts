@@ -55,8 +55,12 @@ export function tableSummaryLines(table: TableReport, paint: Paint, lastFacts: r
 
   const hasAllBreaks = isComplete && fetched.length === 0;
   const verdict = hasAllBreaks ? verdictOf(report, findings) : incompleteVerdict(report, table);
+  // Only the seals count the unvouched keys of a partition whose breaks this bank lacks.
+  const differences = { ...table.differences, ...(!hasAllBreaks && { unvouched: keys.unvouched }) };
   // The count of rows and the advice on breaks would pass for those of the whole table.
-  const facts = resultFacts(report, findings).filter(([name]) => isComplete || name !== 'Rows');
+  const facts = resultFacts(report, { ...findings, differences }).filter(
+    ([name]) => isComplete || name !== 'Rows',
+  );
   const steps = hasAllBreaks ? nextSteps(report, findings) : [isComplete ? FETCHED_STEP : INCOMPLETE_STEP];
   return [
     '',

@@ -1,8 +1,10 @@
 /** The sections of the operator page that show epochs, and the route for OPRF transcripts. */
 
+import type { Manifest } from '../../../consortium/manifest/manifest.js';
 import { guessesInWords } from '../../../consortium/manifest/profile.js';
 import { fromHex, toHex } from '../../../crypto/encoding/bytes.js';
 import { hasSensitive } from '../../../data/schema/redaction.js';
+import { countOpenKeys } from '../../../protocol/model/outcome/totals.js';
 import { type Html, html } from '../../../report/html/html.js';
 import { evidenceInWords, profileInWords } from '../../../report/text/bank-words.js';
 import { counted, grouped } from '../../../report/text/numbers.js';
@@ -35,6 +37,8 @@ import { describeNow, nowSection } from './now-section.js';
 interface PanelSource {
   readonly details: EpochDetails;
   readonly resultIndex?: ResultIndex;
+  /** Returns the manifest of an epoch, if it is known. Otherwise the one in force is assumed. */
+  manifestAt?(epoch: number): Manifest | undefined;
   transcript(keyDigest: Uint8Array): Promise<Uint8Array>;
 }
 
@@ -46,7 +50,7 @@ export function epochsPanel(monitor: Monitor, job: PanelSource): MainPanel {
   return {
     routes: [['POST', '/oprf/:digest{[0-9a-f]{64}}', 'token', orConflict(transcript)]],
     files: RESULT_FILES,
-    render: (listing, query) => epochsContent(monitor, status, listing, parseCount(query.get('breaks'))),
+    render: (listing, query) => epochsContent(monitor, job, status, listing, parseCount(query.get('breaks'))),
     measure: async (metrics, results) =>
       measureEpochs(metrics, monitor, status(), await results.latest(job.resultIndex)),
   };
@@ -55,6 +59,7 @@ export function epochsPanel(monitor: Monitor, job: PanelSource): MainPanel {
 /** @param chosen the epoch whose breaks are shown, or null for the newest */
 async function epochsContent(
   monitor: Monitor,
+  job: PanelSource,
   statusNow: () => EpochStatus,
   { results, all, first, resultSections, breakLinks }: Listing,
   chosen: number | null,
@@ -78,6 +83,8 @@ async function epochsContent(
 
   // The node has gone on while the files were read.
   const status = statusNow();
+  const openKeys = ({ epoch, totals }: PastEpoch): number =>
+    countOpenKeys(totals, (job.manifestAt?.(epoch) ?? status.manifest).schema.absence);
   const proofs = proofsOf(status, evidence);
   const members = status.manifest.banks.map(({ id }) => id);
   const faulty = new Set(members.filter((id) => proofs.some(({ fault }) => fault?.accused === id)));
@@ -88,7 +95,7 @@ async function epochsContent(
       { id: 'breaks', title: 'Breaks', content: breaks },
       { id: 'peers', title: 'Peers', content: peersSection(monitor, last?.inputs, faulty) },
       ...(status.manifest.oprf ? [{ id: 'oprf', title: 'OPRF', content: oprfSection(status, bank) }] : []),
-      { id: 'epochs', title: 'Past epochs', content: epochsSection(listed, all, first, bank) },
+      { id: 'epochs', title: 'Past epochs', content: epochsSection(listed, all, first, bank, openKeys) },
       ...resultSections,
       { id: 'evidence', title: 'Evidence', content: evidenceSection(status, proofs) },
     ],
@@ -157,9 +164,6 @@ function oprfSection({ manifest, oprf }: EpochStatus, bank: string): Html {
 ${remark(`OPRF key version ${terms.version}.${summary}${arithmetic}`)}${callouts}`;
 }
 
-/** Returns the number of keys that the protocol left undecided. */
-const openKeys = ({ totals }: PastEpoch): number => totals.unresolved + totals.unvouched;
-
 function epochBadge(past: PastEpoch, bank: string): Html {
   if (past.differs) return badge('bad', 'ours differs');
   if (!past.files.includes('reconciled.csv')) return badge('odd', 'seal only');
@@ -173,12 +177,14 @@ function epochBadge(past: PastEpoch, bank: string): Html {
  * Renders one page of epochs.
  * @param all the numbers of all epochs, newest first
  * @param first the index in `all` of the first listed epoch
+ * @param openKeys counts the keys that an epoch has left open
  */
 function epochsSection(
   listed: readonly (PastEpoch | UnreadableEpoch)[],
   all: readonly number[],
   first: number,
   bank: string,
+  openKeys: (past: PastEpoch) => number,
 ): Html {
   if (listed.length === 0) return remark('No results are here yet.');
   const rows = listed.map((past) => {

@@ -1,6 +1,8 @@
 // The totals are apart from `outcome.ts`, so that reading a seal does not load the rules that compute an
 // outcome.
+
 import { type Codec, struct, u53 } from '../../../crypto/encoding/encoding.js';
+import type { AbsencePolicy } from '../../../data/schema/schema.js';
 
 /**
  * The number of keys in each class, over the union of all inputs.
@@ -23,6 +25,13 @@ export interface Totals {
   /** Disputed keys of which at least one field remains unresolved. */
   readonly unresolved: number;
 }
+
+/**
+ * Counts the keys that a result leaves open. If absence is a vote, an unvouched key is not among them: at most
+ * f of at least 2f + 1 inputs hold it, so the others have voted it out.
+ */
+export const countOpenKeys = ({ unresolved, unvouched }: Totals, absence: AbsencePolicy): number =>
+  unresolved + (absence === 'vote' ? 0 : unvouched);
 
 /** The strict codec for totals, which are signed together with the result root. */
 export const totalsCodec: Codec<Totals> = struct<Totals>({
