@@ -18,7 +18,12 @@ describe('the verdict on a run', () => {
 
   it.each<[string, Partial<Report>, Partial<Findings>, string]>([
     ['unresolved keys', { keys: counts({ unresolved: 1 }) }, {}, 'agreed, 1 row unresolved'],
-    ['unvouched keys', { keys: counts({ unvouched: 2 }) }, {}, 'agreed, 2 rows with too few holders'],
+    [
+      'unvouched keys',
+      { keys: counts({ unvouched: 2 }) },
+      { differences: differences({ unvouched: 2 }) },
+      'agreed, 2 rows with too few holders',
+    ],
     ['rows left out', doubting('skipped'), {}, 'agreed, 3 rows left out'],
     ['repeated rows', doubting('repeated'), {}, 'agreed, 3 rows repeated'],
     ['other spellings', doubting('key-spelling'), {}, 'agreed, 3 keys written differently'],
@@ -53,7 +58,7 @@ describe('the first screen', () => {
       report({ keys }),
       'accounts',
       plain,
-      found({ differences: { ...mostly, rows: 97, rowsAgreed: 95 } }),
+      found({ differences: { ...mostly, rows: 97, rowsAgreed: 95, unvouched: 3 } }),
       { verbose: true },
     );
     for (const line of lines) expect(widthOf(line)).toBeLessThanOrEqual(80);
@@ -121,10 +126,10 @@ describe('rows', () => {
 
   it('distinguish open keys from keys that were agreed not to exist', () => {
     const keys = counts({ total: 12, unresolved: 1, unvouched: 1 });
-    expect(rowsInWords(report({ keys }), differences({ rows: 9, rowsAgreed: 9 }))).toBe(
+    expect(rowsInWords(report({ keys }), differences({ rows: 9, rowsAgreed: 9, unvouched: 1 }))).toBe(
       '9 agreed, 2 not agreed; 1 more was voted out',
     );
-    const none = differences({ rows: 10, rowsAgreed: 9 });
+    const none = differences({ rows: 10, rowsAgreed: 9, unvouched: 1 });
     expect(rowsInWords(report({ keys }), none)).toBe(
       '9 agreed, 1 in part, 1 not agreed; 1 more was voted out',
     );

@@ -64,7 +64,10 @@ describe('the advice on next steps', () => {
       { name: 'c', keys: 1 },
     ];
     const told = (reportOf: string | null) =>
-      nextSteps(report({ keys }), found({ differences: differences({ unvouchedOf }), reportOf }));
+      nextSteps(
+        report({ keys }),
+        found({ differences: differences({ unvouched: 5, unvouchedOf }), reportOf }),
+      );
     expect(told(null)).toEqual(['Ask d, c about 5 rows that the others lack, in breaks.csv']);
     expect(told('a')).toEqual(told(null));
     expect(told('d')).toEqual([
