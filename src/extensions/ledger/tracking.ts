@@ -113,6 +113,34 @@ function formsCoveringCorrection(entry: TrackedBreak, tracked: TrackedBreaks): s
 }
 
 /**
+ * Notes which breaks are forms of one difference: those of a key that go on together, and an undecided break
+ * with those to which its debts have passed.
+ * @param justCleared the breaks that this epoch has cleared, as they stood before it
+ */
+function linkForms(
+  tracked: TrackedBreaks,
+  ongoing: readonly (readonly [string, BreakObservation])[],
+  justCleared: TrackedBreaks,
+): void {
+  function link(a: string, b: string): void {
+    const [first, second] = [tracked.get(a)!, tracked.get(b)!];
+    if (a === b || !areFormsOfOneDifference(first.observation, second.observation)) return;
+    first.otherForms.add(b);
+    second.otherForms.add(a);
+  }
+  const byKey = groupBy(ongoing, ([, { secret }]) => secret.key);
+  for (const ofKey of byKey.values()) {
+    for (const [id] of ofKey) for (const [other] of ofKey) link(id, other);
+  }
+  for (const [id, { observation }] of justCleared) {
+    if (observation.class === 'divergent') continue;
+    for (const [other, { owing }] of byKey.get(observation.secret.key) ?? []) {
+      if (owing.some((bank) => observation.owing.includes(bank))) link(id, other);
+    }
+  }
+}
+
+/**
  * Decides anew which forms of the breaks with these ids are superseded.
  * @param justCleared the breaks that this epoch has cleared, as they stood before it
  */
@@ -206,13 +234,7 @@ export function trackBreaks(
     });
   }
   const ongoing = observed.filter(([, { endedIn }]) => endedIn === undefined);
-  for (const ofKey of groupBy(ongoing, ([, { secret }]) => secret.key).values()) {
-    for (const [id, each] of ofKey) {
-      for (const [other, form] of ofKey) {
-        if (other !== id && areFormsOfOneDifference(each, form)) tracked.get(id)!.otherForms.add(other);
-      }
-    }
-  }
+  linkForms(tracked, ongoing, justCleared);
   supersedeForms(
     tracked,
     observed.map(([id]) => id),

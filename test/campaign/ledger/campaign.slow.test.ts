@@ -85,6 +85,10 @@ it.each<[string, Scenario]>([
     'a bank that owed on a tie, and is away when another corrects its value',
     { ...DAILY, outages: '.d.. .... d... ....', keys: ['xxy- xxyx xxxx xxxx'] },
   ],
+  [
+    'a missing row that is undecided when it is first seen',
+    { ...DAILY, profile: 'guarded', outages: '.d.. .... ....', keys: ['-xxx -xxx xxxx'] },
+  ],
   ['exports drawn from a seed', drawScenario(1)],
 ])('no break vanishes or is listed twice, and no bank gets a false alarm, with %s', async (_, scenario) => {
   expect((await runScenario(scenario)).violations).toEqual([]);
