@@ -169,8 +169,10 @@ class Weeks {
     const isOfThatDay = (epoch: number) =>
       this.cluster.daysAddedIn(epoch).includes(booked) ||
       format.format(this.cluster.about(wrongBank!, epoch).run) === due;
-    const epochs = entries.filter(({ key }) => key.startsWith('epoch '));
-    return epochs.some(({ first }) => isOfThatDay(first)) ? 'epoch' : 'hidden';
+    const epochs = entries
+      .filter(({ key }) => /^epochs? /.test(key))
+      .flatMap(({ first, last }) => Array.from({ length: last - first + 1 }, (_, i) => first + i));
+    return epochs.some(isOfThatDay) ? 'epoch' : 'hidden';
   }
 }
 
