@@ -7,11 +7,13 @@ import { defineVerify } from '../../src/cli/commands/verify.js';
 import { genesisChain, parentOf } from '../../src/consortium/manifest/chain.js';
 import { manifestDocument } from '../../src/consortium/manifest/documents.js';
 import { statementDigest } from '../../src/consortium/signing/statement.js';
+import { isConcordatError } from '../../src/errors/error.js';
 import { epochFolder } from '../../src/node/results/folders.js';
 import { writeEvidenceFile } from '../../src/node/storage/evidence-file.js';
 import { sealDocument } from '../../src/protocol/model/seal/documents.js';
 import { reconfigurationDocument } from '../../src/protocol/model/seal/reconfiguration-document.js';
 import type { Seal } from '../../src/protocol/model/seal/seal.js';
+import { verifySeal } from '../../src/verify.js';
 import { type Consortium, drawKeys, keysFrom } from '../../src/virtual/consortium.js';
 import { Random } from '../../src/virtual/random.js';
 import { Folder } from '../cli/folder.js';
@@ -99,6 +101,22 @@ function frameC(folder: Folder): string {
   return folder.at(`evidence/${readdirSync(folder.at('evidence'))[0]}`);
 }
 
+/** Shows a program a seal of epoch 0 with another root, after b and c have rotated their keys. */
+async function showToProgram(): Promise<void> {
+  const folder = new Folder();
+  try {
+    writeHistory(folder, successorOfFour('abcd', 'bc'));
+    const forged = sealDocument(four.manifest, sealOf(four, otherRoot));
+    const successors = [folder.json('links/1.succession.json')];
+    const outcome = await verifySeal(folder.json('manifest.json'), forged, { successors }).catch(
+      (error) => error,
+    );
+    ensure(isConcordatError(outcome, 'KEYS_RETIRED'), 'verification: the library returns a forged root');
+  } finally {
+    folder.remove();
+  }
+}
+
 async function expectUnconfirmed(what: string, ...run: Parameters<typeof isConfirmed>): Promise<void> {
   ensure(!(await isConfirmed(...run)), `verification: ${what} is confirmed`);
 }
@@ -111,6 +129,7 @@ export const AUDITOR_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
     expectUnconfirmed('a forged root', successorOfFour('abcdefg', 'c'), (folder) => [
       forgeSeal(folder, otherRoot),
     ]),
+  'a thief shows a program another root': showToProgram,
   'three founders of ten banks sign another root': () =>
     expectUnconfirmed('a forged root', successorOfFour('abcdefghij'), (folder) => [
       forgeSeal(folder, otherRoot),

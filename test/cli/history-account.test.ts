@@ -109,7 +109,8 @@ describe('the account of a history', () => {
     const terms = { predecessor: old.manifest.consortiumId, epoch: 1, successor: next.manifest };
     const link = reconfigurationDocument(signLink(old, { ...terms, signatures: [] }, [0, 1, 2]), seal);
 
-    const { changes } = await verifyHistory(manifestDocument(old.manifest), [seal], { successors: [link] });
+    const options = { successors: [link], allowRetired: true };
+    const { changes } = await verifyHistory(manifestDocument(old.manifest), [seal], options);
     expect(changes[0]!.terms.filter(({ name }) => name.startsWith('oprf.allowances'))).toEqual([
       { name: 'oprf.allowances.a', before: 1000, after: null },
       { name: 'oprf.allowances.b', before: 9000, after: 1000 },

@@ -145,6 +145,29 @@ it('each seal in a combined seal of a skipped epoch is marked too', async () => 
   expect(whole.seals.map(({ skipped }) => skipped)).toEqual([true, true]);
 });
 
+it('a combined seal that retired keys could have made is refused by the library, unless allowRetired is true', async () => {
+  const successors = [recover(parts[0]!, EPOCH + 1)];
+  const [old] = parts;
+  const { manifest } = old!;
+  const successor = consortiumOf('replaced', 'b', { emptyStart: true, schema: manifest.schema }).manifest;
+  const terms = { predecessor: manifest.consortiumId, epoch: EPOCH + 1, successor, signatures: [] };
+  const link = reconfigurationDocument(signLink(old!, terms, [0]), sealIn(old!, EPOCH));
+  const check = (options: object) => verifyPartitions(manifestDocument(manifest), seals, options);
+  folder.write(`links/${EPOCH + 1}.succession.json`, link);
+  folder.write('shown.json', seals);
+
+  expect((await verify('shown.json --partitions')).code).toBe(3);
+  await expect(check({ successors: [link] })).rejects.toMatchObject({
+    detail: { code: 'KEYS_RETIRED', epoch: EPOCH },
+  });
+  expect(await check({ successors: [link], allowRetired: true })).toMatchObject({
+    retired: true,
+    seals: [{ retired: true }, { retired: true }],
+  });
+  await expect(check({ successors: [link], confirmedBy: [] })).rejects.toThrow(/without `confirmedBy`/);
+  await expect(check({ successors, allowRetired: true })).rejects.toMatchObject({ code: 'EPOCH_SKIPPED' });
+});
+
 it('an audit log by retired keys is marked or refused, whichever manifest it names', async () => {
   const { manifest, secrets } = solo;
   const { consortiumId } = manifest;

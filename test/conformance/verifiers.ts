@@ -138,13 +138,17 @@ export const ours: Verifier = {
     return { ...manifestDocument(manifest), banks: manifest.banks.map(({ id }) => id) };
   },
   verifySeal: (manifest, seal, successors = []) =>
-    verifySeal(manifest, seal, { successors, allowSkipped: true }),
+    verifySeal(manifest, seal, { successors, allowSkipped: true, allowRetired: true }),
   verifyTable,
   verifyPartitions: (manifest, partitions, successors = []) =>
-    verifyPartitions(manifest, partitions, { successors, allowSkipped: true }),
+    verifyPartitions(manifest, partitions, { successors, allowSkipped: true, allowRetired: true }),
   verifyHistory,
   async verifyReceipt(manifest, receipt, successors = []) {
-    const verified = await verifyReceipt(manifest, receipt, { successors, allowSkipped: true });
+    const verified = await verifyReceipt(manifest, receipt, {
+      successors,
+      allowSkipped: true,
+      allowRetired: true,
+    });
     // The library returns typed values, whereas the facts have the verified texts.
     const { key, claim } = receipt as ReceiptDocument;
     return { ...verified, key, claim };

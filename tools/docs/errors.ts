@@ -77,9 +77,9 @@ function problemsOf(found: FoundCodes, areas: readonly Area[]): string[] {
   return problems;
 }
 
-/** Returns the exit code of a command that meets this error. `verify` reports a skipped epoch as a verdict, without throwing. */
+/** Returns the exit code of a command that meets this error. `verify` reports a skipped epoch or retired keys as a verdict, without throwing. */
 const exitCodeFor = (code: string): number =>
-  code === 'EPOCH_SKIPPED' ? 3 : exitCodeOf(new ConcordatError({ code }, code));
+  code === 'EPOCH_SKIPPED' || code === 'KEYS_RETIRED' ? 3 : exitCodeOf(new ConcordatError({ code }, code));
 
 /** Returns a heading with a table of some codes, after the notes of their areas. Without codes, it returns nothing. */
 function section(heading: string, codes: readonly string[], { found, areas }: Catalogue): string[] {

@@ -88,7 +88,7 @@ function verifyDecisionFile(input: Input, trusted: Manifest): Verified {
         );
       }
     }
-    return verifyDecision(manifest, json, flags);
+    return verifyDecision(manifest, json, { allowWeakRule: flags.allowWeakRule ?? false });
   });
   return {
     json: { valid: true, ...decision },

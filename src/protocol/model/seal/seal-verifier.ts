@@ -3,16 +3,16 @@
 
 import { readSeal } from './documents.js';
 import { checkSeal, type VerifiedSeal } from './seal.js';
-import { type VerifyOptions, verifyInForce } from './verifier.js';
+import { SEAL_OPTIONS, type VerifyOptions, verifierFor } from './verifier.js';
 
 /** Verifies a seal document, and returns its contents. */
-export function verifySealDocument(
+export async function verifySealDocument(
   manifest: unknown,
   document: unknown,
   options: VerifyOptions,
 ): Promise<VerifiedSeal> {
-  return verifyInForce(manifest, document, options, async ({ inForce, suite, markOf }) => {
-    const verified = checkSeal(inForce, readSeal(document, inForce), suite);
-    return { ...verified, ...markOf(verified.resolution) };
-  });
+  const { inForce, suite, guard } = await verifierFor(manifest, document, options, SEAL_OPTIONS);
+  const seal = readSeal(document, inForce);
+  const verified = checkSeal(inForce, seal, suite);
+  return { ...verified, ...guard?.admitSeal(seal) };
 }

@@ -10,8 +10,7 @@ import type { SignatureSuite } from '../../../consortium/signing/suite.js';
 import { loadBls } from '../../../crypto/bls/load.js';
 import { identity } from '../../../crypto/keys/identity.js';
 import { expectList, expectObject, throwWrongType } from '../../../errors/argument.js';
-import { ConcordatError } from '../../../errors/error.js';
-import type { ResolutionSummary } from './seal.js';
+import type { DoubtGuard, DoubtOptions } from './doubt-guard.js';
 
 /**
  * The options for verifying a seal or a receipt.
@@ -26,7 +25,7 @@ export interface VerifyOptions {
    * in force in its epoch. A missing last reconfiguration cannot be detected, and leaves the keys that it
    * retired in force. Recoveries are followed too. Two reconfigurations of one manifest fail with
    * `RECONFIGURATION_FORK`, unless one is a recovery that declares the other void. If keys that they retire
-   * could have made the document, the result has `retired: true`.
+   * could have made the document, it fails with `KEYS_RETIRED`.
    */
   readonly successors?: readonly unknown[];
   /**
@@ -35,21 +34,28 @@ export interface VerifyOptions {
    * have held the document since before that recovery, or if you test `skipped` in the result.
    */
   readonly allowSkipped?: boolean;
+  /**
+   * The parsed JSON of the `seal.json` files of later epochs, in any order and from anybody. If retired keys
+   * could have made the document, these confirm its root and its inputs, but not its counts or the output of a
+   * reconcile function. They must reach, without a gap, the first epoch that the present keys have sealed. A
+   * gap, or a document on which they do not build, fails with `SEALED_EPOCH_INVALID`. It requires `successors`.
+   */
+  readonly confirmedBy?: readonly unknown[];
+  /**
+   * Whether to accept a well-signed document that retired keys could have made, and that no later seal
+   * confirms. By default it fails with `KEYS_RETIRED`. Pass true only if you have held the document since
+   * before those changes of manifest, or if you test `retired` in the result.
+   */
+  readonly allowRetired?: boolean;
 }
 
-/**
- * The signatures are valid, but a recovery skipped this `epoch`. Nothing later confirms the document, and
- * retired keys could have made it.
- */
-type SkippedEpochError = { readonly code: 'EPOCH_SKIPPED'; readonly epoch: number };
-
 /** The manifest and the suite with which a document is verified. */
-export interface Verifier {
+interface Verifier {
   readonly suite: SignatureSuite;
   /** The manifest of the document's epoch: the one that the caller gave, or a successor. */
   readonly inForce: Manifest;
-  /** Returns the member that marks a verified seal with this resolution, if retired keys could have made it. */
-  markOf(resolution: ResolutionSummary | undefined): { readonly retired?: true };
+  /** The last check of the document. It is null if the caller gave no successor, so that no key is retired. */
+  readonly guard: DoubtGuard | null;
 }
 
 /** Loads the checks of reconfigurations, with the complete suite. */
@@ -58,49 +64,60 @@ export async function loadFullVerifier() {
   return { ...verifier, suite: verifier.defaultSuite(await loadBls()) };
 }
 
+/** The options of all verifiers of one seal. */
+export const SEAL_OPTIONS = ['successors', 'confirmedBy', 'allowRetired', 'allowSkipped'] as const;
+
 /**
- * Verifies the trusted manifest, and runs `check` under the one that was in force in the epoch that a seal or
- * receipt claims. That check confirms the epoch. The manifest that the document names is ignored, because
- * retired keys must not sign for later epochs.
- * @param ownOption the name of a further option, which the caller has taken out of `options`
- * @throws `EPOCH_SKIPPED`, but only after `check` has passed, so that a forgery never gets this milder code
+ * Checks the options that the verifiers share, and fills in their defaults.
+ * @param names all options of the calling function
+ * @throws `ARGUMENT_WRONG_TYPE`
  */
-export async function verifyInForce<Verified extends { readonly epoch: number }>(
+export function readVerifyOptions(
+  options: VerifyOptions,
+  names: readonly string[],
+): DoubtOptions & { readonly successors: readonly unknown[] } {
+  const {
+    successors,
+    confirmedBy,
+    allowSkipped = false,
+    allowRetired = false,
+  } = expectObject(options, 'options');
+  // A misspelt option would leave retired keys in force.
+  const unknown = Object.keys(options).find((name) => !names.includes(name));
+  if (unknown !== undefined) {
+    const known = names.map((name) => `\`${name}\``).join(', ');
+    throwWrongType('options', `an object without \`${unknown}\`; the options are ${known}`);
+  }
+  if (typeof allowSkipped !== 'boolean') throwWrongType('allowSkipped', 'a boolean');
+  if (typeof allowRetired !== 'boolean') throwWrongType('allowRetired', 'a boolean');
+  if (confirmedBy !== undefined && successors === undefined) {
+    throwWrongType('successors', 'a list, because `confirmedBy` requires it');
+  }
+  return {
+    successors: successors === undefined ? [] : expectList(successors, 'successors'),
+    confirmedBy: confirmedBy === undefined ? [] : expectList(confirmedBy, 'confirmedBy'),
+    allowSkipped,
+    allowRetired,
+  };
+}
+
+/**
+ * Verifies the trusted manifest, and selects the one that was in force in the epoch that a seal or receipt
+ * claims. The caller's check of the document confirms that epoch. The manifest that the document names is
+ * ignored, because retired keys must not sign for later epochs.
+ * @param names as for {@link readVerifyOptions}
+ */
+export async function verifierFor(
   manifest: unknown,
   document: unknown,
   options: VerifyOptions,
-  check: (verifier: Verifier) => Promise<Verified>,
-  ownOption?: string,
-): Promise<Verified> {
-  const { successors = [], allowSkipped = false, ...others } = expectObject(options, 'options');
-  // A misspelt option would leave retired keys in force.
-  for (const name of Object.keys(others)) {
-    const own = ownOption ? `\`${ownOption}\`, ` : '';
-    throwWrongType(
-      'options',
-      `an object without \`${name}\`; the options are ${own}\`successors\` and \`allowSkipped\``,
-    );
-  }
-  if (typeof allowSkipped !== 'boolean') throwWrongType('allowSkipped', 'a boolean');
-  const documents = expectList(successors, 'successors');
+  names: readonly string[],
+): Promise<Verifier> {
+  const { successors, ...doubtOptions } = readVerifyOptions(options, names);
   const suite = { bls: await loadBls(), identity };
   const trusted = readManifest(manifest, suite);
-  if (documents.length === 0) return check({ suite, inForce: trusted, markOf: () => ({}) });
+  if (successors.length === 0) return { suite, inForce: trusted, guard: null };
   const full = await loadFullVerifier();
-  const selection = full.configurationInForce(trusted, documents, document, full.suite);
-  const { manifest: inForce } = selection.configuration;
-  const markOf: Verifier['markOf'] = (resolution) =>
-    full.mayBeForged(inForce, selection.latest.manifest, resolution?.signers) ? { retired: true } : {};
-  const verified = await check({ suite, inForce, markOf });
-  if (!selection.isSkipped) return verified;
-  if (!allowSkipped) {
-    throw new ConcordatError<SkippedEpochError>(
-      { code: 'EPOCH_SKIPPED', epoch: verified.epoch },
-      [
-        `a recovery skipped epoch ${verified.epoch}, so retired keys could have made this document;`,
-        'ask for one of a later epoch, or pass allowSkipped: true if you have held it since before that recovery',
-      ].join(' '),
-    );
-  }
-  return { ...verified, skipped: true };
+  const { configuration, latest } = full.configurationInForce(trusted, successors, document, full.suite);
+  return { suite, inForce: configuration.manifest, guard: new full.DoubtGuard(latest, doubtOptions, suite) };
 }

@@ -8,15 +8,16 @@ import type { VerifyOptions } from './verifier.js';
  *
  * The manifest must come from a source that you trust, because anybody can create a consortium with the same
  * names. Check `epoch` and `dryRun` yourself. A seal does not show that earlier epochs were sealed; for that,
- * compare its `parent` with the `next` of the previous one. With `successors`, check `retired` too.
+ * compare its `parent` with the `next` of the previous one.
  *
  * @param manifest the parsed JSON of `manifest.json`
  * @param seal the parsed JSON of `seal.json`
  * @throws a `ConcordatError` with a code: `DOCUMENT_…` or `ENCODING_…` for a malformed document, `MANIFEST_…`
  * or `BLS_…` for an invalid manifest, `RECONFIGURATION_…` for an invalid reconfiguration, and `SEAL_…` for an
- * invalid seal. Two codes leave the document unverified without calling it invalid: `VERSION_UNSUPPORTED` if
- * this release cannot check its version, and `EPOCH_SKIPPED` if a recovery among the `successors` skipped its
- * epoch and `allowSkipped` is not set.
+ * invalid seal. Three codes leave the document unverified without calling it invalid: `VERSION_UNSUPPORTED` if
+ * this release cannot check its version, `EPOCH_SKIPPED` if a recovery among the `successors` skipped its
+ * epoch, and `KEYS_RETIRED` if keys that they retire could have made it. See {@link VerifyOptions} for the
+ * last two.
  * @example
  * ```ts
  * import { defineSchema, reconcile } from 'concordat';

@@ -6,6 +6,7 @@ import {
 import type { Manifest } from '../../../../consortium/manifest/manifest.js';
 import { toHex } from '../../../../crypto/encoding/bytes.js';
 import { decode, encode, fixed, nullable, struct } from '../../../../crypto/encoding/encoding.js';
+import { expectKnownOptions } from '../../../../data/option-error.js';
 import { certifiedOutcome } from './decision.js';
 import {
   committeeOf,
@@ -108,6 +109,8 @@ export function verifyDecision(
   document: unknown,
   options: { readonly allowWeakRule?: boolean } = {},
 ): VerifiedDecision {
+  // An ignored `successors` would leave retired keys in force.
+  expectKnownOptions(options, { allowWeakRule: true });
   const canonical = canonicalBytes('decision', document);
   if (namesOtherManifest(canonical, manifest)) {
     throwDecisionError('DECISION_NOT_PROVEN', 'the decision belongs to another manifest');
