@@ -85,6 +85,44 @@ describe('a restored bank', () => {
       expect(problems).not.toContain('POST /epochs');
     }));
 
+  it('is an input after a halted epoch, although it has restarted since the first answers', () =>
+    LossWorld.run(async (world) => {
+      world.node('c').computer.crash('kill');
+      world.node('d').replaceDisk();
+      await world.start('d');
+      await world.wait(10);
+      await world.request('abd');
+      await world.wait(200);
+      world.node('d').computer.crash('power');
+
+      await world.start('dc');
+      await world.awaitEvent('a', 'epoch sealed');
+      expect(world.logged('d', 'recovered')).toEqual([expect.not.objectContaining({ through: 1 })]);
+      expect(world.logged('a', 'epoch sealed').at(-1)).toMatchObject({ epoch: 1, inputs: [...'abcd'] });
+    }));
+
+  it('costs only the epoch that has begun, and no bank advises more epochs or more time', () =>
+    LossWorld.run(async (world) => {
+      await world.request('abcd');
+      const hasBegun = (bank: string) => world.logged(bank, 'epoch begun').length === 2;
+      while (![...'abc'].every(hasBegun)) await world.cluster.scheduler.advance(1);
+      world.node('d').replaceDisk();
+      await world.start('d');
+      await world.awaitEvent('a', 'epoch sealed');
+      await world.wait(10);
+
+      expect(world.logged('d', 'recovered')).toMatchObject([
+        { through: 1, reason: expect.stringContaining('signs again once that epoch is sealed') },
+      ]);
+      for (const bank of 'abc') {
+        expect(world.logged(bank, 'not compared')).toMatchObject([
+          { peer: 'd', advice: expect.stringContaining('d dropped out') },
+        ]);
+      }
+      expect(JSON.stringify(world.lines)).not.toMatch(/gatherMs|--delta|POST \/epochs/);
+      expect(await world.seal('abcd')).toBe('abcd');
+    }));
+
   it('abstains for three epochs if f peers are silent', () =>
     LossWorld.run(
       async (world) => {

@@ -309,9 +309,18 @@ function obstacleOf({ isPresent, status }: StalledBank, epoch: number): Obstacle
 /**
  * Says what kept a bank out of an epoch, from its state when the others began. Returns null if it may only
  * have been slow, so that more time would help.
+ * @param hasDroppedOut whether it has lost its link or its log since then
  */
-export function describeAbsence(bank: StalledBank, epoch: number, name: string): string | null {
+export function describeAbsence(
+  bank: StalledBank,
+  epoch: number,
+  name: string,
+  hasDroppedOut = false,
+): string | null {
   const obstacle = bank.isUnheard ? undefined : obstacleOf(bank, epoch);
+  if (!obstacle && hasDroppedOut) {
+    return `${name} dropped out after the epoch began: its node or its link went down`;
+  }
   const causes: Partial<Record<Obstacle, string>> = {
     absent: 'was not linked when the epoch began, so its node or its link was down',
     unavailable:

@@ -14,7 +14,7 @@ import type { Output, SealedOutput } from '../../../protocol/effects/effects.js'
 import { notComparedOf } from '../../../protocol/effects/sealed-output.js';
 import { evidenceName } from '../../../protocol/model/evidence/format.js';
 import { notComparedInWords } from '../../../report/text/not-compared.js';
-import { allInWords } from '../../../report/text/numbers.js';
+import { allInWords, counted } from '../../../report/text/numbers.js';
 import { now } from '../../epochs/node.js';
 import { bankError, type Halt } from '../../service/bank-error.js';
 import { errorFields, type LogFields } from '../../service/logger.js';
@@ -37,9 +37,13 @@ const OBSTACLES = {
 
 const AMNESIA = 'it has lost its log, and is asking the other banks from which epoch it may sign';
 
-const ABSTENTION =
-  'it has lost its log, and follows without signing for up to three epochs. ' +
-  'To pass them sooner, the operators request up to three epochs, one after the other, with `POST /epochs` or `requestEpoch()`';
+/** Describes an abstention from this epoch on. It advises further epochs only if it outlasts that one. */
+function describeAbstention(epoch: number, through: number): string {
+  const fact = `it has lost its log, and follows without signing up to and including epoch ${through}`;
+  if (through === epoch) return `${fact}. It signs again once that epoch is sealed`;
+  const epochs = counted(through + 1 - epoch, 'epoch');
+  return `${fact}. To end that sooner, the operators request ${epochs}, one after the other, with \`POST /epochs\` or \`requestEpoch()\``;
+}
 
 const OWN_OUTAGE =
   'this node was down, paused, without links or unable to write while the other banks gathered. ' +
@@ -71,6 +75,8 @@ export class EpochReporter {
   #backlogEndsAt = 0;
   /** The state of the banks when this one last began an epoch, which explains who was left out of it. */
   #banksAtStart: Stall | null = null;
+  /** The banks that have been without a link, or without their log, since this one last began an epoch. */
+  readonly #droppedOut = new Set<number>();
   readonly nameOf = (bank: number): string => this.consortium.manifest.banks[bank]?.id ?? 'unknown';
   readonly #delays = new DelayAccount(this.nameOf);
   /** The banks that have forwarded a reconfiguration that is too new for this release. */
@@ -109,9 +115,10 @@ export class EpochReporter {
 
   /** The state of a bank that abstains. It advises further epochs only if some are known to remain. */
   get #lostLog(): string {
-    const { hasAmnesia, abstentionLength } = this.machine.parts.bank;
+    const { hasAmnesia, abstentionLength, abstainsThrough, next } = this.machine.parts.bank;
     if (hasAmnesia) return AMNESIA;
-    return abstentionLength > 0 ? ABSTENTION : 'it has lost its log, and signs again from the next epoch';
+    if (abstentionLength > 0) return describeAbstention(next.epoch, abstainsThrough);
+    return 'it has lost its log, and signs again from the next epoch';
   }
 
   /**
@@ -194,8 +201,9 @@ export class EpochReporter {
   /** Says why an epoch went on without another bank. Only a bank that began the epoch has seen that. */
   #absenceAdviceFor(peer: string, epoch: number): string | undefined {
     if (this.#banksAtStart?.epoch !== epoch) return undefined;
-    const bank = this.#banksAtStart.banks[this.consortium.manifest.indexOf(peer)]!;
-    return describeAbsence(bank, epoch, peer) ?? this.#lateBankAdvice;
+    const index = this.consortium.manifest.indexOf(peer);
+    const bank = this.#banksAtStart.banks[index]!;
+    return describeAbsence(bank, epoch, peer, this.#droppedOut.has(index)) ?? this.#lateBankAdvice;
   }
 
   /** A sentence to append to a diagnosis, which names the slow links. It is empty if there are none. */
@@ -353,7 +361,7 @@ export class EpochReporter {
       case 'recovered': {
         const { epoch, through } = event;
         if (through < epoch) log.write('info', event.type, { epoch });
-        else log.write('warn', event.type, { epoch, through, reason: ABSTENTION });
+        else log.write('warn', event.type, { epoch, through, reason: describeAbstention(epoch, through) });
       }
     }
   }
@@ -392,6 +400,7 @@ export class EpochReporter {
         monitor.phase(output.epoch, 'agreeing');
         monitor.end('epoch not begun', 'records withdrawn');
         this.#banksAtStart = this.barrier.stalls.waiting(now());
+        this.#droppedOut.clear();
         return;
       case 'withdraw':
         this.#detector.retries++;
@@ -432,6 +441,7 @@ export class EpochReporter {
     const { epoch, wish, stage } = barrier.status;
     this.#delays.observe(barrier.stalls, now());
     this.#noteAttendance();
+    this.#noteDropOuts();
     if (barrier.board.present.length < this.consortium.manifest.size) this.#detector.failedRounds = 0;
     this.#endNotices();
     if (this.service.isBatchRun) this.#rememberHalt();
@@ -454,6 +464,14 @@ export class EpochReporter {
     if (elapsed < this.#backlogEndsAt || status.stage === 'unavailable' || board.epoch > status.epoch) return;
     const gathered = board.banksWith(status.epoch, ({ wish }) => wish > 0);
     if (gathered.length >= quorum) this.#attendedEpoch = status.epoch;
+  }
+
+  /** Notes the banks that cannot take part now, because such a bank may be back by the time of the seal. */
+  #noteDropOuts(): void {
+    const { present, statuses } = this.barrier.board;
+    for (const bank of this.consortium.manifest.banks.keys()) {
+      if (!present.includes(bank) || statuses.get(bank)?.losses?.log) this.#droppedOut.add(bank);
+    }
   }
 
   /** Ends the notices whose states no longer hold. */

@@ -59,6 +59,8 @@ interface CatchUpContext extends BankContext, BaseFetcherContext {
   readonly meter: ResponseMeter;
   /** The nonce of this start of the bank, if the host has given one. */
   readonly incarnation: Uint8Array | undefined;
+  /** The answers about untouched epochs, if the host keeps them over a restart. */
+  readonly untouchedByPeer: Map<number, number> | undefined;
   /** Whether the host serves its results and fetches missing ones. */
   readonly fetchesResults: boolean;
 }
