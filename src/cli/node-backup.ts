@@ -65,15 +65,18 @@ async function restore(archive: string, flags: JsonFlag & { out: string }): Prom
     ['Restored', `${grouped(restored.files)} files in ${flags.out}`],
     ...summaryFacts(restored),
     ...restored.missing.map((path): Fact => ['Missing', path]),
-    ['Consent', consent && `to manifest ${consent.consortiumId}, which ${consent.changes.join(', ')}`],
+    [
+      'Consent',
+      consent && `suspended: to manifest ${consent.consortiumId}, which ${consent.changes.join(', ')}`,
+    ],
     ['Next', 'make sure that the old node has stopped, and start this one as usual'],
   ]);
   if (consent) {
     warn(
       [
-        'the backup brings back this bank’s consent to a change of manifest.',
-        `If you withdrew it after the backup, delete ${consent.file} before you start the node.`,
-        'Otherwise keep that file.',
+        'the backup has this bank’s consent to a change of manifest, which you may have withdrawn since, so it does not count.',
+        'If that change is still pending and you want it, start the node, and repeat the command that made it.',
+        `Keep ${consent.file} if the consortium needs a recovery.`,
       ].join(' '),
     );
   }

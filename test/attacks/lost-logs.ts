@@ -222,6 +222,14 @@ async function signUnderSuccessor(world: LossWorld, isSigner: boolean): Promise<
   world.noteLoss('d');
 }
 
+/** Takes the disk of d while c is down, so that d has the answers of a and b, and waits for a third. */
+async function collectTwoAnswers(world: LossWorld): Promise<void> {
+  world.node('c').computer.crash('kill');
+  world.node('d').replaceDisk();
+  await world.start('d');
+  await world.wait(10);
+}
+
 /** Puts a snapshot of a node's folder back, without telling the node. */
 function putBack(node: SimulatedNode, snapshot: ReturnType<SimulatedNode['backUp']>): void {
   node.computer.crash('power');
@@ -315,6 +323,52 @@ export const LOST_LOG_ATTACKS: Readonly<Record<string, (world: LossWorld) => Pro
       return old || frame.bytes;
     };
     await world.loseDiskAndTempt();
+  },
+
+  async 'a snapshot has the answers from an earlier loss'(world) {
+    const node = world.node('d');
+    await collectTwoAnswers(world);
+    const snapshot = node.backUp();
+    world.node('c').adversary = falseUntouched;
+    await world.start('c');
+    await world.awaitEvent('d', 'recovered');
+    await world.halt('abcd');
+    world.noteLoss('d');
+    putBack(node, snapshot);
+    node.statedLog = 'lost';
+    await world.tempt();
+  },
+
+  async 'the answers outlast the recovery'(world) {
+    const node = world.node('d');
+    await collectTwoAnswers(world);
+    await world.start('c');
+    await world.awaitEvent('d', 'recovered');
+    node.computer.crash('power');
+    const { manifest } = world.cluster.generations[0]!;
+    const { size } = node.computer.operate(() =>
+      withStateFile(node.path('state'), (state) => new RunStore(state, manifest).loadUntouched()),
+    );
+    ensure(size === 0, `untouched: ${size} answers would count after a later loss`);
+  },
+
+  async 'a snapshot has a consent that was withdrawn'(world) {
+    const node = world.node('d');
+    const successor = world.cluster.prepareSuccessor({}, { name: 'next' });
+    node.consentTo(successor);
+    const snapshot = node.backUp();
+    loseFiles(node, /^successors\/after-0\.manifest\.json/);
+    putBack(node, snapshot);
+    node.statedLog = 'lost';
+    await world.start('d');
+    await world.awaitEvent('d', 'recovered');
+    for (const bank of 'ab') world.node(bank).consentTo(successor);
+    await world.wait(60);
+    ensure(node.reconfigurations.length === 0, 'consent: a withdrawn consent completes the quorum');
+    const reason = `${world.logged('d', 'change of manifest pending').at(-1)?.reason}`;
+    ensure(reason.includes('is suspended'), `advice: d reports ${reason}`);
+    node.consentTo(successor);
+    await world.awaitEvent('abd', 'in service');
   },
 
   async 'the backup is older than the manifest'(world) {

@@ -2,20 +2,27 @@
  * An operator's consent to a successor manifest, which is a file in the node's folder of successors. Deleting
  * the file withdraws it. Partitions must switch together, so the consent of each further partition has a
  * condition: it counts only while partition 0 consents to the same change. One file therefore gives or
- * withdraws the consent for all.
+ * withdraws the consent for all. A restore suspends that file, until the operator repeats the command.
  */
 
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import * as v from 'valibot';
 import { hexOf, integerIn } from '../../consortium/manifest/document-shapes.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { readReconfiguration } from '../../protocol/model/seal/reconfiguration-document.js';
-import { existsSync } from '../../system/files.js';
+import { asOutput } from '../../system/errors.js';
+import { existsSync, renameSync } from '../../system/files.js';
 import { readJsonAs } from '../../system/json-file.js';
+import { syncDirectory } from '../../system/output.js';
 import { type NodeConfig, readConfig } from './config.js';
 import { partitionConfig } from './partition-nodes.js';
-import { type ConsortiumConfiguration, consentFile, reconfigurationsAfter } from './reconfiguration.js';
+import {
+  type ConsortiumConfiguration,
+  consentFile,
+  reconfigurationsAfter,
+  suspendedFile,
+} from './reconfiguration.js';
 
 const successorShape = v.object({ consortiumId: hexOf(32) });
 /** A condition names the successor of partition 0, and the first epoch of the manifest that it replaces. */
@@ -47,4 +54,18 @@ export function hasConsent(
   const next = reconfigurationsAfter(first.successors, epoch).find(({ isPlaceholder }) => !isPlaceholder);
   if (!next) return false;
   return toHex(readReconfiguration(next.json, suite).link.successor.consortiumId) === consortiumId;
+}
+
+/**
+ * Suspends the consent of a node whose folder may be an old copy. That of a further partition stays, because
+ * it depends on partition 0.
+ * @throws `OUTPUT_FAILED`
+ */
+export function suspendConsent(successors: string, inForce: ConsortiumConfiguration): void {
+  const file = consentFile(successors, inForce);
+  if (!existsSync(file) || existsSync(conditionFile(file))) return;
+  asOutput(file, () => {
+    renameSync(file, suspendedFile(file));
+    syncDirectory(dirname(file));
+  });
 }

@@ -7,7 +7,7 @@ import type { Wording } from './wording.js';
 export type ChangeError =
   /** The bank consents to another change, which has not come into force yet. */
   | { readonly code: 'CHANGE_PENDING' }
-  /** The bank has withdrawn from the change, before or after it consented. */
+  /** The bank has withdrawn from the change, before or after it consented, or a restore has suspended its consent. */
   | { readonly code: 'CHANGE_WITHDRAWN' }
   /**
    * The attempt can no longer make this change, because another manifest or other next keys have taken its
@@ -35,7 +35,7 @@ export const pendingError = (consent: string, { withdraw }: Wording): ConcordatE
 export const withdrawnError = ({ consentAgain }: Wording): ConcordatError<ChangeError> =>
   changeError(
     'CHANGE_WITHDRAWN',
-    'this bank has withdrawn from the change',
+    'this bank has withdrawn from the change, or a restore has suspended its consent',
     `To consent after all, ${consentAgain}`,
   );
 

@@ -7,7 +7,7 @@ import { rmSync } from '../../system/files.js';
 import { jsonText } from '../../system/json-file.js';
 import { replaceFile } from '../../system/output.js';
 import type { PartitionNode } from '../service/partition-nodes.js';
-import { type ConsortiumConfiguration, consentFile } from '../service/reconfiguration.js';
+import { type ConsortiumConfiguration, consentFile, suspendedFile } from '../service/reconfiguration.js';
 import { conditionFile, hasConsent } from '../service/standing-consent.js';
 import { writeOnce } from './bank-files.js';
 
@@ -20,7 +20,8 @@ export interface ConsentingNodes {
 
 /**
  * Gives a bank's nodes their operator's consent to replace the manifest in force. The file whose removal
- * withdraws it for all is written last, so an interrupted command has consented for no partition.
+ * withdraws it for all is written last, so an interrupted command has consented for no partition. It
+ * takes the place of any suspended consent.
  * @param manifests the successor of each partition, or the only one
  * @throws `OUTPUT_FAILED` if the bank consents to another manifest
  */
@@ -33,6 +34,9 @@ export function writeConsent(
   const file = consentFile(successors, inForce);
   const conflict = `it is the consent to another manifest. Let that come into force, or ${withdraw(file)} to withdraw it`;
   const condition = { consortiumId: toHex(manifests[0]!.consortiumId), epoch: inForce.chain.epoch };
+  const dropSuspended = (): void => asOutput(file, () => rmSync(suspendedFile(file), { force: true }));
+  // A suspended consent relies on the files of the further partitions, which are replaced next.
+  if (others.length > 0) dropSuspended();
   for (const [i, other] of others.entries()) {
     const successor = manifests[i + 1]!;
     if (equalBytes(other.inForce.manifest.consortiumId, successor.consortiumId)) continue;
@@ -44,4 +48,5 @@ export function writeConsent(
     writeOnce(own, manifestDocument(successor), conflict);
   }
   writeOnce(file, manifestDocument(manifests[0]!), conflict);
+  dropSuspended();
 }

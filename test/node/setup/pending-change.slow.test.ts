@@ -47,7 +47,8 @@ async function sealWhilePending(
   }
 
   await world.runOnce(BANKS, epoch);
-  const commands = change ? await world.propose(staying, change) : await world.proposeRotation(BANKS);
+  const line = change ?? `change --rotate a --fingerprint ${await world.nextKeys('a')}`;
+  const commands = await world.propose(staying, line);
   // Only bank a keeps its consent, so the change stays pending.
   const renewals = staying.slice(1).map((bank) => world.withdraw(bank));
   await world.runOnce(BANKS, ++epoch);
@@ -63,9 +64,15 @@ async function sealWhilePending(
   await world.start('a');
   expect(statusOf('a').isStoreLost).toBe(true);
   await sealWithA(BANKS);
+  expect([statusOf('a').pendingChange, statusOf('b').pendingChange]).toEqual([
+    expect.stringContaining('is suspended'),
+    null,
+  ]);
+  const repeated = await world.propose(['a'], line);
   await until(() => statusOf('b').pendingChange?.includes('the consent of a'));
 
   const renewOwn = world.withdraw('a');
+  await repeated.ended;
   await until(() => BANKS.every((bank) => !statusOf(bank).pendingChange));
   await sealWithA(BANKS);
   expect(statusOf('a').predecessor).toBeUndefined();
