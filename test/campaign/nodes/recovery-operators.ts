@@ -6,7 +6,11 @@
 import { basename } from 'node:path';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { isConcordatError } from '../../../src/errors/error.js';
-import { type ConsortiumConfiguration, consentFile } from '../../../src/node/service/reconfiguration.js';
+import {
+  type ConsortiumConfiguration,
+  consentFile,
+  suspendedFile,
+} from '../../../src/node/service/reconfiguration.js';
 import { startingPosition } from '../../../src/node/setup/recovery.js';
 import type { Cluster, SimulatedNode } from '../../../src/testing/cluster.js';
 import type { DeadEnd } from './dead-end.js';
@@ -120,9 +124,10 @@ export class RecoveryOperators {
 
   /** Withdraws a consent that the second step would refuse. */
   async #withdrawUnsignedConsent(attempt: RecoveryAttempt, node: SimulatedNode): Promise<void> {
-    const file = consentFile('successors', this.#inForce);
-    if (node.read(file) && (await attempt.run(node.name, startingPosition)).hasUnsignedConsent)
-      loseFiles(node, RegExp(`^${file}$`));
+    const consent = consentFile('successors', this.#inForce);
+    const files = [consent, suspendedFile(consent)].filter((file) => node.read(file));
+    if (files.length === 0 || !(await attempt.run(node.name, startingPosition)).hasUnsignedConsent) return;
+    for (const file of files) loseFiles(node, RegExp(`^${file}$`));
   }
 
   /** Shows the honest banks' confirmations to the checker, and lets the saboteur alter its own files. */

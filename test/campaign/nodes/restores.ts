@@ -1,9 +1,11 @@
 /** A restore that follows a scenario's ordinary faults, and a Byzantine bank that wants the restored one to sign twice. */
 
+import { consentFile, suspendedFile } from '../../../src/node/service/reconfiguration.js';
 import { answerIn, askingNonce, isAsking, withAnswer } from '../../../src/protocol/bank/sync/untouched.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { rewriteMessages } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
+import { rmSync } from '../../../src/system/files.js';
 import type { SimulatedNode } from '../../../src/testing/cluster.js';
 import { type DiskDirectory, findEntry } from '../../../src/testing/disk.js';
 import { Random } from '../../../src/virtual/random.js';
@@ -38,6 +40,18 @@ export function restoreBackup(node: SimulatedNode, backup: DiskDirectory): void 
   for (const epoch of node.reconfigurations) {
     if (findEntry(backup, `/successors/${epoch}.succession.json`)) continue;
     loseFiles(node, RegExp(`^successors/${epoch}\\.succession\\.json`));
+  }
+}
+
+/** Consents again, as an operator does who still wants the change, once a node runs after the loss of its log. */
+export function repeatSuspendedConsent(node: SimulatedNode, firstEpochs: readonly number[]): void {
+  if (node.handle?.status().state !== 'open') return;
+  for (const epoch of firstEpochs) {
+    const file = consentFile('successors', { chain: { epoch } });
+    const suspended = node.read(suspendedFile(file));
+    if (suspended === null) continue;
+    node.write(file, suspended);
+    node.computer.operate(() => rmSync(node.path(suspendedFile(file))));
   }
 }
 
