@@ -71,33 +71,33 @@ it.each(['change --delta 400', 'remove-bank c'])(
 );
 
 it('a suspended consent to a new member is renewed only for the same keys, members and terms', async () => {
-  const world = await OperatedWorld.create('ab');
-  await world.runOnce([...'ab'], 0);
+  const world = await OperatedWorld.create('abcd');
+  await world.runOnce([...'abcd'], 0);
   const [address] = await freeAddresses(1);
-  const fingerprint = await createKeys({ bank: 'c', folder: world.at('c'), password: PASSWORD, kdfCost: 10 });
+  const fingerprint = await createKeys({ bank: 'e', folder: world.at('e'), password: PASSWORD, kdfCost: 10 });
   const id = world.json('a/manifest.json').consortiumId;
-  const change = `add-bank c --address ${address} --fingerprint ${fingerprint}`;
-  const joined = until(() => existsSync(world.at('exchange/add-c'))).then(() =>
+  const change = `add-bank e --address ${address} --fingerprint ${fingerprint}`;
+  const joined = until(() => existsSync(world.at('exchange/add-e'))).then(() =>
     world.spawn(
-      `node join --bank c --out ./c --data ./export.csv --exchange ./exchange --consortium-id ${id} --genesis-id ${id}`,
+      `node join --bank e --out ./e --data ./export.csv --exchange ./exchange --consortium-id ${id} --genesis-id ${id}`,
     ),
   );
-  await backUpAndWithdraw(world, [...'ab'], change, './a/node.json');
+  await backUpAndWithdraw(world, [...'abcd'], change, './a/node.json');
   rmSync(world.at('a'), { recursive: true });
   const { config, consent } = await restoreBank({ archive: world.at('a.tgz'), folder: world.at('a') });
 
   const { consortium, suite } = await readNode(config);
   const successor = readManifestFile(consent!.file, suite);
-  const asked = { add: { c: fingerprint }, remove: [], roles: [], settings: {}, spell: asOption };
-  const variants = [{}, { add: { c: '0'.repeat(64) } }, { remove: ['b'] }, { settings: { delta: 400 } }];
+  const asked = { add: { e: fingerprint }, remove: [], roles: [], settings: {}, spell: asOption };
+  const variants = [{}, { add: { e: '0'.repeat(64) } }, { remove: ['b'] }, { settings: { delta: 400 } }];
   expect(
     variants.map((each) => isSuccessorFor(consortium.manifest, { ...asked, ...each }, successor)),
   ).toEqual([true, false, false, false]);
 
-  const { ended } = await world.propose([...'ab'], change);
-  await world.start('ab');
-  expect([await joined, ...(await ended)]).toEqual([0, 0, 0]);
-}, 60_000);
+  const { ended } = await world.propose([...'abcd'], change);
+  await world.start('abcd');
+  expect([await joined, ...(await ended)]).toEqual([0, 0, 0, 0, 0]);
+}, 120_000);
 
 it('a restore keeps the later of a suspended consent and one that was placed by hand', async () => {
   const world = await OperatedWorld.create('a');

@@ -119,7 +119,7 @@ describe('a restored bank', () => {
           { peer: 'd', advice: expect.stringContaining('d dropped out') },
         ]);
       }
-      expect(JSON.stringify(world.lines)).not.toMatch(/gatherMs|--delta|POST \/epochs/);
+      expect(JSON.stringify(world.lines)).not.toMatch(/gatherMs|--delta|sooner/);
       expect(await world.seal('abcd')).toBe('abcd');
     }));
 

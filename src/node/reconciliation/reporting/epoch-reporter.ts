@@ -37,12 +37,16 @@ const OBSTACLES = {
 
 const AMNESIA = 'it has lost its log, and is asking the other banks from which epoch it may sign';
 
-/** Describes an abstention from this epoch on. It advises further epochs only if it outlasts that one. */
+const REQUEST = 'with `POST /epochs` or `requestEpoch()`';
+
+/** Describes an abstention from this epoch on. It advises only as many epochs as remain. */
 function describeAbstention(epoch: number, through: number): string {
   const fact = `it has lost its log, and follows without signing up to and including epoch ${through}`;
-  if (through === epoch) return `${fact}. It signs again once that epoch is sealed`;
+  if (through === epoch) {
+    return `${fact}. It signs again once that epoch is sealed. Unless it has begun, the operators can request it ${REQUEST}`;
+  }
   const epochs = counted(through + 1 - epoch, 'epoch');
-  return `${fact}. To end that sooner, the operators request ${epochs}, one after the other, with \`POST /epochs\` or \`requestEpoch()\``;
+  return `${fact}. To end that sooner, the operators request ${epochs}, one after the other, ${REQUEST}`;
 }
 
 const OWN_OUTAGE =
