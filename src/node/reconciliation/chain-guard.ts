@@ -12,6 +12,7 @@ import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { BaseSummary } from '../../data/base/base.js';
 import { unlessRefused } from '../../errors/error.js';
+import type { BarrierStatus } from '../../protocol/bank/barrier/status.js';
 import type { Output } from '../../protocol/effects/effects.js';
 import { readSeal } from '../../protocol/model/seal/documents.js';
 import {
@@ -45,11 +46,23 @@ const nextOf = ({ header, commit, root }: Seal): Uint8Array => parentOf(header.e
 
 const summaryOf = (base: BaseSummary | null) => base && [toHex(base.root), base.leaves, base.rows];
 
+/**
+ * Returns whether a peer runs the successor in an epoch that the change leaves to its predecessor. A peer that
+ * abstains may be misled itself, and one in a still earlier epoch may have missed a return to this manifest.
+ */
+const runsEarlier = ({ epoch, losses }: BarrierStatus, { previous, successor }: Change): boolean =>
+  !losses?.log && epoch > previous.chain.epoch && epoch < successor.chain.epoch;
+
 /** Checks the seals and succession files of one session. Each failed check throws `INPUT_UNREADABLE`. */
 export class ChainGuard {
   readonly #changes: readonly Change[];
   /** The change to the manifest in force, as long as no honest bank has vouched for the seal in its file. */
   #doubted: Change | null = null;
+  /**
+   * That change, as long as the bank has no seal of the manifest's first epoch. Only such a seal shows a restored
+   * bank that the file is true, because its own earlier seals may be from the same thief.
+   */
+  #unconfirmed: Change | null = null;
   /** The peers whose seals or drafts have not fitted the chain since then. */
   readonly #dissenters = new Set<number>();
 
@@ -92,9 +105,13 @@ export class ChainGuard {
 
     const last = this.#changes.at(-1);
     // A recovery signs the hash of its seal, and keeps no table.
-    if (last?.successor.chain.epoch === epoch && !last.successor.link?.recovery) {
-      const isVouched = this.#ownSealAt(last.epoch) ?? this.#vouchedPartOf(this.#sealOf(last));
-      this.#doubted = isVouched ? null : last;
+    const ordinary = last?.successor.link?.recovery ? undefined : last;
+    if (ordinary?.successor.chain.epoch === epoch) {
+      const isVouched = this.#ownSealAt(ordinary.epoch) ?? this.#vouchedPartOf(this.#sealOf(ordinary));
+      this.#doubted = isVouched ? null : ordinary;
+    }
+    if (ordinary?.successor === this.consortium && !this.#ownSealAt(this.consortium.chain.epoch)) {
+      this.#unconfirmed = ordinary;
     }
     return shown.flatMap((seal) => this.#vouchedPartOf(seal) ?? []);
   }
@@ -106,19 +123,28 @@ export class ChainGuard {
     const change = this.#changes.find(({ epoch }) => epoch === seals[0]!.header.epoch);
     if (change) this.#expectLastSealOf(change, seals[0]!, null);
     if (change === this.#doubted) this.#doubted = null;
+    if (seals.at(-1)!.header.epoch === this.consortium.chain.epoch) this.#unconfirmed = null;
   }
 
   /** Takes an output of the bank. */
   onOutput(event: Output): void {
     if (event.type === 'sealed' || event.type === 'skipped') this.#doubted = null;
+    if (event.type === 'sealed' && event.epoch === this.consortium.chain.epoch) this.#unconfirmed = null;
     if (event.type === 'refused' && OTHER_CHAIN_CODES.includes(event.code)) this.#dissenters.add(event.from);
   }
 
-  /** Checks that no honest peer has another chain than the last succession file, if that is in doubt. */
-  expectNoDissent(): void {
-    if (this.#doubted && this.#dissenters.size > this.consortium.manifest.faults) {
-      this.#throwFalseFile(this.#doubted);
-    }
+  /**
+   * Checks that no honest peer has another chain than the last succession file, if that is in doubt.
+   * @param statuses the latest status of each bank
+   * @param hasLostLog whether the bank's log under this manifest replaces a lost one
+   */
+  expectNoDissent(statuses: ReadonlyMap<number, BarrierStatus>, hasLostLog: boolean): void {
+    const change = this.#doubted ?? (hasLostLog ? this.#unconfirmed : null);
+    if (!change) return;
+    const early = [...statuses].flatMap(([bank, status]) => (runsEarlier(status, change) ? bank : []));
+    if (new Set([...this.#dissenters, ...early]).size <= this.consortium.manifest.faults) return;
+    if (hasLostLog || early.length > 0) this.#throwFalseChain(change);
+    this.#throwFalseFile(change);
   }
 
   /** Returns whether the bank was a member in the epoch of a change's seal, and has yet to store that seal. */
@@ -197,6 +223,17 @@ export class ChainGuard {
     const sentences = [
       `the other banks have another seal of epoch ${epoch} than this file, so retired keys have signed the one in it.`,
       'Replace the file by that of another bank, and start the node again',
+    ];
+    throwInputError(this.#fileAfter(epoch), sentences.join(' '));
+  }
+
+  /** Stops at a false file that another cannot simply replace, because it may end a whole false chain. */
+  #throwFalseChain({ epoch }: Change): never {
+    const sentences = [
+      'the other banks do not continue from this file, so retired keys have signed it, and perhaps the latest results too.',
+      'Tell whoever has read those. Then restore your backup into an empty folder,',
+      'and copy successors/*.succession.json from a bank that has lost nothing before you start the node.',
+      'See "If a restore goes wrong" in docs/guides/rare-faults.md',
     ];
     throwInputError(this.#fileAfter(epoch), sentences.join(' '));
   }
