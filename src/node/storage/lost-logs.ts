@@ -26,8 +26,8 @@ const JOB_LOGS = ['decisions', 'replica'] as const;
 const recordShape = v.object({ logs: v.array(v.union([integerIn(0), v.picklist(JOB_LOGS)])) });
 
 /**
- * The name of a log. A number is the first epoch of a manifest, and names the bank's write-ahead log under
- * it.
+ * The name of a log. A number names the bank's write-ahead log under the first manifest that begins in that
+ * epoch or later.
  */
 type LogName = number | (typeof JOB_LOGS)[number];
 
@@ -71,6 +71,14 @@ export function recordLoss(directory: string, firstEpoch: number): Promise<void>
     const stores = storeFolderNames(directory).map((name) => Number(name.slice('from-'.length)));
     writeLostLogs(directory, [firstEpoch, ...stores.filter((epoch) => epoch > firstEpoch), ...JOB_LOGS]);
   });
+}
+
+/**
+ * Lists the log of whichever manifest follows the one with this first epoch.
+ * @throws `INPUT_UNREADABLE`, `OUTPUT_FAILED`
+ */
+export function recordLossOfSuccessor(directory: string, firstEpoch: number): void {
+  writeLostLogs(directory, [...new Set([...readLostLogs(directory), firstEpoch + 1])]);
 }
 
 /**
