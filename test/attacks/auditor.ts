@@ -128,7 +128,21 @@ export const AUDITOR_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
     ]),
   'a thief frames a bank that has left': () =>
     expectUnconfirmed('false evidence', successorOfFour('abde'), (folder) => ['--evidence', frameC(folder)]),
+  'one retired key of another bank could have misled the accused one': () =>
+    expectUnconfirmed('provoked evidence', successorOfFour('abcd', 'a'), (folder) => [
+      '--evidence',
+      frameC(folder),
+    ]),
+  'two founders of seven banks could have misled the accused one': () =>
+    expectUnconfirmed('provoked evidence', successorOfFour('abcdefg'), (folder) => [
+      '--evidence',
+      frameC(folder),
+    ]),
 };
+
+/** Returns whether the command confirms evidence from the first manifest after a change. */
+export const isEvidenceConfirmed = (successor: Consortium): Promise<boolean> =>
+  isConfirmed(successor, (folder) => ['--evidence', frameC(folder)]);
 
 /**
  * Runs the attack whose title begins so.
