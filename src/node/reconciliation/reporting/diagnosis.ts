@@ -169,7 +169,10 @@ export class HaltDetector {
     if (needsAbsent || (absent.length > 0 && withoutBase.length > 0)) return ['unreachable', absent];
     // Nobody offers records under a replaced manifest, and the statuses of banks that have left it are stale.
     if (this.isReplaced) return ['not-switched', []];
-    if (isStopped) return ['stopped', claiming(({ pending }) => !pending)];
+    if (isStopped) {
+      const awaited = [...banks.keys()].filter((bank) => barrier.awaitsSignature(bank));
+      return [awaited.length > 0 ? 'stopped' : 'not-switched', awaited];
+    }
     if (isStopping) return ['stopping', []];
     // A top-up comes last, because a Byzantine bank would gain guesses from it.
     const hindered: Finding[] = [

@@ -27,7 +27,7 @@ export const HALT_CAUSES = {
   unreachable: ['start-banks', 'this node has no link to BANKS'],
   stopped: [
     'consent',
-    'the banks have stopped for a change of manifest, and cannot resume under the old one',
+    'the banks have stopped for a change of manifest, which BANKS must still sign, and cannot resume under the old one',
   ],
   stopping: [
     'compare-consents',
