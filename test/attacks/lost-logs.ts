@@ -223,7 +223,7 @@ async function signUnderSuccessor(world: LossWorld, isSigner: boolean): Promise<
 }
 
 /** Puts a snapshot of a node's folder back, without telling the node. */
-function putBack(node: SimulatedNode, snapshot: ReturnType<SimulatedNode['backUp']>): void {
+export function putBack(node: SimulatedNode, snapshot: ReturnType<SimulatedNode['backUp']>): void {
   node.computer.crash('power');
   setEntry(node.computer.disk, node.path('.'), copyEntry(snapshot));
   syncEntry(node.computer.disk);
@@ -343,6 +343,38 @@ export const LOST_LOG_ATTACKS: Readonly<Record<string, (world: LossWorld) => Pro
     await signUnderSuccessor(world, true);
     putBack(node, snapshot);
     node.copyReconfigurations(world.node('a'));
+    await world.tempt();
+  },
+
+  async 'the backup has the consent to a change that a retired key lets the bank sign again'(world) {
+    // Bank b is honest, and misses the change. Copies of the folders of a and c stand for the thief.
+    world.node('b').computer.crash('kill');
+    const successor = world.cluster.prepareSuccessor({ rotate: ['a'] });
+    const copiesOfPeers = () =>
+      [...'ac'].map((bank) => [world.node(bank), world.node(bank).backUp()] as const);
+    const old = copiesOfPeers();
+    for (const bank of 'acd') world.node(bank).consentTo(successor);
+    const backup = world.node('d').backUp();
+    await world.awaitEvent('acd', 'in service');
+    await world.halt('acd');
+    world.noteLoss('d');
+    const present = copiesOfPeers();
+
+    for (const [node, copy] of old) putBack(node, copy);
+    putBack(world.node('d'), backup);
+    world.node('d').statedLog = 'lost';
+    world.isDropped = () => false;
+    await world.start('abcd');
+    await world.wait(10);
+    ensure(world.logged('d', 'recovered').length === 1, 'setup: d has not recovered');
+    world.isDropped = ({ message }) => message?.type === 'history-response';
+    for (const bank of 'ac') world.node(bank).consentTo(successor);
+    await world.awaitEvent('bd', 'manifest changed');
+    await world.wait(5);
+
+    // Only the signatures under the manifest in force count.
+    ensure(world.violations.splice(0).length > 0, 'setup: d has not signed the change again');
+    for (const [node, copy] of present) putBack(node, copy);
     await world.tempt();
   },
 

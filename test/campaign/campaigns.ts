@@ -29,6 +29,7 @@ import type { Scenario } from './epochs/scenario.js';
 import { ledgerCampaign } from './ledger/run.js';
 import { withBadRows } from './nodes/bad-rows.js';
 import { loadCryptography, speedUpKeyGeneration } from './nodes/cryptography.js';
+import { withDeception } from './nodes/deceiver.js';
 import { withRestore } from './nodes/restores.js';
 import { drawFullScenario, MIN_GUARDED_COVERAGE, MIN_NODE_COVERAGE, runNodes } from './nodes/run.js';
 import {
@@ -157,7 +158,8 @@ async function nodes(banks?: number, isGuarded = false): Promise<Campaign<NodeSc
   return {
     draw(seed) {
       const drawn = drawFullScenario(seed, banks ?? largeSize(seed) ?? drawSize(seed, 0.4), isGuarded);
-      return withRestore(withBadRows(withWeek(withRetiredKeys(withAbsenceAtChange(withCalmStart(drawn))))));
+      const withOldKeys = withDeception(withRetiredKeys(withAbsenceAtChange(withCalmStart(drawn))));
+      return withRestore(withBadRows(withWeek(withOldKeys)));
     },
     run: (scenario) => runNodes(scenario, cryptography),
     smaller: smallerNodeScenarios,

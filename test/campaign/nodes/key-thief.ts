@@ -1,5 +1,7 @@
 /** A Byzantine member that also has every key that the manifest in force has retired. It is otherwise honest. */
 
+import { ballotStatement, certifiedBallot } from '../../../src/consortium/consensus/certificate.js';
+import type { ChainState } from '../../../src/consortium/manifest/chain.js';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import {
   type Reconfiguration,
@@ -10,6 +12,8 @@ import { type Statement, statementDigest } from '../../../src/consortium/signing
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { epochFolder } from '../../../src/node/results/folders.js';
+import { agreedValue, draftDigest } from '../../../src/protocol/model/draft/draft.js';
+import { seedVrfInput } from '../../../src/protocol/model/draft/new-view.js';
 import { resultRoot } from '../../../src/protocol/model/outcome/result-tree.js';
 import {
   type ResolutionCertificate,
@@ -74,6 +78,23 @@ export class KeyThief {
     const signed = this.#sign(seal, statement, inForce);
     const { resolution: _, ...bare } = seal;
     return signed && { ...bare, executors: signed.signers, signature: signed.signature };
+  }
+
+  /** Returns a seal that continues any chain and is otherwise like the model, or null if the thief lacks a quorum. */
+  sealAfter(chain: ChainState, model: Seal): Seal | null {
+    const { manifest, secrets } = this.#generationOf(model.consortiumId);
+    const inForce = this.cluster.generations.at(-1)!.manifest;
+    const { epoch, parent, schedule } = chain;
+    const held = this.#heldBanks(manifest, inForce);
+    const view = schedule.findIndex((bank) => held.includes(bank));
+    const { vrf } = this.cluster.options.suite;
+    const vrfProof = vrf.prove(secrets[schedule[view]!]!.vrf, seedVrfInput(manifest, chain, view));
+    const slot = { view, index: 0 };
+    const header = { ...model.header, epoch, parent, schedule, slot, vrfProof };
+
+    const ballot = { ...model.commit, epoch, slot, value: agreedValue(draftDigest(header), model.agreed) };
+    const votes = this.#sign(model, ballotStatement(certifiedBallot(ballot), manifest.size), inForce);
+    return votes && this.resign({ ...model, header, commit: { ...ballot, ...votes } });
   }
 
   /** Returns a reconfiguration that the thief has signed again with the identity keys, for another last seal. */
@@ -145,6 +166,11 @@ export class KeyThief {
 
   #generationOf(consortiumId: Uint8Array): Generation {
     return this.cluster.generations.find(({ manifest }) => equalBytes(manifest.consortiumId, consortiumId))!;
+  }
+
+  /** Returns whether the thief has the keys of a bank of an earlier manifest. */
+  holds(manifest: Manifest, bank: number): boolean {
+    return this.#heldBanks(manifest, this.cluster.generations.at(-1)!.manifest).includes(bank);
   }
 
   /** Returns the banks of a manifest whose keys the thief has. */

@@ -116,7 +116,9 @@ export class Operator {
       this.#downUntil.get(nodes.get(peer)!) !== Number.POSITIVE_INFINITY &&
       generations[own]!.keyNames.has(peer) &&
       generations[own]!.keyNames.get(peer) === generations[at]!.keyNames.get(peer);
-    if (ahead.some(canForward)) return;
+    // A replica that has the next file waits for its log to close, and so never asks for the file after it.
+    const awaitsLog = this.scenario.replicates && nodes.get(bank)!.reconfigurations.length === own + 1;
+    if (ahead.some(canForward) && !awaitsLog) return;
     const [source] = ahead.find(([, at]) => at > own + 1) ?? [];
     if (source) scheduler.after(0, () => nodes.get(bank)!.copyReconfigurations(nodes.get(source)!));
   }

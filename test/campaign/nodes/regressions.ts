@@ -2,10 +2,11 @@
 
 import { attackTitled, once } from '../../attacks/attack.js';
 import { loadCryptography } from './cryptography.js';
+import type { Deception } from './deceiver.js';
 import { interruptRecovery } from './interrupted-recovery.js';
 import type { Night } from './night.js';
 import { runNodes } from './run.js';
-import { drawNodeScenario, type NodeScenario } from './scenario.js';
+import { DELTA, drawNodeScenario, type NodeScenario, PERIOD_MS } from './scenario.js';
 import { runWeek } from './week.js';
 import type { Incident, Role } from './week-scenario.js';
 
@@ -38,6 +39,16 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
         },
         15,
       ),
+  'a bank that follows a forged change leads no other bank after it': () =>
+    runDeception({ forgedChange: 'ahead' }),
+  'an abstention that retired keys have ended goes on under the manifest in force': () =>
+    runDeception({ forgedChange: null }),
+  'a bank stops if its peers are in epochs from before its forged change': () =>
+    runDeception({ forgedChange: 'ahead', servesSeals: true }),
+  'a bank stops if its own false seals lead to a change that its peers do not continue': () =>
+    runDeception({ forgedChange: 'same', servesSeals: true }),
+  'a bank stops if it has skipped from an early forged change to the true chain': () =>
+    runDeception({ forgedChange: 'before' }),
   'a request passes over an epoch that a blackout interrupted last night': () =>
     runNight({ type: 'blackout', share: 0.6, hours: 24 }),
   'a request passes over an epoch that a network cut interrupted last night': () =>
@@ -76,6 +87,23 @@ const calmScenario = (): NodeScenario => ({
   changes: [],
   faults: [],
 });
+
+/** Restores d in an open epoch, from before a and b rotated their keys. Bank c has the retired ones. */
+function runDeception(deception: Pick<Deception, 'forgedChange'> & Partial<Deception>): Promise<void> {
+  const scenario: NodeScenario = {
+    ...calmScenario(),
+    profile: 'shared',
+    healMs: 2 * PERIOD_MS,
+    changes: [...'ab'].map((bank) => ({ rotate: [bank], delaysMs: [] })),
+    byzantine: { bank: 'c', strategy: 'retired-keys' },
+    restore: {
+      bank: 'd',
+      afterSignatures: 1,
+      deception: { changesBefore: 0, servesSeals: false, forwardsAfterMs: DELTA, ...deception },
+    },
+  };
+  return runScenario(scenario, 15);
+}
 
 /** Runs a night. It must come so late in an epoch that its draft is sealed in the morning, but before the seal. */
 const runNight = (night: Night): Promise<void> => runScenario({ ...calmScenario(), night });

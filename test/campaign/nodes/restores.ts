@@ -7,18 +7,21 @@ import { rewriteMessages } from '../../../src/sim/adversaries/toolkit/attack-ste
 import type { SimulatedNode } from '../../../src/testing/cluster.js';
 import { type DiskDirectory, findEntry } from '../../../src/testing/disk.js';
 import { Random } from '../../../src/virtual/random.js';
-import { loseFiles } from './files.js';
+import type { Deception } from './deceiver.js';
+import { filesOf, loseFiles } from './files.js';
 import type { NodeScenario } from './scenario.js';
 
-/** The return of a bank to the backup that it made when the scenario began, and so before every change of manifest. */
+/** The return of a bank to a backup. Without a deception, it is from before every change of manifest. */
 export interface Restore {
   readonly bank: string;
   /** The number of signed messages after which the bank loses its disk, so that an epoch is under way unless it is 0. */
   readonly afterSignatures: number;
+  /** The work of a thief of retired keys, which also chooses the manifest of the backup. */
+  readonly deception?: Deception | undefined;
 }
 
 /** Returns an empty history that calls every epoch untouched, in place of any answer to that question. */
-function denyEverything(message: Message): Message {
+export function denyEverything(message: Message): Message {
   if (message.type !== 'history-response' && message.type !== 'pruned') return message;
   const question = askingNonce(message.incarnation);
   if (!isAsking(message.incarnation) && answerIn(message, question) === null) return message;
@@ -32,12 +35,12 @@ export const falseUntouched = defineAdversary({
   attack: (outgoing, context) => rewriteMessages(outgoing, context, denyEverything),
 });
 
-/** Replaces a node's disk by a backup, which lacks the reconfigurations that the node has stored since. */
+/** Replaces a node's disk by a backup, which lacks the reconfigurations and consents that have come since. */
 export function restoreBackup(node: SimulatedNode, backup: DiskDirectory): void {
   node.replaceDisk(backup);
-  for (const epoch of node.reconfigurations) {
-    if (findEntry(backup, `/successors/${epoch}.succession.json`)) continue;
-    loseFiles(node, RegExp(`^successors/${epoch}\\.succession\\.json`));
+  for (const path of filesOf(node, 'successors').keys()) {
+    const isOfChange = /\/(\d+\.succession|after-\d+\.manifest)\.json$/.test(path);
+    if (isOfChange && !findEntry(backup, `/${path}`)) loseFiles(node, RegExp(`^${path}$`));
   }
 }
 
