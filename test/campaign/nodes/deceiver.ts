@@ -43,6 +43,11 @@ export interface Deception {
   /** The number of changes of manifest before the backup. */
   readonly changesBefore: number;
   /**
+   * Whether the last change waits for the restore, which then strikes in its manifest's first epoch. No seal of that
+   * manifest shows the bank that it has signed there.
+   */
+  readonly isInFirstEpoch: boolean;
+  /**
    * The first epoch of a forged change to the manifest in force: `ahead` of the other banks, their `present` one, the
    * `same` as that of the true change, or the one `before` it. With null, the thief forwards the true files.
    */
@@ -53,8 +58,10 @@ export interface Deception {
   readonly forwardsAfterMs: number;
 }
 
-/** The number of epochs by which a false chain is ahead, so that it still is when other banks are offered it. */
-const LEAD_EPOCHS = 6;
+/** The number of epochs by which a false chain is ahead, so that the true one never reaches it in a scenario. */
+const LEAD_EPOCHS = 150;
+/** The same for a chain that the victim fetches. It must still be ahead when other banks are offered it. */
+const SERVED_LEAD_EPOCHS = 6;
 /** The time for which the thief delays statuses to a misled bank, or keeps an epoch open. */
 const DELAY_MS = 25 * DELTA;
 
@@ -91,10 +98,11 @@ export class Deceiver {
     this.#victim = cluster.nodes.get(victim)!;
   }
 
-  /** Whether the thief's own node has yet to run the manifest in force, whose files it needs. */
+  /** Whether the thief's own node has yet to follow a change that has come into force. */
   get isBehind(): boolean {
-    const { firstEpochs, generations } = this.cluster;
-    return (this.#node.handle?.status().epoch ?? 0) <= (firstEpochs[generations.length - 1] ?? Infinity);
+    const { firstEpochs } = this.cluster;
+    const hasFiles = this.#node.reconfigurations.length === firstEpochs.length - 1;
+    return !hasFiles || (this.#node.handle?.status().epoch ?? 0) < firstEpochs.at(-1)!;
   }
 
   /** Returns whether a bank runs an earlier manifest, under which it hears only the thief. */
@@ -167,13 +175,32 @@ export class Deceiver {
     return this.#node.read(`successors/${chain.epoch}.succession.json`)!;
   }
 
+  /**
+   * Returns the file of a true change without the victim's signature, if the thief's keys can replace that. The
+   * signature would tell the victim that its log is incomplete.
+   */
+  #fileWithoutVictim(next: ConsortiumConfiguration): string {
+    const { manifest } = next.previous!;
+    const file = this.#trueFile(next);
+    const { seal } = JSON.parse(file);
+    const own = this.thief.resignLink(next.link!, readSeal(seal, manifest)).signatures;
+    const others = next.link!.signatures.filter(
+      ({ bank }) => bank !== manifest.indexOf(this.#victim.name) && !this.thief.holds(manifest, bank),
+    );
+    const signatures = [...own, ...others];
+    if (signatures.length < manifest.quorum) return file;
+    return JSON.stringify(reconfigurationDocument({ ...next.link!, signatures }, seal));
+  }
+
   /** @param history the configurations from that of the backup to the one in force */
   #forge(history: readonly ConsortiumConfiguration[], present: number): Plot {
     const { suite } = this.cluster.options;
     const { forgedChange, servesSeals } = this.deception;
     const [old, next] = history as [ConsortiumConfiguration, ConsortiumConfiguration];
+    if (!forgedChange && !servesSeals) return { old, seals: [], change: null };
     const { manifest: successor, chain: start } = history.at(-1)!;
-    const ends = { ahead: present + LEAD_EPOCHS, present, same: start.epoch, before: start.epoch - 1 };
+    const ahead = present + (servesSeals ? SERVED_LEAD_EPOCHS : LEAD_EPOCHS);
+    const ends = { ahead, present, same: start.epoch, before: start.epoch - 1 };
     const model = readSeal(JSON.parse(this.#trueFile(next)).seal, old.manifest);
 
     const seals: Seal[] = [];
@@ -213,11 +240,15 @@ export class Deceiver {
     const next = this.#trueHistory().find(
       ({ previous }) => previous && equalBytes(previous.manifest.consortiumId, manifest.consortiumId),
     )!;
-    const file = (isOfBackup && change?.file) || this.#trueFile(next);
+    const file = (isOfBackup && change?.file) || this.#fileWithoutVictim(next);
     const codec = messageCodec(manifest.size);
     let receive: Receive = () => {};
     return {
-      status: () => links.status(),
+      // A rejected link would make the operator fetch the true files.
+      status: () => {
+        const status = links.status();
+        return { ...status, peers: status.peers.map((peer) => ({ ...peer, reason: null })) };
+      },
       stop: () => {
         receive = () => {};
         return links.stop();
@@ -284,15 +315,23 @@ export function withDeception(scenario: NodeScenario): NodeScenario {
   const forgedChange = random.pick([null, null, null, 'ahead', 'ahead', 'present', 'same', before] as const);
   const deception: Deception = {
     changesBefore: random.int(rotations.length),
+    isInFirstEpoch: random.chance(forgedChange ? 0.3 : 0.8),
     forgedChange,
     servesSeals: random.chance(forgedChange ? 0.5 : 0.25),
     forwardsAfterMs: random.pick([forgedChange ? 0 : DELTA, DELTA, 5 * DELTA]),
   };
+  // A victim whose operator consents late has not signed the changes, and finds no signature of its own in them.
+  const lateMs = random.pick([0, PERIOD_MS, PERIOD_MS]);
+  const delayOf = (bank: string): number => random.int(PERIOD_MS) + (bank === victim ? lateMs : 0);
   return {
     ...scenario,
     faults: others,
-    changes: rotations.map((rotate) => ({ rotate, delaysMs: banks.map(() => random.int(PERIOD_MS)) })),
+    changes: rotations.map((rotate) => ({ rotate, delaysMs: banks.map(delayOf) })),
     byzantine: { bank: thief, strategy: 'retired-keys' },
-    restore: { bank: victim, afterSignatures: random.pick([0, 1, 1, 2, 4]), deception },
+    restore: {
+      bank: victim,
+      afterSignatures: random.pick([deception.isInFirstEpoch ? 1 : 0, 1, 2, 4]),
+      deception,
+    },
   };
 }

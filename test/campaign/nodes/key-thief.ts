@@ -102,7 +102,7 @@ export class KeyThief {
     const { manifest, secrets } = this.#generationOf(link.predecessor);
     const { identity } = this.cluster.options.suite;
     const digest = reconfigurationDigest(link, signedEndOf(manifest, chainEndAfter(manifest, seal)));
-    const signatures = this.#heldBanks(manifest, link.successor).map((bank) => ({
+    const signatures = this.#heldBanks(manifest, this.cluster.generations.at(-1)!.manifest).map((bank) => ({
       bank,
       signature: identity.sign(secrets[bank]!.identity, digest),
     }));

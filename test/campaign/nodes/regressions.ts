@@ -42,9 +42,7 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
   'a bank that follows a forged change leads no other bank after it': () =>
     runDeception({ forgedChange: 'ahead' }),
   'an abstention that retired keys have ended goes on under the manifest in force': () =>
-    runDeception({ forgedChange: null }),
-  'a bank stops if its peers are in epochs from before its forged change': () =>
-    runDeception({ forgedChange: 'ahead', servesSeals: true }),
+    runDeception({ forgedChange: null, isInFirstEpoch: true }),
   'a bank stops if its own false seals lead to a change that its peers do not continue': () =>
     runDeception({ forgedChange: 'same', servesSeals: true }),
   'a bank stops if it has skipped from an early forged change to the true chain': () =>
@@ -94,12 +92,18 @@ function runDeception(deception: Pick<Deception, 'forgedChange'> & Partial<Decep
     ...calmScenario(),
     profile: 'shared',
     healMs: 2 * PERIOD_MS,
-    changes: [...'ab'].map((bank) => ({ rotate: [bank], delaysMs: [] })),
+    changes: [...'ab'].map((bank) => ({ rotate: [bank], delaysMs: [0, 0, 0, PERIOD_MS] })),
     byzantine: { bank: 'c', strategy: 'retired-keys' },
     restore: {
       bank: 'd',
       afterSignatures: 1,
-      deception: { changesBefore: 0, servesSeals: false, forwardsAfterMs: DELTA, ...deception },
+      deception: {
+        changesBefore: 0,
+        isInFirstEpoch: false,
+        servesSeals: false,
+        forwardsAfterMs: DELTA,
+        ...deception,
+      },
     },
   };
   return runScenario(scenario, 15);

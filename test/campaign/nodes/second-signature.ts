@@ -13,7 +13,7 @@ import { signaturesIn } from '../../../src/sim/invariants/equivocation.js';
 /** Watches what honest banks send. */
 export class SecondSignatureChecker {
   /** Called for each message in which a bank sends a signature of its own. */
-  onSigned = (_bank: string): void => {};
+  onSigned = (_bank: string, _manifest: Manifest): void => {};
   readonly #lossesByBank = new Map<string, number>();
   /** The number of logs that a bank had lost when it first signed, by bank, manifest and epoch. */
   readonly #lossesByEpoch = new Map<string, number>();
@@ -39,14 +39,18 @@ export class SecondSignatureChecker {
     this.#onSignature(manifest, bank, epoch, `reconfiguration ${epoch}`);
   }
 
-  #onSignature({ consortiumId }: Manifest, bank: string, epoch: number, place: string): void {
+  #onSignature(manifest: Manifest, bank: string, epoch: number, place: string): void {
     const losses = this.#lossesByBank.get(bank) ?? 0;
-    const first = getOrInsert(this.#lossesByEpoch, `${bank}/${toHex(consortiumId)}/${epoch}`, () => losses);
+    const first = getOrInsert(
+      this.#lossesByEpoch,
+      `${bank}/${toHex(manifest.consortiumId)}/${epoch}`,
+      () => losses,
+    );
     if (first < losses) {
       this.violate(
         `second signature: ${bank} signed in epoch ${epoch} before its loss, and now signs ${place}`,
       );
     }
-    this.onSigned(bank);
+    this.onSigned(bank, manifest);
   }
 }

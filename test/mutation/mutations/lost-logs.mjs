@@ -138,7 +138,7 @@ export const lostLogs = [
     find: '[...this.#dissenters, ...early]',
     replace: 'this.#dissenters',
     campaign: 'nodes',
-    attack: 'a bank stops if its peers are in epochs from before',
+    attack: 'a bank that follows a forged change',
     alarm: /^advice: d runs on/,
   },
   {
