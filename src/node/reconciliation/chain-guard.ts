@@ -63,6 +63,8 @@ export class ChainGuard {
    * bank that the file is true, because its own earlier seals may be from the same thief.
    */
   #unconfirmed: Change | null = null;
+  /** That change, if the seal of the manifest's first epoch has another parent than its file. */
+  #refuted: Change | null = null;
   /** The peers whose seals or drafts have not fitted the chain since then. */
   readonly #dissenters = new Set<number>();
 
@@ -129,7 +131,7 @@ export class ChainGuard {
   /** Takes an output of the bank. */
   onOutput(event: Output): void {
     if (event.type === 'sealed' || event.type === 'skipped') this.#doubted = null;
-    if (event.type === 'sealed' && event.epoch === this.consortium.chain.epoch) this.#unconfirmed = null;
+    if (event.type === 'sealed') this.#onSeal(event.seal);
     if (event.type === 'refused' && OTHER_CHAIN_CODES.includes(event.code)) this.#dissenters.add(event.from);
   }
 
@@ -139,12 +141,21 @@ export class ChainGuard {
    * @param hasLostLog whether the bank's log under this manifest replaces a lost one
    */
   expectNoDissent(statuses: ReadonlyMap<number, BarrierStatus>, hasLostLog: boolean): void {
+    if (this.#refuted) this.#throwFalseChain(this.#refuted);
     const change = this.#doubted ?? (hasLostLog ? this.#unconfirmed : null);
     if (!change) return;
     const early = [...statuses].flatMap(([bank, status]) => (runsEarlier(status, change) ? bank : []));
     if (new Set([...this.#dissenters, ...early]).size <= this.consortium.manifest.faults) return;
     if (hasLostLog || early.length > 0) this.#throwFalseChain(change);
     this.#throwFalseFile(change);
+  }
+
+  /** Takes a seal of the bank. One that it has assembled from the others' votes may have any parent. */
+  #onSeal({ header }: Seal): void {
+    const { chain } = this.consortium;
+    if (header.epoch !== chain.epoch) return;
+    if (!equalBytes(header.parent, chain.parent)) this.#refuted = this.#unconfirmed;
+    this.#unconfirmed = null;
   }
 
   /** Returns whether the bank was a member in the epoch of a change's seal, and has yet to store that seal. */

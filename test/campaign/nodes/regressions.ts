@@ -2,10 +2,10 @@
 
 import { attackTitled, once } from '../../attacks/attack.js';
 import { loadCryptography } from './cryptography.js';
-import type { Deception } from './deceiver.js';
+import { type Deception, withDeception } from './deceiver.js';
 import { interruptRecovery } from './interrupted-recovery.js';
 import type { Night } from './night.js';
-import { runNodes } from './run.js';
+import { drawFullScenario, runNodes } from './run.js';
 import { DELTA, drawNodeScenario, type NodeScenario, PERIOD_MS } from './scenario.js';
 import { runWeek } from './week.js';
 import type { Incident, Role } from './week-scenario.js';
@@ -45,6 +45,8 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
     runDeception({ forgedChange: null, isInFirstEpoch: true }),
   'a bank stops if its own false seals lead to a change that its peers do not continue': () =>
     runDeception({ forgedChange: 'same', servesSeals: true }),
+  'a bank stops if it assembles a first seal that contradicts its forged change': () =>
+    runScenario(withDeception(drawFullScenario(58000002, 5)), 12),
   'a bank stops if it has skipped from an early forged change to the true chain': () =>
     runDeception({ forgedChange: 'before' }),
   'a request passes over an epoch that a blackout interrupted last night': () =>

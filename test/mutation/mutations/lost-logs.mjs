@@ -153,6 +153,16 @@ export const lostLogs = [
     alarm: /^advice: d runs on/,
   },
   {
+    name: 'first-seal-not-linked',
+    fault: 'runs on although the first seal of its manifest has another parent than its succession file',
+    file: 'node/reconciliation/chain-guard.ts',
+    find: 'this.#refuted = this.#unconfirmed;',
+    replace: 'this.#refuted = null;',
+    campaign: 'nodes',
+    attack: 'a bank stops if it assembles a first seal',
+    alarm: /^advice: e runs on/,
+  },
+  {
     name: 'successor-ignores-rollback',
     fault:
       'starts an empty log under a successor although its last one lacks its own signature on the change',
