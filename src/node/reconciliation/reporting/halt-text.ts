@@ -25,10 +25,7 @@ export const HALT_CAUSES = {
   'base-lost': ['recover', 'the last sealed table is lost at BANKS, and no other bank supplies it'],
   'shares-lost': ['recover', 'too few shares of the OPRF key remain without those lost at BANKS'],
   unreachable: ['start-banks', 'this node has no link to BANKS'],
-  stopped: [
-    'consent',
-    'the banks have stopped for a change of manifest, which BANKS must still sign, and cannot resume under the old one',
-  ],
+  stopped: ['consent', 'the banks have stopped for a new manifest, which BANKS must still sign'],
   stopping: [
     'compare-consents',
     'this node sees enough consents to a new manifest, but too few banks stop for it',
