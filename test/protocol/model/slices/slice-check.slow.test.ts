@@ -324,7 +324,8 @@ describe('a payload', () => {
     );
   });
 
-  it('is read for no more records than were claimed', () => {
+  it('is read for no more records than were claimed', async () => {
+    const fixture = await dealers(4, 1, 'on');
     const two = plain([zeros, zeros]);
     expect(decodePayload(fixture.manifest.schema, 2, two).voted.records).toHaveLength(2);
     expect(() => decodePayload(fixture.manifest.schema, 1, two)).toThrow(/records/);
