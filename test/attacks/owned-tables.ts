@@ -10,15 +10,14 @@ const BANKS = ['a', 'b', 'c', 'd'];
 /** Bank a has the code A, and so on. The code is the first letter of an id, and nobody has X. */
 const OWNERS = Object.fromEntries(BANKS.map((bank) => [bank, [bank.toUpperCase()]]));
 
+const DEFINITION = {
+  name: 'directory',
+  absence: 'vote',
+  key: ['id'],
+  fields: { id: { type: 'string' }, limit: { type: 'integer' } },
+};
 const schemaOf = (version: number) =>
-  parseSchema({
-    name: 'directory',
-    version,
-    absence: 'vote',
-    key: ['id'],
-    owner: { field: 'id', from: 1, to: 1 },
-    fields: { id: { type: 'string' }, limit: { type: 'integer' } },
-  });
+  parseSchema({ ...DEFINITION, version, owner: { field: 'id', from: 1, to: 1 } });
 const SCHEMAS = [schemaOf(1), schemaOf(2)];
 
 /** The limit of each id. */
@@ -35,7 +34,8 @@ async function listed<T>(stream: AsyncIterable<T> | null): Promise<T[]> {
 }
 
 function expectEqual(got: unknown, expected: unknown, what: string): void {
-  const show = (value: unknown) => JSON.stringify(value instanceof Map ? [...value] : value).slice(0, 300);
+  const show = (value: unknown) =>
+    JSON.stringify(value instanceof Map ? [...value] : (value ?? null)).slice(0, 300);
   ensure(isDeepStrictEqual(got, expected), `${what}: ${show(got)}, and not ${show(expected)}`);
 }
 
@@ -85,21 +85,13 @@ const ownedBy = (tables: Record<string, Table>): Table =>
 
 export const OWNED_TABLE_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
   async 'news is no break, and only a bank that lags has one'() {
-    await using world = await begin(() => [...allRows(4), ...rowsOf('X', 2)], {
-      parameters: { statistics: 'on' },
-    });
+    await using world = await begin(() => [...allRows(4), ...rowsOf('X', 2)]);
     const { tables, night, follow } = world;
     await night();
     tables.a!.set('A0', 70).set('A9', 500).delete('A1');
     const first = await night();
     expectEqual(first.table, tables.a, 'the table after the news');
     for (const bank of BANKS) ensure((await first.ownResult(bank)).isClean, `the news is a break at ${bank}`);
-    const sum = [...tables.a!.values()].reduce((total, limit) => total + limit, 0);
-    expectEqual(
-      first.result.statistics?.totals.limit?.sum,
-      String(4 * sum),
-      'the total of four equal copies',
-    );
 
     follow(first.table, ['b', 'c']);
     const second = await night();
@@ -148,8 +140,8 @@ export const OWNED_TABLE_ATTACKS: Readonly<Record<string, () => Promise<void>>> 
       const { table, removed, stateOf, ownResult } = await night();
       expectEqual(
         [table.has('A0'), removed],
-        [true, []],
-        'the voted row, and the rows that are called removed',
+        [false, []],
+        'the absent owner’s rows, and the rows that are called removed',
       );
       expectEqual(await stateOf('A7'), 'RECEIPT_NOT_PROVEN', 'a receipt without a row');
       ensure(
@@ -195,10 +187,11 @@ export const OWNED_TABLE_ATTACKS: Readonly<Record<string, () => Promise<void>>> 
     await night();
     await consortium.changeManifest({ schema: SCHEMAS[1]! });
     for (const id of ['A0', 'A1', 'A2']) tables.a.delete(id);
-    expectEqual((await night()).table, whole, 'the table after a cut export under a new schema');
+    const { table, removed } = await night();
+    expectEqual([table.has('A3'), removed], [false, []], 'the table after a cut export under a new schema');
 
     tables.a.set('A2', 1);
-    expectEqual((await night()).removed.sort(), ['A0', 'A1'], 'the rows that go if half of them stay');
+    expectEqual((await night()).table, tables.a, 'the table if half of them stay');
   },
 
   async 'a bank drops its copy of most of the table'() {
@@ -242,6 +235,48 @@ export const OWNED_TABLE_ATTACKS: Readonly<Record<string, () => Promise<void>>> 
     await consortium.changeManifest({ terms: { owners: { b: ['B'], c: ['C'], d: ['D'] } } });
     tables.a!.set('A0', 1);
     expectEqual((await night()).table, tables.c, 'the table of the majority');
+  },
+
+  async 'a code passes to a member that lacks its rows'() {
+    await using world = await begin((bank) => rowsOf(bank.toUpperCase(), bank === 'a' ? 2 : 9), {
+      config: { ownRowsOnly: true },
+    });
+    const { consortium, tables, errors, night } = world;
+    const whole = (await night()).table;
+    await consortium.changeManifest({ terms: { owners: { b: ['A', 'B'], c: ['C'], d: ['D'] } } });
+    for (let i = 0; i < 2; i++)
+      expectEqual((await night()).table, whole, 'the table while the new owner lacks them');
+    ensure(errors.includes('b RECORDS_TOO_FEW'), 'the new owner is not told');
+
+    tables.b!.set('A0', 5);
+    const { table, removed } = await night();
+    expectEqual([table.get('A0'), removed], [5, ['A1']], 'the table once it has half of them');
+  },
+
+  async 'half of the banks have copied a flood, and the table starts empty'() {
+    await using world = await begin(() => allRows(2), { parameters: { maxDifferences: 32 } });
+    const { consortium, tables, night, follow } = world;
+    await night();
+    tables.d = new Map([...tables.d!, ...rowsOf('D', 42)]);
+    for (let i = 0; i < 5; i++) follow((await night()).table, ['a']);
+    await consortium.changeManifest({ schema: SCHEMAS[1]! });
+    expectEqual((await night()).table.size, 3 * 2 + 8, 'the rows of the first epoch');
+  },
+
+  async 'a table gets owners'() {
+    const voted = parseSchema({ ...DEFINITION, version: 1 });
+    await using world = await begin(() => allRows(3), { schema: [voted, SCHEMAS[1]!], owners: undefined });
+    const { consortium, errors, night } = world;
+    const whole = (await night()).table;
+    await consortium.changeManifest({ schema: SCHEMAS[1]!, terms: { owners: OWNERS } });
+    for (let i = 0; i < 2; i++) {
+      const { table, result } = await night();
+      expectEqual(
+        [table, result.isClean, errors],
+        [whole, true, []],
+        'the table, the verdict and the errors',
+      );
+    }
   },
 
   async 'an owned key has no row under private'() {

@@ -11,9 +11,9 @@ import { isObject } from '../../errors/argument.js';
 import { unlessRefused } from '../../errors/error.js';
 
 /** The most codes of all members together, so that they fit into a manifest. */
-const MAX_CODES = 32_768;
+export const MAX_CODES = 32_768;
 /** The most bytes of UTF-8 in a code. */
-const MAX_CODE_BYTES = 64;
+export const MAX_CODE_BYTES = 64;
 /** The most members, which is the number of indices that a key id can state. */
 const MAX_OWNERS = 256;
 /** The default of `maxOwnedRows`. */
@@ -59,6 +59,7 @@ interface OwnedTable {
   readonly parameters: {
     readonly owners?: OwnerCodes | undefined;
     readonly maxOwnedRows?: number | undefined;
+    readonly disclosureRateLimit?: number | null | undefined;
   };
 }
 
@@ -87,6 +88,7 @@ export function ownersFault({ schema, parameters }: OwnedTable, banks: readonly 
     return `the schema takes the owner of a row from "${field.name}", so owners ${OWNERS_FORM}`;
   }
   if (!isOwnerCodes(owners)) return `owners ${OWNERS_FORM}`;
+  if (parameters.disclosureRateLimit === 0) return 'disclosureRateLimit is 0, so no owner could send a row';
   const isLimit = (rows: number) => Number.isInteger(rows) && rows >= 1 && rows < 2 ** 32;
   if (maxOwnedRows !== undefined && !isLimit(maxOwnedRows)) {
     return `maxOwnedRows is ${maxOwnedRows}, not from 1 to 2^32 - 1`;

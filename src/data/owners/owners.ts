@@ -53,20 +53,21 @@ export class Owners {
 
   /** @param values a row in the order of the schema, of which only the key is read */
   ofValues(values: readonly (Value | undefined)[]): number | undefined {
-    return this.#ofValue(values[this.#field]!);
+    return this.#bankByCode.get(this.#codeOf(String(values[this.#field])));
   }
 
   /** @param bytes a valid record or placeholder, which may be followed by OPRF elements */
   ofRecord(bytes: Uint8Array): number | undefined {
-    return this.#ofValue(fieldOfRecord(this.schema, bytes, this.#field));
+    return this.#bankByCode.get(this.codeOf(bytes));
+  }
+
+  /** Returns the code of a valid record or placeholder. */
+  codeOf(bytes: Uint8Array): string | undefined {
+    return this.#codeOf(String(fieldOfRecord(this.schema, bytes, this.#field)));
   }
 
   /** Returns the name of the bank that owns a row. */
   nameOf(values: readonly (Value | undefined)[]): string | undefined {
     return this.banks[this.ofValues(values) ?? -1];
-  }
-
-  #ofValue(value: Value): number | undefined {
-    return this.#bankByCode.get(this.#codeOf(String(value)));
   }
 }

@@ -58,10 +58,19 @@ function fingerprintsOfRows(rows: Uint8Array): Float64Array {
   return fingerprintsOf(columns.subarray(0, columns.length / 3));
 }
 
-/** Adds to the cache the elements that the base has for the claimed keys. */
-function recallFromBase({ base, records }: Claims, cache: OprfElementCache): void {
+/**
+ * Adds to the cache the elements that the base has for the claimed keys. It leaves out other members' keys, because
+ * an owner can forge their elements, and the cache outlives the base.
+ */
+function recallFromBase(
+  { manifest, name }: Pick<OprfLocation, 'manifest' | 'name'>,
+  { base, records }: Claims,
+  cache: OprfElementCache,
+): void {
   if (base.summary.rows === 0) return;
+  const self = manifest.indexOf(name);
   for (const row of records.rows) {
+    if ((manifest.owners?.ofRecord(records.store.bytes(row)) ?? self) !== self) continue;
     const digest = keyDigestAt(records.store, row).slice();
     const held = cache.get(digest) ? null : base.find(digest);
     if (held?.oprfElement) cache.add(digest, held.oprfElement, held.keyDigest);
@@ -81,7 +90,7 @@ export async function countMissingElements(
   claims: Claims,
 ): Promise<number> {
   const cache = new OprfElementCache(oprfTermsOf(manifest).commitments[0]!);
-  recallFromBase(claims, cache);
+  recallFromBase({ manifest, name }, claims, cache);
   const wanted = indexOf(cache.missing(claims.records).digests);
   const identity: LogIdentity = { kind: 'witnesses', consortiumId: cache.publicKey, bank: name };
   const scan = (file: string): Promise<boolean> =>
@@ -150,7 +159,7 @@ export class OprfElementFile {
     return this.#queue.run(async () => {
       const { cache } = this;
       const { size } = cache;
-      recallFromBase(claims, cache);
+      recallFromBase(this.location, claims, cache);
       if (cache.size > size) await this.#append({ type: 'elements', rows: cache.toBytes(size) });
       await this.#readArchives(claims.records);
     });

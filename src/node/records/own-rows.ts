@@ -1,10 +1,13 @@
 /** Applies a table's owners to what a bank has read: which rows it answers for, and which it only mirrors. */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { Base } from '../../data/base/base.js';
 import { type Claims, tableSize } from '../../data/base/claims.js';
+import { countOccurrences } from '../../data/maps.js';
 import { type Census, censusOfBase, censusOfTable } from '../../data/owners/census.js';
+import type { Owners } from '../../data/owners/owners.js';
 import { mapInSteps, type Steps } from '../../data/steps.js';
-import type { RowCount } from './row-watch.js';
+import type { LastExport, Loss, RowCount } from './row-watch.js';
 
 /** The settings of a node that concern its own rows. */
 interface OwnRowSettings {
@@ -40,19 +43,48 @@ export function* countRead(
   bank: string,
   claims: Claims,
   others: number,
+  last: LastExport,
 ): Steps<RowCount> {
-  const { owners } = manifest;
-  const { base } = claims;
+  const { owners, parameters } = manifest;
+  const { base, removed } = claims;
   if (!owners) return { own: tableSize(claims), others, sealed: base.summary };
 
   const self = manifest.indexOf(bank);
   const read = yield* censusOfTable(owners, claims);
   const sealed = yield* censusOfBase(owners, base);
   const ownedIn = ({ owned }: Census): number => owned[self] ?? 0;
+  const own = ownedIn(read) + read.unowned;
+
+  const codes = new Set(Object.entries(parameters.owners!).find(([name]) => name === bank)?.[1]);
+  const removedCodes = yield* mapInSteps(removed, (number) => owners.codeOf(base.row(number)!.bytes)!);
+  const ownRemovals = Array.from(removedCodes).filter((code) => codes.has(code));
+  // The last export shows nothing about the rows that remain after a code has passed to another member.
+  const unsealed = last.codes.every((code) => codes.has(code)) ? last.ownedRows : 0;
+  const whole =
+    base.summary.rows > 0
+      ? { kept: ownedIn(sealed) - ownRemovals.length, previous: ownedIn(sealed) }
+      : { kept: ownedIn(read), previous: unsealed };
+  const known = new Set(last.codes);
+  const gained = ownRemovals.filter((code) => known.size > 0 && !known.has(code));
   return {
-    own: ownedIn(read) + read.unowned,
+    own,
     others,
     sealed: { ...base.summary, rows: ownedIn(sealed) + sealed.unowned },
-    owned: { rows: ownedIn(read), sealed: base.summary.rows > 0 ? ownedIn(sealed) : null },
+    owned: {
+      rows: ownedIn(read),
+      copies: tableSize(claims) - own,
+      codes: [...codes],
+      losses: [whole, ...(yield* lossesByCode(owners, base, gained))],
+    },
   };
+}
+
+/** @param removals the code of each removed row */
+function* lossesByCode(owners: Owners, base: Base, removals: readonly string[]): Steps<Loss[]> {
+  if (removals.length === 0) return [];
+  const sealed = countOccurrences(yield* mapInSteps(base.rows(), ({ bytes }) => owners.codeOf(bytes)));
+  return Array.from(countOccurrences(removals), ([code, rows]) => {
+    const previous = sealed.get(code)!;
+    return { code, kept: previous - rows, previous };
+  });
 }

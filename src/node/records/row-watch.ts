@@ -4,7 +4,8 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { bool, struct, u53 } from '../../crypto/encoding/encoding.js';
+import { MAX_CODE_BYTES, MAX_CODES } from '../../consortium/manifest/owner-terms.js';
+import { bool, list, struct, text, u53 } from '../../crypto/encoding/encoding.js';
 import type { BaseSummary } from '../../data/base/base.js';
 import { unlessRefused } from '../../errors/error.js';
 import type { StateFile } from '../../host/storage/state-file.js';
@@ -49,8 +50,23 @@ export interface RowCount {
   /** The rows that belong to other partitions. */
   readonly others: number;
   readonly sealed: BaseSummary;
-  /** The rows that the bank owns, in the read and in the sealed table, unless that has no rows at all. */
-  readonly owned?: { readonly rows: number; readonly sealed: number | null };
+  /** Present if the table has owners. */
+  readonly owned?: {
+    /** The rows of the read that the bank owns. */
+    readonly rows: number;
+    /** The rows of the read that other members own. */
+    readonly copies: number;
+    readonly codes: readonly string[];
+    /** What becomes of all the bank's rows, and of those of each code that it has gained since its last export. */
+    readonly losses: readonly Loss[];
+  };
+}
+
+/** Some rows that a bank owns, and the number of them that a read keeps. */
+export interface Loss {
+  readonly code?: string;
+  readonly kept: number;
+  readonly previous: number;
 }
 
 /**
@@ -58,10 +74,13 @@ export interface RowCount {
  * The last read alone would not do, because it may have been too large. A table that never had a row, as under
  * a new schema, shows nothing.
  */
-function isCollapse({ own, others, sealed }: RowCount, previous: number): boolean {
+function isCollapse({ own, others, sealed, owned }: RowCount, previous: number): boolean {
   // The first leaf is the sentinel.
-  const fitsSealedTable = sealed.leaves > 1 && own >= fewestRowsAfter(sealed.rows);
-  return own + others < fewestRowsAfter(previous) && !fitsSealedTable;
+  const hadRows = sealed.leaves > 1;
+  // Before a new table, the last read may have been one without owners, of which every row counted.
+  const copies = hadRows ? 0 : (owned?.copies ?? 0);
+  const fitsSealedTable = hadRows && own >= fewestRowsAfter(sealed.rows);
+  return own + others + copies < fewestRowsAfter(previous) && !fitsSealedTable;
 }
 
 /**
@@ -72,7 +91,7 @@ function isCollapse({ own, others, sealed }: RowCount, previous: number): boolea
 export function expectEnoughRows(count: RowCount, last: LastExport, minRows: number | undefined): void {
   const rows = count.own + count.others;
   const previous = last.rows;
-  if (count.owned && minRows !== 0) expectOwnedRows(count.owned.rows, count.owned.sealed ?? last.ownedRows);
+  if (count.owned && minRows !== 0) count.owned.losses.forEach(expectOwnedRows);
   if (minRows !== undefined && rows < minRows) {
     throw bankError(
       { code: 'RECORDS_TOO_FEW', rows, minRows },
@@ -96,13 +115,16 @@ export function expectEnoughRows(count: RowCount, last: LastExport, minRows: num
   }
 }
 
-function expectOwnedRows(rows: number, previous: number): void {
+function expectOwnedRows({ code, kept: rows, previous }: Loss): void {
   const minRows = fewestRowsAfter(previous);
   if (rows >= minRows) return;
   throw bankError(
     { code: 'RECORDS_TOO_FEW', rows, minRows, previous },
     [
-      `the export has ${counted(rows, 'row')} that this bank owns, but the table had ${grouped(previous)},`,
+      `the export has only ${grouped(rows)} of the ${counted(previous, 'row')}`,
+      code === undefined
+        ? 'that this bank owns,'
+        : `with the code ${JSON.stringify(code)}, which has passed to this bank,`,
       'and the epoch would remove the others for all banks.',
       'Complete the export.',
       'If they are really gone, set "minRows" to 0 until they have been removed, and restart the node',
@@ -111,15 +133,19 @@ function expectOwnedRows(rows: number, previous: number): void {
 }
 
 /** The facts about an accepted export with which the next one is compared. */
-interface LastExport {
+export interface LastExport {
   readonly rows: number;
   /** The number of those that the bank owns. The results do not have it. */
   readonly ownedRows: number;
+  /** The codes that the bank had. The results do not have them either. */
+  readonly codes: readonly string[];
   readonly hasLineEnd: boolean;
 }
 
+const ownedCodec = struct({ ownedRows: u53, codes: list(text(MAX_CODE_BYTES, 'code'), MAX_CODES, 'codes') });
+
 /** The facts that are assumed before the first export. They refuse nothing. */
-export const NO_EXPORT: LastExport = { rows: 0, ownedRows: 0, hasLineEnd: false };
+export const NO_EXPORT: LastExport = { rows: 0, ownedRows: 0, codes: [], hasLineEnd: false };
 
 /** Returns the last export that the results mention. Unlike the state folder, they are part of a backup. */
 function lastOffered(results: string): LastExport {
@@ -127,7 +153,7 @@ function lastOffered(results: string): LastExport {
   for (const epoch of epochs.reverse()) {
     const details = epochNotes.firstDetails(results, epoch);
     const { records, otherPartitionRows = 0, hasLineEnd = false } = details ?? {};
-    if (records !== undefined) return { rows: records + otherPartitionRows, ownedRows: 0, hasLineEnd };
+    if (records !== undefined) return { ...NO_EXPORT, rows: records + otherPartitionRows, hasLineEnd };
   }
   return NO_EXPORT;
 }
@@ -139,10 +165,10 @@ function lastOffered(results: string): LastExport {
 export function lastExport(state: StateFile, results: string): LastExport {
   const rows = state.get('export-rows', u53);
   const hasLineEnd = state.get('export-line-end', bool);
-  const ownedRows = state.get('export-owned-rows', u53) ?? 0;
-  if (rows !== null && hasLineEnd !== null) return { rows, ownedRows, hasLineEnd };
+  const owned = state.get('export-owned', ownedCodec) ?? { ownedRows: 0, codes: [] };
+  if (rows !== null && hasLineEnd !== null) return { rows, ...owned, hasLineEnd };
   const offered = lastOffered(results);
-  return { rows: rows ?? offered.rows, ownedRows, hasLineEnd: hasLineEnd ?? offered.hasLineEnd };
+  return { rows: rows ?? offered.rows, ...owned, hasLineEnd: hasLineEnd ?? offered.hasLineEnd };
 }
 
 /**
@@ -172,19 +198,19 @@ export class RowWatch {
   /**
    * The last accepted export. It is found on first use, or a node without records would search all results.
    */
-  get #last(): LastExport {
+  get last(): LastExport {
     this.#loaded ??= lastExport(this.state, this.results);
     return this.#loaded;
   }
 
   /** Whether the last accepted export ended with a line end. */
   get hadLineEnd(): boolean {
-    return this.#last.hasLineEnd;
+    return this.last.hasLineEnd;
   }
 
   /** Returns whether a read of this many rows could be refused or reported. */
   isAlarming(rows: number): boolean {
-    return rows < Math.max(this.minRows ?? 0, fewestRowsAfter(this.#last.rows));
+    return rows < Math.max(this.minRows ?? 0, fewestRowsAfter(this.last.rows));
   }
 
   /**
@@ -192,7 +218,7 @@ export class RowWatch {
    * @throws `RECORDS_TOO_FEW`
    */
   expectEnough(count: RowCount): void {
-    expectEnoughRows(count, this.#last, minRowsInForce()(this.minRows));
+    expectEnoughRows(count, this.last, minRowsInForce()(this.minRows));
   }
 
   /**
@@ -202,19 +228,20 @@ export class RowWatch {
    */
   accept(epoch: number, count: RowCount, hasLineEnd?: boolean | null): void {
     const rows = count.own + count.others;
-    const last = this.#last;
+    const last = this.last;
     const minRows = minRowsInForce()(this.minRows);
     if (rows >= (minRows ?? 0) && isCollapse(count, last.rows)) this.#reportCollapse(epoch, rows);
     expectEnoughRows(count, last, minRows);
 
-    const next = { rows, ownedRows: count.owned?.rows ?? 0, hasLineEnd: hasLineEnd ?? last.hasLineEnd };
+    const owned = { ownedRows: count.owned?.rows ?? 0, codes: [...(count.owned?.codes ?? [])] };
+    const next = { rows, ...owned, hasLineEnd: hasLineEnd ?? last.hasLineEnd };
     // Unless the state file has both facts, every start would search the results for them.
     const isStored = this.state.get('export-line-end', bool) !== null;
     if (isStored && isDeepStrictEqual(next, last)) return;
     this.#loaded = next;
     this.#save(() => {
       this.state.set('export-rows', u53, rows);
-      if (next.ownedRows !== last.ownedRows) this.state.set('export-owned-rows', u53, next.ownedRows);
+      if (count.owned) this.state.set('export-owned', ownedCodec, owned);
       if (!isStored || next.hasLineEnd !== last.hasLineEnd) {
         this.state.set('export-line-end', bool, next.hasLineEnd);
       }
@@ -222,7 +249,7 @@ export class RowWatch {
   }
 
   #reportCollapse(epoch: number, rows: number): void {
-    const previous = this.#last.rows;
+    const previous = this.last.rows;
     const collapse = { rows, previous, at: Math.floor(wallTime()) };
     this.collapse = collapse;
     const reason = `it has ${counted(rows, 'row')} in epoch ${epoch}, after ${grouped(previous)} before`;

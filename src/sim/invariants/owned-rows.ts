@@ -39,13 +39,14 @@ export class OwnedRows {
   /** @param request the request of any honest bank, of which only the agreed data is read */
   constructor(
     private readonly facts: CheckerFacts,
+    epoch: number,
     private readonly inputs: readonly number[],
     private readonly request: ReconcileRequest,
   ) {
     this.#hasRows = request.common.base.summary.rows > 0;
     for (const row of request.table.rows) this.#addIfOwned(row);
 
-    this.followers = [...inputs.keys()].filter((place) => this.#hasRows || this.#holdsOnlyOwnRows(place));
+    this.followers = [...inputs.keys()].filter((place) => epoch > 0 || this.#holdsOnlyOwnRows(place));
     this.#backlogged = this.followers.filter((place) => this.#ownClaims(place) >= allowanceOf(facts));
 
     if (facts.profile === 'private') this.#refuseSecondRows();
@@ -69,7 +70,7 @@ export class OwnedRows {
   pending(earlier: readonly number[] | null): number[] {
     const incomplete = new Set(this.#backlogged);
     for (const [id, { place, opened }] of this.#newKeys()) {
-      if (!opened || this.refused.has(id)) incomplete.add(place);
+      if (!opened || opened.isPlaceholder || this.refused.has(id)) incomplete.add(place);
     }
     return ownerBanks(this.facts).filter((bank) =>
       this.inputs.includes(bank)

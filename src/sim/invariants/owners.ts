@@ -79,11 +79,12 @@ export const entryOfRow = ({ schema }: OwnedTable, row: BaseRow): Entry =>
 export function claimedTable(
   facts: CheckerFacts,
   bank: number,
+  epoch: number,
   dataset: Dataset,
   base: ReadonlyMap<string, BaseRow>,
 ): Dataset {
   const isOthers = ({ values }: Entry): boolean => (ownerOf(facts, values) ?? bank) !== bank;
-  if (base.size === 0 && dataset.entries.some(isOthers)) return dataset;
+  if (epoch === 0 && dataset.entries.some(isOthers)) return dataset;
 
   const table = new Map<string, Entry>();
   const removals: BaseRow[] = [];

@@ -39,6 +39,7 @@ export function withOwners(scenario: Scenario): Scenario {
   const owned: Scenario = {
     ...scenario,
     owners: drawPlan(scenario, random.fork('plan')),
+    ...(scenario.rateLimit === 0 && { rateLimit: 1 }),
     // The rate limit is the only term that makes an allowance smaller than eight.
     ...(random.chance(0.25) && { rateLimit: 1 + random.int(4) }),
     ...(reconfiguration && { reconfiguration: { ...reconfiguration, passesCode: random.chance(0.4) } }),

@@ -133,6 +133,7 @@ for (const [label, reason, input] of [
     'It has maxOwnedRows, but no owners.',
     withTerms(UNOWNED, { owners: undefined, maxOwnedRows: 1 }),
   ],
+  ['rate-limit-0', 'It has owners, but disclosureRateLimit is 0.', withTerms({}, { disclosureRateLimit: 0 })],
   ['stranger', 'An owner is not a bank.', withTerms({}, { owners: { z: ['10'] } })],
   ['shared-code', 'Two banks have the same code.', withParameters({ owners: { a: ['10'], b: ['10'] } })],
   ['empty-code', 'A code is empty.', withTerms(withAccount({ owner: true }), codes(''))],

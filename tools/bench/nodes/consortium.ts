@@ -24,7 +24,7 @@ export interface ExportedTable {
   /** The number of rows. */
   readonly size: number;
   /** The number of wrong rows at each bank, if it is another. */
-  readonly wrongRows?: number;
+  readonly wrongRowsEach?: number;
   /** Changes so many rows at all banks. */
   change(count: number, bank: number): unknown;
   /** Writes each bank's copy as a CSV file. */
@@ -237,7 +237,7 @@ export class Consortium {
       const { unanimous, settled } = seal.totals;
       const isWhole =
         unanimous! + settled! + this.payments.unreadableRows === this.#table.size &&
-        settled! >= (this.#banks.length - 1) * (this.#table.wrongRows ?? WRONG_ROWS);
+        settled! >= (this.#banks.length - 1) * (this.#table.wrongRowsEach ?? WRONG_ROWS);
       if (state !== 'complete' || !isWhole)
         throw new Error(
           `epoch ${epoch} is ${state} at ${this.#banks[index]}, with ${JSON.stringify(seal.totals)}`,

@@ -3,7 +3,7 @@ import type { ExportedTable } from './consortium.js';
 
 /** A directory of accounts, of which each bank is the home of an equal share. No bank has a wrong row. */
 export class Directory implements ExportedTable {
-  readonly wrongRows = 0;
+  readonly wrongRowsEach = 0;
   #nights = 0;
 
   /**

@@ -97,7 +97,7 @@ export class HaltDetector {
     const banks = indices.map(nameOf).sort();
     const isGuess = !this.#findCause(stall, machine, false);
     const isFirstEpoch = !machine.parts.barrier!.core.isReplaceable;
-    const isOwnersStart = owners !== undefined && !machine.parts.bank.chain.base?.rows;
+    const isOwnersStart = owners !== undefined && epoch === 0;
     const { maxDifferences } = parameters;
     const reason = describeHalt({
       epoch,

@@ -87,7 +87,7 @@ export interface HaltFindings {
   readonly isGuess: boolean;
   /** Whether the manifest in force has yet to seal an epoch. */
   readonly isFirstEpoch: boolean;
-  /** Whether the table has owners and no sealed rows, so that a bank with a copy claims all of it. */
+  /** Whether this is epoch 0 of a table with owners, so that a bank with a copy claims all of it. */
   readonly isOwnersStart: boolean;
   /** The manifest's limit on the keys in which two banks differ. */
   readonly maxDifferences: number;

@@ -22,16 +22,16 @@ export function ownersAllowance(terms: AllowanceTerms): number {
  * limit. These are its claims on other members' keys, and those on its own beyond its {@link ownersAllowance}.
  * Removals go first, then changes, and then new rows.
  *
- * On a base without rows, a bank that has a copy of another member's row offers everything, because the rows that
- * all banks hold cost nothing.
+ * In epoch 0, a bank that has a copy of another member's row offers everything, because the rows that all banks hold
+ * cost nothing. A later empty base is no such exception: by then, an owner may have filled some banks' copies.
  */
-export function withholdClaims(manifest: Manifest, bank: number, claims: Claims): Claims {
+export function withholdClaims(manifest: Manifest, bank: number, epoch: number, claims: Claims): Claims {
   const { owners } = manifest;
   const { base, records, removed } = claims;
   if (!owners || claims.withheld) return claims;
   const ownerAt = (row: number) => owners.ofRecord(records.store.bytes(row));
   const hasRows = base.summary.rows > 0;
-  if (!hasRows && records.rows.some((row) => (ownerAt(row) ?? bank) !== bank)) return claims;
+  if (epoch === 0 && !hasRows && records.rows.some((row) => (ownerAt(row) ?? bank) !== bank)) return claims;
 
   let allowance = ownersAllowance(manifest);
   const takes = (owner: number | undefined): boolean =>

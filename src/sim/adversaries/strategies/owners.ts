@@ -156,10 +156,10 @@ export const secondRows = defineAdversary({
   name: 'second-rows',
   description: 'private profile: with owners, claims keys of its own under several forged OPRF elements',
   records: (dataset, context) => (context.isPrivate ? withFurtherRows(dataset, 1, context) : dataset),
-  claims: (claims, { dataset, manifest, index, random }) => {
+  claims: (claims, { dataset, manifest, index, epoch, random }) => {
     const { schema, oprf } = dataset;
     if (!oprf || !manifest.owners) return claims;
-    const offered = withholdClaims(manifest, index, claims);
+    const offered = withholdClaims(manifest, index, epoch, claims);
     const own = offered.records.entries.filter(({ values }) => manifest.owners!.ofValues(values) === index);
     // A row of the base has one id, whatever its element.
     const added = own.filter(({ values }) => !claims.base.find(keyDigest(schema, values)));
