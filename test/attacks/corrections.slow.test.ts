@@ -1,6 +1,6 @@
 import { it } from 'vitest';
 import { attack, CORRECTION_ATTACKS } from './corrections.js';
 
-it.each(Object.keys(CORRECTION_ATTACKS))('each correction has its true standing if %s', (title) =>
+it.each(Object.keys(CORRECTION_ATTACKS))('each correction has its true standing and list if %s', (title) =>
   attack(title),
 );

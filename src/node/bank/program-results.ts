@@ -2,6 +2,7 @@
 
 import { manifestDocument } from '../../consortium/manifest/documents.js';
 import { findSignedSchema } from '../../consortium/manifest/manifest.js';
+import type { ListName } from '../../corrections/lists.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { isRowObject, keyTexts, toRow, toRows } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -14,18 +15,15 @@ import type { ReceiptDocument } from '../../protocol/model/seal/receipts/receipt
 import { isSkipped } from '../../protocol/model/seal/reconfiguration-document.js';
 import { resultRootOf } from '../../protocol/model/seal/seal.js';
 import { treeBytes } from '../../protocol/model/seal/sealed-tree.js';
-import {
-  CORRECTIONS_FILE,
-  OVERWRITES_FILE,
-  type RenderedCorrections,
-} from '../../report/files/corrections-file.js';
+import type { RenderedCorrections } from '../../report/files/corrections-file.js';
 import { reconciledCsv, TABLE_FILE, tableStyleOf } from '../../report/files/table-csv.js';
-import type { CorrectionsSummary } from '../../report/model/correction-plan.js';
 import { outcomeFiles } from '../../report/outcome-files.js';
 import { throwUsageError } from '../../system/errors.js';
 import { inTurns } from '../../system/time.js';
 import { type BreakExcerpt, breakExcerpt } from '../operator/break-excerpt.js';
-import { planOf, renderCorrections, storedCorrections } from '../result-readers/own-corrections.js';
+import { type CorrectionsExcerpt, correctionsExcerpt } from '../operator/corrections-excerpt.js';
+import { renderCorrections, storedEntries, storedLists } from '../result-readers/own-corrections.js';
+import type { NodeEpoch } from '../result-readers/partitioned-result.js';
 import {
   type ChangesStart,
   type CompleteResult,
@@ -136,6 +134,11 @@ export class ProgramResults {
     );
   }
 
+  /** Returns whether the bank has no result after that of an epoch. */
+  isLatest(epoch: number): boolean {
+    return this.#index.firstFrom(epoch + 1) === undefined;
+  }
+
   /**
    * Returns the result of an epoch, or null if it has not been written yet. A late result is preferred.
    * @throws `RESULT_UNAVAILABLE` if a recovery has skipped it; `RESULT_PRUNED`, `SCHEMA_MISMATCH`,
@@ -196,12 +199,12 @@ export class ProgramResults {
       const notCompared = notComparedIn(manifest, seal, outcome);
       const start = (await this.#startOfFirstFolder(stored, store)) ?? stored.rows.changesStart(outcome);
       const { isFetched = false } = reference;
-      const { bank } = this.setup.config;
-      const { summary, parts } = await inTurns(planOf(stored, bank, outcome));
-      const listOf = (name: string) =>
-        summary.isKnown
-          ? streamOf(stored, (later) => storedCorrections(stored, name, parts[0]!, later))
-          : null;
+      const lists = await inTurns(
+        storedLists(this.#withSettings(stored), outcome, () => this.isLatest(epoch)),
+      );
+      const { summary } = lists;
+      const listOf = (name: ListName) =>
+        summary.isKnown ? streamOf(stored, (later) => storedEntries(stored, lists, name, later)) : null;
       return {
         ...sealed,
         state: 'complete',
@@ -209,10 +212,10 @@ export class ProgramResults {
         schemaVersion: schema.version,
         rows: streamOf(stored, (later) => wholeRows(schema, later.get(reference))),
         changes: streamOf(stored, (later) => changedRows(schema, later, stored, start, this.latest())),
-        corrections: listOf(CORRECTIONS_FILE),
-        overwrites: listOf(OVERWRITES_FILE),
+        corrections: listOf('corrections'),
+        overwrites: listOf('overwrites'),
         correctionCounts: summary.isKnown
-          ? { corrections: summary.count, overwrites: summary.overwrites! }
+          ? { corrections: summary.count, overwrites: summary.overwrites }
           : null,
         uncorrected: summary.isKnown ? summary.uncorrected : null,
         tree: streamOf(stored, (later) => treeBytes(later.get(reference))),
@@ -259,21 +262,21 @@ export class ProgramResults {
    * Renders an epoch's `corrections.jsonl` or `overwrites.jsonl`, in pieces.
    * @throws `RESULT_UNAVAILABLE`, also if the corrections are unknown; `RESULT_PRUNED`, `INPUT_UNREADABLE`
    */
-  async renderCorrections(epoch: number, name: string): Promise<RenderedCorrections> {
-    const { config } = this.setup;
-    return renderCorrections({ ...this.#openComplete(epoch), config, consortium: this.latest() }, name);
+  async renderCorrections(epoch: number, name: ListName): Promise<RenderedCorrections> {
+    return renderCorrections(this.#withSettings(this.#openComplete(epoch)), name, this.isLatest(epoch));
   }
 
   /**
-   * Counts an epoch's corrections and overwrites, without holding up the node.
+   * Counts an epoch's corrections and overwrites, and finds the lists of some breaks, without holding up the node.
    * @throws `RESULT_UNAVAILABLE`, `RESULT_PRUNED`, `INPUT_UNREADABLE`
    */
-  async countCorrections(epoch: number): Promise<CorrectionsSummary> {
-    const complete = this.#openComplete(epoch);
+  async correctionsExcerpt(epoch: number, breakNames: readonly string[]): Promise<CorrectionsExcerpt> {
+    const complete = this.#withSettings(this.#openComplete(epoch));
+    const isLatest = this.isLatest(epoch);
     return complete.rows.readInTurns(async (store) => {
       const outcome = await inTurns(store.outcomeInSteps(complete.list.result));
-      const { summary } = await inTurns(planOf(complete, this.setup.config.bank, outcome));
-      return summary;
+      const lists = await inTurns(storedLists(complete, outcome, () => isLatest));
+      return inTurns(correctionsExcerpt(lists, outcome.keys, breakNames));
     });
   }
 
@@ -377,6 +380,10 @@ export class ProgramResults {
       return store.find(result) && first;
     });
     return readable?.rows.changesStart(await inTurns(store.outcomeInSteps(readable.list.result))) ?? null;
+  }
+
+  #withSettings(stored: CompleteResult): NodeEpoch<CompleteResult> {
+    return { ...stored, config: this.setup.config, consortium: this.latest() };
   }
 
   #openComplete(epoch: number): CompleteResult {

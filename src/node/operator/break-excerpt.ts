@@ -1,14 +1,16 @@
 /** Selects the breaks of an epoch that the operator page shows: first the bank's own, and then the others. */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { outlineConcerns } from '../../corrections/own-breaks.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
 import { forEachInSteps, type Steps } from '../../data/steps.js';
 import type { RowFinder } from '../../protocol/model/outcome/explanations.js';
 import { firstBreaks, type OrderedBreak } from '../../report/model/break-order.js';
-import { type BreakOutline, orderOf, outlineConcerns } from '../../report/model/break-outline.js';
+import { type BreakOutline, orderOf } from '../../report/model/break-outline.js';
 import { nameReportedBreak } from '../../report/model/outcome-details.js';
 import { Redactor } from '../../report/model/redaction.js';
 import { type ShownBreak, shownBreak } from '../../report/model/shown-break.js';
+import { breakName } from './corrections-excerpt.js';
 
 /** The most breaks of one group that are shown. */
 const MAX_BREAKS = 50;
@@ -29,6 +31,8 @@ export interface BreakExcerpt {
   readonly banks: readonly string[];
   readonly own: BreakGroup;
   readonly others: BreakGroup;
+  /** The {@link breakName} of each break in `own.first`. */
+  readonly ownNames: readonly string[];
 }
 
 /**
@@ -54,7 +58,12 @@ export function* breakExcerpt(
     const named = nameReportedBreak(schema, outline.decode(), rowOf);
     return shownBreak(redactor?.redact(named) ?? named);
   };
-  return { banks: banks.map(({ id }) => id), own: own.finish(show), others: others.finish(show) };
+  const ownNames: string[] = [];
+  const ownGroup = own.finish((outline) => {
+    ownNames.push(breakName(outline.decode()));
+    return show(outline);
+  });
+  return { banks: banks.map(({ id }) => id), own: ownGroup, others: others.finish(show), ownNames };
 }
 
 type Candidate = OrderedBreak & { readonly outline: BreakOutline };

@@ -28,18 +28,27 @@ export class PageCache<T> {
    * next call tries again.
    */
   async get(epoch: number): Promise<T | null> {
+    try {
+      return await withinPageWait(this.whenRead(epoch));
+    } catch (error) {
+      this.forget(epoch);
+      throw error;
+    }
+  }
+
+  /** Returns an epoch's value, however long that takes. */
+  whenRead(epoch: number): Promise<T> {
     const value = this.#byEpoch.get(epoch) ?? this.read(epoch);
     // A map keeps the order of insertion, so its first entry is the one that was used longest ago.
     this.#byEpoch.delete(epoch);
     this.#byEpoch.set(epoch, value);
     const [oldest] = this.#byEpoch.keys();
     if (this.#byEpoch.size > MAX_EPOCHS) this.#byEpoch.delete(oldest!);
+    return value;
+  }
 
-    try {
-      return await withinPageWait(value);
-    } catch (error) {
-      this.#byEpoch.delete(epoch);
-      throw error;
-    }
+  /** Makes the next call for an epoch read it again. */
+  forget(epoch: number): void {
+    this.#byEpoch.delete(epoch);
   }
 }

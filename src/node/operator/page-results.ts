@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import * as v from 'valibot';
+import type { ListName } from '../../corrections/lists.js';
 import { isConcordatError, unlessRefused } from '../../errors/error.js';
 import { CORRECTION_FILES, type RenderedCorrections } from '../../report/files/corrections-file.js';
 import { REJECTS_FILE } from '../../report/files/result-texts.js';
 import { CHANGES_FILE, TABLE_FILE } from '../../report/files/table-csv.js';
-import type { CorrectionsSummary } from '../../report/model/correction-plan.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { systemReason, throwInputError } from '../../system/errors.js';
 import { asyncFiles, createReadStream } from '../../system/files.js';
@@ -14,6 +14,7 @@ import { monotonicTime, nextTurn } from '../../system/time.js';
 import { type EpochOpener, EpochSummaries, type EpochSummary, ResultIndex } from '../results/index.js';
 import { EVIDENCE_FOLDER, type ProvenFault } from '../storage/evidence-file.js';
 import type { BreakExcerpt } from './break-excerpt.js';
+import type { CorrectionsExcerpt } from './corrections-excerpt.js';
 import { PageCache, withinPageWait } from './page-cache.js';
 
 /** The files that have rows, with their sensitive values. */
@@ -44,9 +45,11 @@ export interface ResultSource {
   /** Renders a file of an epoch in pieces. */
   render(epoch: number, name: string): AsyncIterable<string>;
   /** Renders an epoch's corrections or overwrites. It also throws `RESULT_UNAVAILABLE` if they are unknown. */
-  renderCorrections(epoch: number, name: string): Promise<RenderedCorrections>;
-  /** Counts an epoch's corrections and overwrites. */
-  countCorrections(epoch: number): Promise<CorrectionsSummary>;
+  renderCorrections(epoch: number, name: ListName): Promise<RenderedCorrections>;
+  /** Counts an epoch's corrections and overwrites, and finds the lists that settle some breaks. */
+  correctionsExcerpt(epoch: number, breakNames: readonly string[]): Promise<CorrectionsExcerpt>;
+  /** Returns whether the bank has no result after that of an epoch. */
+  isLatest(epoch: number): boolean;
   /** Returns the breaks of an epoch that the page shows. */
   breakExcerpt(epoch: number): Promise<BreakExcerpt>;
 }
@@ -91,8 +94,12 @@ export class PageResults {
   readonly #faults = new Map<string, ProvenFault>();
   /** The breaks of each epoch whose result this bank has computed. It throws what {@link ResultSource} throws. */
   readonly breaks = new PageCache((epoch) => this.#expectStore().breakExcerpt(epoch));
-  /** Like {@link breaks}, for the counts of that epoch's corrections. */
-  readonly corrections = new PageCache((epoch) => this.#expectStore().countCorrections(epoch));
+  /** The excerpt of each epoch's lists, and whether that epoch was the latest when it was read. */
+  readonly #corrections = new PageCache(async (epoch) => {
+    const store = this.#expectStore();
+    const { ownNames } = await this.breaks.whenRead(epoch);
+    return { wasLatest: store.isLatest(epoch), ...(await store.correctionsExcerpt(epoch, ownNames)) };
+  });
 
   constructor(
     private readonly directory: string,
@@ -125,16 +132,24 @@ export class PageResults {
     }
   }
 
+  /** Like {@link breaks}, for the lists of that epoch. They change once the bank has a later result. */
+  async corrections(epoch: number): Promise<CorrectionsExcerpt | null> {
+    const excerpt = await this.#corrections.get(epoch);
+    if (!excerpt?.wasLatest || this.#expectStore().isLatest(epoch)) return excerpt;
+    this.#corrections.forget(epoch);
+    return this.#corrections.get(epoch);
+  }
+
   /**
    * Renders an epoch's corrections or overwrites. Only all its breaks show whether the bank knows them.
    * @throws `RESULT_UNAVAILABLE` with the reason if it does not; `RESULT_PRUNED`, `INPUT_UNREADABLE`
    */
-  async openCorrections(epoch: number, name: string): Promise<RenderedCorrections> {
+  async openCorrections(epoch: number, name: ListName): Promise<RenderedCorrections> {
     return this.#expectStore().renderCorrections(epoch, name);
   }
 
   /** Throws what {@link openCorrections} throws, unless finding that out takes longer than a page waits. */
-  async checkCorrections(epoch: number, name: string): Promise<void> {
+  async checkCorrections(epoch: number, name: ListName): Promise<void> {
     await withinPageWait(this.openCorrections(epoch, name));
   }
 

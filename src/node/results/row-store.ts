@@ -3,6 +3,7 @@
  * bases and to its store of breaks.
  */
 
+import type { KeyBreaks, Trail } from '../../corrections/standing.js';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import type { Base } from '../../data/base/base.js';
@@ -22,7 +23,6 @@ import {
 import { type Configuration, configurationAt } from '../../protocol/model/seal/reconfiguration-document.js';
 import { SketchKey } from '../../protocol/model/sketch/sketch-key.js';
 import type { ReportedOutcome } from '../../report/model/outcome-details.js';
-import type { KeyBreaks, Trail } from '../../report/model/standing.js';
 import { asInput } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { SECRET_FILE } from '../../system/output.js';

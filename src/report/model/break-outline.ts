@@ -7,7 +7,6 @@ import type { Value } from '../../data/schema/value.js';
 import type { Break, BreakSide } from '../../protocol/model/outcome/breaks.js';
 import type { OrderedBreak } from './break-order.js';
 import type { Redactor } from './redaction.js';
-import { concerns } from './shown-break.js';
 
 /** A stored break of which only the kind, the banks and the key have been decoded. */
 export interface BreakOutline extends Pick<Break, 'state' | 'field' | 'holders' | 'dissenters'> {
@@ -17,17 +16,6 @@ export interface BreakOutline extends Pick<Break, 'state' | 'field' | 'holders' 
   readonly values: readonly Value[] | null;
   /** Returns the whole break. */
   decode(): Break;
-}
-
-/** Returns whether a break {@link concerns} a bank. */
-export function outlineConcerns(outline: Omit<BreakOutline, 'values' | 'decode'>, bank: string): boolean {
-  const { state, about = null, holders, dissenters } = outline;
-  const sides = outline.sides.map(({ banks, holds }) => ({
-    banks,
-    holds,
-    hasRecord: banks.some((each) => holders.includes(each)),
-  }));
-  return concerns({ state, about, dissenters, sides }, bank);
 }
 
 /**

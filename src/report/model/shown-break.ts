@@ -46,34 +46,3 @@ export function shownBreak(named: NamedBreak): ShownBreak {
     isRepeat: named.isRepeat ?? false,
   };
 }
-
-/** The members of a break that say whose it is. */
-interface BreakParties extends Pick<NamedBreak, 'state' | 'dissenters'> {
-  readonly about?: ShownBreak['about'];
-  readonly sides: readonly Pick<NamedSide, 'banks' | 'holds' | 'hasRecord'>[];
-}
-
-/**
- * Returns the banks that differ, or may differ, in a break that was decided. Besides the dissenters, those are
- * the banks whose version is hidden or unreadable. Numbers near the agreed one count only if nobody dissents,
- * because the break then says that they are too far from each other.
- */
-export function differingBanks(
-  dissenters: readonly string[],
-  sides: readonly Pick<NamedSide, 'banks' | 'holds'>[],
-): string[] {
-  const doubtful = sides.filter(
-    ({ holds }) => holds === 'hidden' || (holds === 'near' && dissenters.length === 0),
-  );
-  return [...new Set([...dissenters, ...doubtful.flatMap(({ banks }) => banks)])];
-}
-
-/**
- * Returns whether a break is one of a bank's own. A decided break concerns its {@link differingBanks}. An open
- * one concerns the holders of its key and, if it is unresolved whether the key exists, the other inputs too.
- */
-export function concerns({ state, about, dissenters, sides }: BreakParties, bank: string): boolean {
-  if (state === 'divergent') return differingBanks(dissenters, sides).includes(bank);
-  const isExistenceOpen = state === 'unresolved' && about === 'existence';
-  return sides.some(({ banks, hasRecord }) => (hasRecord || isExistenceOpen) && banks.includes(bank));
-}

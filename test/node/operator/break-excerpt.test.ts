@@ -1,5 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { concerns } from '../../../src/corrections/own-breaks.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { finish } from '../../../src/data/steps.js';
 import { breakExcerpt } from '../../../src/node/operator/break-excerpt.js';
@@ -12,7 +13,7 @@ import {
 import { reconcileByRules } from '../../../src/protocol/model/outcome/outcome.js';
 import { sortedBreaks } from '../../../src/report/model/break-order.js';
 import { nameOutcome } from '../../../src/report/model/outcome-details.js';
-import { concerns, shownBreak } from '../../../src/report/model/shown-break.js';
+import { shownBreak } from '../../../src/report/model/shown-break.js';
 import { Random } from '../../../src/virtual/random.js';
 import { requestOf } from '../../protocol/model/outcome/reconcile-fixture.js';
 

@@ -1,11 +1,15 @@
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { breaksByKey } from '../../../src/corrections/changes.js';
+import { correctionLists } from '../../../src/corrections/lists.js';
 import { finish } from '../../../src/data/steps.js';
 import { type BreakExcerpt, breakExcerpt } from '../../../src/node/operator/break-excerpt.js';
+import {
+  type CorrectionsExcerpt,
+  correctionsExcerpt,
+} from '../../../src/node/operator/corrections-excerpt.js';
 import { rowFinder } from '../../../src/protocol/model/outcome/explanations.js';
 import type { OutcomeDescription } from '../../../src/protocol/model/outcome/outcome.js';
-import { countRows, type Result } from '../../../src/protocol/model/outcome/result.js';
-import { planCorrections } from '../../../src/report/model/correction-plan.js';
-import { breaksByKey } from '../../../src/report/model/corrections.js';
+import type { Result } from '../../../src/protocol/model/outcome/result.js';
 
 /** Returns the excerpt of an outcome that is in memory. */
 export async function excerptOf(
@@ -26,7 +30,10 @@ export function correctionsOf(
   manifest: Manifest,
   bank: string,
   outcome: Result & Pick<OutcomeDescription, 'breaks'>,
-) {
-  const parts = () => [{ manifest, epoch: 0, rows: countRows(outcome), keys: breaksByKey(outcome.breaks) }];
-  return finish(planCorrections(bank, parts, [])).summary;
+  breakNames: readonly string[],
+): CorrectionsExcerpt {
+  const keys = [...breaksByKey(outcome.breaks)];
+  const parts = () => [{ manifest, epoch: 0, result: { base: outcome.base, list: outcome.list, keys } }];
+  const lists = finish(correctionLists({ bank, parts, notCompared: [], isLatest: () => true }));
+  return finish(correctionsExcerpt(lists, keys, breakNames));
 }

@@ -73,7 +73,9 @@ export async function served(...others: Panel[]) {
       },
       renderCorrections: (epoch: number) =>
         Promise.reject(bankError({ code: 'RESULT_UNAVAILABLE', epoch }, 'the epoch has no folder')),
-      countCorrections: async () => correctionsOf(manifest, 'bank-3', sealed.outcome!),
+      correctionsExcerpt: async (_: number, names: readonly string[]) =>
+        correctionsOf(manifest, 'bank-3', sealed.outcome!, names),
+      isLatest: () => true,
       breakExcerpt: () => excerptOf(manifest, 'bank-3', sealed.outcome!),
     },
     requestEpoch,

@@ -1,7 +1,7 @@
+import { outlineConcerns } from '../../../corrections/own-breaks.js';
 import { unlessRefused } from '../../../errors/error.js';
 import type { readNode } from '../../../node/jobs/read-node.js';
 import { isComplete, isFetched, openEpoch } from '../../../node/result-readers/partitioned-result.js';
-import { outlineConcerns } from '../../../report/model/break-outline.js';
 
 /** A node's configuration and manifests. */
 export type ReadNode = Awaited<ReturnType<typeof readNode>>;

@@ -1,19 +1,16 @@
 /** The section of the operator page that shows the breaks of one epoch. */
 
-import {
-  CORRECTION_FILES,
-  CORRECTIONS_FILE,
-  OVERWRITES_FILE,
-} from '../../../report/files/corrections-file.js';
+import type { ListName } from '../../../corrections/lists.js';
+import { CORRECTION_FILES, fileOfList } from '../../../report/files/corrections-file.js';
 import { type BreakLink, breakTable } from '../../../report/html/breaks/table.js';
 import { type Html, html } from '../../../report/html/html.js';
-import type { CorrectionsSummary } from '../../../report/model/correction-plan.js';
 import { failureLine } from '../../../report/terminal/failure.js';
 import { correctionsInWords } from '../../../report/text/corrections.js';
 import { notComparedInWords } from '../../../report/text/not-compared.js';
 import { grouped } from '../../../report/text/numbers.js';
 import type { BreakExcerpt, BreakGroup } from '../../operator/break-excerpt.js';
 import { fileButton, remark, withCode } from '../../operator/components.js';
+import type { CorrectionsExcerpt } from '../../operator/corrections-excerpt.js';
 import {
   type PageResults,
   type PastEpoch,
@@ -73,7 +70,28 @@ export async function countOwnBreaks(
 const ownCount = ({ own }: BreakExcerpt, { notCompared }: PastEpoch, bank: string): number | null =>
   own.count === 0 && notCompared.some((each) => each.bank === bank) ? null : own.count;
 
-function breakTables(excerpt: BreakExcerpt, past: PastEpoch, bank: string, linkOf?: BreakLink): Html {
+/** Renders below the key of each own break which list settles it, and then its link. */
+function withLists(
+  { own, ownNames }: BreakExcerpt,
+  lists: CorrectionsExcerpt,
+  linkOf?: BreakLink,
+): BreakLink {
+  return (shown) => {
+    const link = linkOf?.(shown) ?? '';
+    const name = ownNames[own.first.indexOf(shown)];
+    if (name === undefined || !lists.summary.isKnown) return link;
+    return html`<div class="soft">in ${lists.listByBreak.get(name) ?? 'neither list'}</div>${link}`;
+  };
+}
+
+function breakTables(
+  excerpt: BreakExcerpt,
+  lists: FoundLists,
+  past: PastEpoch,
+  { bank, breakLinks }: SectionOptions,
+): Html {
+  const links = breakLinks?.(past.epoch);
+  const linkOf = lists && 'summary' in lists ? withLists(excerpt, lists, links) : links;
   const { banks, own, others } = excerpt;
   if (own.count + others.count === 0) {
     const isAllCompared = past.notCompared.length === 0;
@@ -93,21 +111,25 @@ ${first.length < count ? remark(rest) : ''}</div>`;
 ${group('other-breaks', 'Other banks’ breaks', others)}`;
 }
 
-/** Says what `export --corrections` says, and offers both files if they are known and may be served. */
-async function correctionsPart(
-  results: PageResults,
-  past: PastEpoch,
-  { bank, isSensitive }: SectionOptions,
-): Promise<Html> {
-  if (!past.files.includes(CORRECTIONS_FILE)) return html``;
-  let summary: CorrectionsSummary | null;
-  try {
-    summary = await results.corrections.get(past.epoch);
-  } catch (error) {
-    return remark(`The corrections cannot be shown: ${failureLine(error)}.`);
-  }
-  if (!summary) return remark('The node is still counting the corrections of this epoch.');
+/** The lists of an epoch, or the sentence that says why they cannot be shown. It is null if the epoch has none. */
+type FoundLists = CorrectionsExcerpt | { readonly lack: string } | null;
 
+async function findLists(results: PageResults, past: PastEpoch): Promise<FoundLists> {
+  if (!past.files.includes(fileOfList('corrections'))) return null;
+  try {
+    const excerpt = await results.corrections(past.epoch);
+    return excerpt ?? { lack: 'The node is still counting the corrections of this epoch.' };
+  } catch (error) {
+    return { lack: `The corrections cannot be shown: ${failureLine(error)}.` };
+  }
+}
+
+/** Says what `export --corrections` says, and offers both files if they are known and may be served. */
+function correctionsPart(lists: FoundLists, past: PastEpoch, { bank, isSensitive }: SectionOptions): Html {
+  if (!lists) return html``;
+  if ('lack' in lists) return remark(lists.lack);
+
+  const { summary } = lists;
   const words = correctionsInWords(bank, summary);
   const sentence = html`<p id="corrections">${words[0]!.toUpperCase()}${words.slice(1)}.</p>`;
   if (!summary.isKnown) return sentence;
@@ -115,9 +137,9 @@ async function correctionsPart(
     const advice = 'The table has sensitive fields, so only `concordat export --corrections` writes them.';
     return html`${sentence}<p class="soft">${withCode(advice)}</p>`;
   }
-  const button = (file: string, count: number): Html =>
-    fileButton(past.epoch, file, `${file} (${grouped(count)})`);
-  const buttons = [button(CORRECTIONS_FILE, summary.count), button(OVERWRITES_FILE, summary.overwrites!)];
+  const button = (name: ListName, count: number): Html =>
+    fileButton(past.epoch, fileOfList(name), `${fileOfList(name)} (${grouped(count)})`);
+  const buttons = [button('corrections', summary.count), button('overwrites', summary.overwrites)];
   return html`${sentence}<div class="actions">${buttons}</div>`;
 }
 
@@ -136,7 +158,7 @@ export async function breaksSection(
   past: PastEpoch | UnreadableEpoch | undefined,
   options: SectionOptions,
 ): Promise<Html> {
-  const { bank, isChosen, isSensitive, breakLinks } = options;
+  const { isChosen, isSensitive } = options;
   if (!past) return remark('Breaks appear with the first result.');
   const back = isChosen
     ? html`<button data-does="choose" name="breaks" value="">Follow the newest</button>`
@@ -144,16 +166,13 @@ export async function breaksSection(
   if ('fault' in past) return html`${remark(past.fault)}${back}`;
 
   const uncompared = notComparedInWords(past.notCompared);
-  const [found, corrections] = await Promise.all([
-    findBreaks(results, past),
-    correctionsPart(results, past, options),
-  ]);
+  const [found, lists] = await Promise.all([findBreaks(results, past), findLists(results, past)]);
   const parts = [
     html`${uncompared && html`<p class="callout">Not compared: ${uncompared}.</p>`}`,
     html`${past.readFailure ? html`<p class="cause">${withCode(describeAbsence(past))}.</p>` : ''}`,
     unreadableRowsTable(past),
-    corrections,
-    'lack' in found ? remark(found.lack) : breakTables(found, past, bank, breakLinks?.(past.epoch)),
+    correctionsPart(lists, past, options),
+    'lack' in found ? remark(found.lack) : breakTables(found, lists, past, options),
   ];
   const fileButtons = past.files
     .filter((file) => !CORRECTION_FILES.includes(file) && !(isSensitive && ROW_FILES.includes(file)))

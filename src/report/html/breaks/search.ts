@@ -3,10 +3,11 @@
  * the ledger's page both run this module.
  */
 
+import { concerns } from '../../../corrections/own-breaks.js';
 import { countOccurrences } from '../../../data/maps.js';
 import { subjectOf } from '../../model/break-tally.js';
 import { WHOLE_RECORD, wholeOf } from '../../model/differences.js';
-import { concerns, type ShownBreak } from '../../model/shown-break.js';
+import type { ShownBreak } from '../../model/shown-break.js';
 import { visibleText } from '../../text/excerpts.js';
 import { COUNT_WORDS, countsByState } from '../../text/findings.js';
 import { counted, distance, grouped } from '../../text/numbers.js';

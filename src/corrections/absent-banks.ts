@@ -4,9 +4,9 @@
  * more say than a bank that was left out.
  */
 
-import { datedBy, groupOf, trustedBanks } from '../../data/schema/field.js';
-import type { Schema } from '../../data/schema/schema.js';
-import type { Break, BreakSide } from '../../protocol/model/outcome/breaks.js';
+import { datedBy, groupOf, trustedBanks } from '../data/schema/field.js';
+import type { Schema } from '../data/schema/schema.js';
+import type { Break, BreakSide } from '../protocol/model/outcome/breaks.js';
 
 const banksOn = (sides: readonly BreakSide[]): string[] => sides.flatMap(({ banks }) => banks);
 

@@ -9,11 +9,11 @@
  * docs/explanation/security-of-features.md, "Corrections", has the argument.
  */
 
-import { getOrInsert } from '../../data/maps.js';
-import { groupOf, trustedBanks } from '../../data/schema/field.js';
-import type { Schema } from '../../data/schema/schema.js';
-import type { Value } from '../../data/schema/value.js';
-import type { Break, BreakSide, ToleratedDifference } from '../../protocol/model/outcome/breaks.js';
+import { getOrInsert } from '../data/maps.js';
+import { groupOf, trustedBanks } from '../data/schema/field.js';
+import type { Schema } from '../data/schema/schema.js';
+import type { Value } from '../data/schema/value.js';
+import type { Break, BreakSide, ToleratedDifference } from '../protocol/model/outcome/breaks.js';
 
 /** The past of a value that a bank holds. For a key's field, that is the existence or absence of the row. */
 export interface ValueTrail {
@@ -23,7 +23,7 @@ export interface ValueTrail {
   readonly isOwn: boolean;
   /** Whether another value is sealed now, and enough of its holders are witnesses. */
   readonly isBehind: boolean;
-  /** The epoch since which the value has not been sealed, or null if it is. */
+  /** The epoch since which the bank is known to have held the value unsealed, or null if it is sealed. */
   readonly since: number | null;
 }
 
@@ -61,6 +61,8 @@ export interface ComputedKey extends KeyBreaks {
   readonly inputs: readonly string[];
   /** The name of the member that owns the key, if one does. */
   readonly owner?: string | undefined;
+  /** Whether the epoch began with a sealed table. Otherwise a bank that lacks a row has never been in step. */
+  readonly inheritsRows: boolean;
 }
 
 function heldBy({ holders, unreadable = [] }: Break, { banks, entry }: BreakSide): Held {
@@ -95,12 +97,19 @@ export class TrailRules {
    */
   stateOf(epoch: number, sealed: Held, computed: ComputedKey | null): KeyState {
     if (!computed) return { epoch, sealed, own: undefined, sides: [] };
-    const { breaks, tolerated, inputs, trail, owner } = computed;
+    const { breaks, tolerated, inputs, trail, owner, inheritsRows } = computed;
     const [first] = breaks;
     if (first) {
       const sides = first.sides.map((side) => ({ banks: side.banks, held: heldBy(first, side) }));
       const own = sides.find(({ banks }) => banks.includes(this.bank))?.held;
-      return { epoch, sealed, own, sides, trail, ...(owner && { owner, isNews: first.isNews }) };
+      return {
+        epoch,
+        sealed,
+        own,
+        sides,
+        trail,
+        ...(owner && { owner, isNews: inheritsRows && first.isNews }),
+      };
     }
 
     // A bank that was within a tolerance has no break either, but its value is unknown.
@@ -159,7 +168,8 @@ export class TrailRules {
     }
 
     const moved = winners.filter((bank) => earlier.includes(bank));
-    const since = gap.some(({ sealed }) => isOwnValue(sealed)) ? null : inherited.since;
+    // The bank may have agreed during a gap.
+    const since = gap.length > 0 ? null : inherited.since;
     return { witnesses: earlier, isOwn, isBehind: this.#isEnough(f, moved, now), since: since ?? now.epoch };
   }
 

@@ -1,12 +1,12 @@
-// The law of standings, on whole nodes: a bank that applies all its corrections every night never loses a value
+// The law of standings, on whole nodes: a bank that approves every entry that is `behind` never loses a value
 // that was never sealed. The judge knows every bank's true table of every night, and reads only the sealed rows.
 // SEED chooses other histories.
 import { expect, it } from 'vitest';
-import { defineSchema } from '../../../src/index.js';
-import type { Correction } from '../../../src/node/index.js';
-import { createTestConsortium } from '../../../src/testing/index.js';
-import { Random } from '../../../src/virtual/random.js';
-import { sweep } from '../../sweep.js';
+import { defineSchema } from '../../src/index.js';
+import type { Correction } from '../../src/node/index.js';
+import { createTestConsortium } from '../../src/testing/index.js';
+import { Random } from '../../src/virtual/random.js';
+import { sweep } from '../sweep.js';
 
 const FIELDS = ['iban', 'state'] as const;
 const schemaOf = (version: number) =>
@@ -100,7 +100,7 @@ const FIRST_SEED = Number(process.env.SEED ?? 1);
 const seen = new Set<string>();
 
 it.each(Array.from({ length: sweep(3, 24) }, (_, i) => FIRST_SEED + i))(
-  'applying all corrections every night loses no news, and catches up: seed %i',
+  'approving all that is behind every night loses no news, and catches up: seed %i',
   async (seed) => {
     const random = new Random(seed);
     const change = (['rotate', 'add', 'schema'] as const)[seed % 3]!;
@@ -175,7 +175,7 @@ it('the histories have had every type of correction and every standing', () => {
   expect([...seen].sort()).toEqual(['delete', 'insert', 'own', 'plain lag', 'unknown', 'update']);
 });
 
-it('a correction of several fields dates from the oldest difference, so a newer one hides no reversal', async () => {
+it('a correction of several fields dates from the oldest difference', async () => {
   const first = { id: 'K', iban: 'first', state: 'first' };
   let theirs = first;
   await using consortium = await createTestConsortium({

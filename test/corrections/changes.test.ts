@@ -1,13 +1,12 @@
 import { describe, expect, expectTypeOf, it } from 'vitest';
-import { finish } from '../../../src/data/steps.js';
-import { defineSchema, perKey, type RowInput, reconcile } from '../../../src/index.js';
-import type { Correction } from '../../../src/node/index.js';
-import type { Break } from '../../../src/protocol/model/outcome/breaks.js';
-import { correctionsJsonl } from '../../../src/report/files/corrections-file.js';
-import { planCorrections } from '../../../src/report/model/correction-plan.js';
-import { correctionsInWords } from '../../../src/report/text/corrections.js';
-import { columnsTestedBy } from '../../../src/sources/dialects/conversions.js';
-import { defineDialect } from '../../../src/sources/index.js';
+import { correctionLists } from '../../src/corrections/lists.js';
+import { finish } from '../../src/data/steps.js';
+import { type Correction, defineSchema, perKey, type RowInput, reconcile } from '../../src/index.js';
+import type { Break } from '../../src/protocol/model/outcome/breaks.js';
+import { correctionsJsonl } from '../../src/report/files/corrections-file.js';
+import { correctionsInWords } from '../../src/report/text/corrections.js';
+import { columnsTestedBy } from '../../src/sources/dialects/conversions.js';
+import { defineDialect } from '../../src/sources/index.js';
 
 const schema = defineSchema({
   name: 'payments',
@@ -29,7 +28,8 @@ const payment = (id: string, amount = 100, currency: 'JPY' | 'USD' = 'USD', note
   note,
 });
 const typed = (row: Payment) => ({ ...row, amount: BigInt(row.amount) });
-const NO_HISTORY = { standing: 'unknown', since: null } as const;
+const NO_HISTORY = { standing: 'unknown', since: null, ownFields: [] } as const;
+const VOTED = { ...NO_HISTORY, decidedBy: 'vote', heldBack: 'vote' } as const;
 const NONE = { undecided: 0, partialRow: 0, abstention: 0, possibleTie: 0, unreadable: 0 };
 
 /** Returns the corrections of the last bank, in the order of their keys, and its breaks without one. */
@@ -38,11 +38,13 @@ async function lastBankAmong(...tables: Payment[][]) {
   const reportOf = `b${tables.length - 1}`;
   const result = await reconcile({ schema, datasets, reportOf, profile: 'shared', seed: 1 });
   const all: Correction<typeof schema>[] = [];
-  for await (const { standing, since, ...each } of result.corrections ?? []) {
-    expect({ standing, since }).toEqual(NO_HISTORY);
+  for await (const each of result.corrections ?? []) expect.fail(`a dry run corrects ${each.key.id}`);
+  for await (const { standing, since, ownFields, decidedBy, heldBack, ...each } of result.overwrites ?? []) {
+    expect({ standing, since, ownFields, decidedBy }).toEqual({ ...NO_HISTORY, decidedBy: 'vote' });
+    expect(heldBack).toBe(each.type === 'delete' ? 'no-master-table' : 'vote');
     all.push(each as (typeof all)[number]);
   }
-  const corrections = result.corrections && all.sort((a, b) => a.key.id.localeCompare(b.key.id));
+  const corrections = result.overwrites && all.sort((a, b) => a.key.id.localeCompare(b.key.id));
   return { corrections, uncorrected: result.uncorrected };
 }
 
@@ -99,7 +101,7 @@ describe('the corrections of a bank', () => {
       profile: 'shared',
       maxUnreadableRows: 1,
     });
-    for await (const each of result.corrections!) expect.fail(JSON.stringify(each));
+    for await (const each of result.overwrites!) expect.fail(JSON.stringify(each));
     expect(result.uncorrected!.possibleTie).toBeGreaterThan(0);
   });
 
@@ -144,7 +146,7 @@ describe('the corrections of a bank', () => {
     const others = [{ id: 'A', ...theirs }];
     const datasets = { b0: others, b1: others, b2: others, b3: [{ id: 'A', fee: 15_000, currency: 'JPY' }] };
     const result = await reconcile({ schema: tied, datasets, reportOf: 'b3', profile: 'shared' } as never);
-    for await (const each of result.corrections!) expect.fail(JSON.stringify(each));
+    for await (const each of result.overwrites!) expect.fail(JSON.stringify(each));
     expect(result.uncorrected).toEqual({ ...NONE, abstention: 2 });
   });
 
@@ -158,25 +160,44 @@ describe('the corrections of a bank', () => {
     const options = { reconcileFunction: { name: 'rate', version: 1, run }, onError() {} };
     const result = await reconcile({ schema, datasets, reportOf: 'b3', profile: 'shared', ...options });
     const found = [];
-    for await (const { key, agreed } of result.corrections!) found.push({ ...key, ...agreed });
+    for await (const { key, agreed } of result.overwrites!) found.push({ ...key, ...agreed });
     expect(found).toEqual([{ id: 'B', amount: 25n }]);
     expect(result.rows).toMatchObject(found);
     expect(result.uncorrected!.undecided).toBeGreaterThan(0);
   });
 
+  it('are overwrites in a dry run, although an owner has decided them', async () => {
+    const fields = { id: { type: 'string' }, state: { type: 'string' } } as const;
+    const owner = { field: 'id', from: 1, to: 1 } as const;
+    const owned = defineSchema({ name: 'owned', version: 1, absence: 'vote', key: ['id'], owner, fields });
+    const datasets = { north: [{ id: 'N1', state: 'open' }], south: [{ id: 'S1', state: 'open' }] };
+    const owners = { north: ['N'], south: ['S'] };
+    const result = await reconcile({ schema: owned, datasets, owners, reportOf: 'south', profile: 'shared' });
+    for await (const each of result.corrections!) expect.fail(JSON.stringify(each));
+    const found = [];
+    for await (const each of result.overwrites!) found.push(each);
+    expect(found).toMatchObject([
+      { type: 'insert', key: { id: 'N1' }, decidedBy: 'owner', heldBack: 'standing' },
+    ]);
+  });
+
   it('stay out of the JSON of a result', async () => {
     const datasets = { b0: right, b1: right, b2: right, b3: right.slice(1) };
     const result = await reconcile({ schema, datasets, reportOf: 'b3', profile: 'shared' });
-    expect(result.corrections).not.toBeNull();
-    expect(JSON.parse(JSON.stringify(result))).not.toHaveProperty('corrections');
+    for (const name of ['corrections', 'overwrites'] as const) {
+      expect(result[name]).not.toBeNull();
+      expect(JSON.parse(JSON.stringify(result))).not.toHaveProperty(name);
+    }
   });
 });
 
 describe('a bank cannot know its corrections', () => {
   function summaryOf(bank: string, breaks: object[], notCompared: object[] = []) {
     const manifest = { schema, size: 1, faults: 0 };
-    const parts = () => [{ manifest, epoch: null, rows: 1, keys: [{ breaks: breaks as Break[] }] }];
-    return finish(planCorrections(bank, parts, notCompared as never)).summary;
+    const result = { keys: [{ breaks: breaks as Break[] }] } as never;
+    const parts = () => [{ manifest, epoch: null, result }];
+    const table = { bank, parts, notCompared: notCompared as never, isLatest: () => true };
+    return finish(correctionLists(table)).summary;
   }
 
   it('if a dry run names no bank', async () => {
@@ -209,12 +230,17 @@ describe('a bank cannot know its corrections', () => {
     );
     expect(summaryOf('east', [lost]).isKnown).toBe(true);
     expect(correctionsInWords('west', summaryOf('west', [{ ...lost, unreadable: ['west'] }]))).toBe(
-      '0 corrections for west; none for 1 of its breaks: 1 in an unreadable row',
+      '0 corrections for west, and 0 overwrites for a person to approve; none for 1 of its breaks: 1 in an unreadable row',
     );
   });
 
   it('if it was left out', () => {
     expect(summaryOf('west', [], [{ bank: 'west', keys: 'all', cause: 'left-out' }]).isKnown).toBe(false);
+  });
+
+  it('if it lost its copy of the owners’ rows, but not if that only differs in too many', () => {
+    expect(summaryOf('west', [], [{ bank: 'west', keys: 'all', cause: 'copy' }]).isKnown).toBe(false);
+    expect(summaryOf('west', [], [{ bank: 'west', keys: 7, cause: 'copy' }]).isKnown).toBe(true);
   });
 
   it('if a row that it lacks may have been skipped', () => {
@@ -236,7 +262,7 @@ describe('a line of corrections.jsonl', () => {
   const fields = { id: { type: 'string' }, at: { type: 'timestamp' }, day: { type: 'date' } } as const;
   const dated = defineSchema({ name: 'dated', version: 1, absence: 'vote', key: ['id'], fields });
   const corrections: Correction[] = [
-    { type: 'delete', key: { id: 'A' }, offered: { id: 'A' }, agreed: null, ...NO_HISTORY },
+    { type: 'delete', key: { id: 'A' }, offered: { id: 'A' }, agreed: null, ...VOTED },
   ];
 
   function lineOf(list: Correction[], json: object) {
@@ -276,7 +302,7 @@ describe('a line of corrections.jsonl', () => {
       key: { id: 'A' },
       offered: null,
       agreed: { id: 'A' },
-      ...NO_HISTORY,
+      ...VOTED,
     };
     expect(lineOf([insert], { where: ['status = open'] })).toEqual({ epoch: 7, ...insert });
   });

@@ -1,0 +1,97 @@
+/** The public types of a bank's corrections. */
+
+import type { Row, RowKey } from '../data/schema/row.js';
+import type { Schema } from '../data/schema/schema.js';
+
+/**
+ * A change to one key of a bank's own table, after which the bank agrees with the result. It is an entry of
+ * `corrections`, which a program may apply, or of `overwrites`, which a person must approve. Testing `type`
+ * narrows the other members. An `insert` adds the row `agreed`. An `update` sets the fields of `agreed`, and
+ * keeps the others. A `delete` removes a key that was agreed not to exist.
+ *
+ * **Apply it only if the table still has `offered`**, the row that the bank gave to the epoch, or no row if
+ * that is null. Otherwise you would undo a later booking.
+ *
+ * Keys and values are those after the dialect and the schema's `normalise`, so your table may write them
+ * differently. Sensitive values are not hidden.
+ *
+ * @category Reconciling
+ * @stable
+ */
+export type Correction<S extends Schema = Schema> = (
+  | { readonly type: 'insert'; readonly offered: null; readonly agreed: Row<S> }
+  | { readonly type: 'update'; readonly offered: Row<S>; readonly agreed: Partial<Row<S>> }
+  | { readonly type: 'delete'; readonly offered: Row<S>; readonly agreed: null }
+) & {
+  readonly key: RowKey<S>;
+  /**
+   * The source of the agreed values: the row's `owner`, an `authority` of each changed field, or else a `vote`.
+   * Other rules and a reconcile function count as a vote.
+   */
+  readonly decidedBy: 'owner' | 'authority' | 'vote';
+  /**
+   * The verdict of the earlier epochs.
+   * - `behind`: the bank still holds what was sealed, and those who decide have moved on.
+   * - `own`: the bank has itself changed, added or deleted the row.
+   * - `unknown`: the earlier epochs do not tell, as in a dry run or a table's first epoch.
+   */
+  readonly standing: 'behind' | 'own' | 'unknown';
+  /**
+   * The epoch since which the bank is known to have differed with one of these values, or null in a dry run.
+   * If the bank is `behind`, it is the earliest such epoch. It never reaches back over an epoch in which the
+   * bank does not know its own row.
+   */
+  readonly since: number | null;
+  /**
+   * The fields in which this entry would replace what the bank has entered by itself. They include the key's
+   * fields if the bank has added or deleted the row. There are none unless the standing is `own`.
+   */
+  readonly ownFields: readonly string[];
+  /**
+   * The reason why this is an overwrite, or null in `corrections`. It is the first of these that applies:
+   * - `outdated`: the bank has a later result.
+   * - `many-deletes`: so many of the owner's rows would be deleted that an export may have been cut short.
+   * - `pending`: it is a delete, and the owner has further differences that this result does not show.
+   * - `filter`: it is an insert or a delete, and the bank's filter may only hide the row.
+   * - `spelling`: the bank's reader would change or refuse the agreed row, or the key is only respelled.
+   * - `older-date`: the date of a `latest` rule would fall, as after a restore.
+   * - `no-master-table`: it is a delete, and without `masterTable` the row may only have aged out.
+   * - `vote`: neither an owner nor an authority has decided it.
+   * - `standing`: the bank is not `behind`, and nothing else holds it back.
+   *
+   * Later versions may add reasons.
+   */
+  readonly heldBack:
+    | 'outdated'
+    | 'many-deletes'
+    | 'pending'
+    | 'filter'
+    | 'spelling'
+    | 'older-date'
+    | 'no-master-table'
+    | 'vote'
+    | 'standing'
+    | null;
+};
+
+/** A reason why an entry is an overwrite. */
+export type HoldReason = NonNullable<Correction['heldBack']>;
+
+/**
+ * The numbers of a bank's own breaks that have no {@link Correction}, by their cause.
+ *
+ * @category Running a bank
+ * @experimental
+ */
+export interface UncorrectedBreaks {
+  /** Nothing was decided against the bank, or it only spells a key without an owner differently. */
+  readonly undecided: number;
+  /** The bank was outvoted, but another field of the row is unresolved. */
+  readonly partialRow: number;
+  /** The others leave the field empty under `"empty": "abstain"`, which erases no value. */
+  readonly abstention: number;
+  /** Banks that were left out, or whose version was unreadable or withheld, could have tied or won. */
+  readonly possibleTie: number;
+  /** The bank could not read its own row. */
+  readonly unreadable: number;
+}
