@@ -20,6 +20,12 @@ interface Counts {
   keys: number;
 }
 
+/** Returns whether the key of a break is among the counted rows. An owner's undecided row stays in the base. */
+function hasAgreedRow(each: Break): boolean {
+  if (each.owner) return each.holders.includes(each.owner);
+  return !isVotedOut(each) && (each.state === 'divergent' || each.field !== null);
+}
+
 /** The counts of a table or a partition. The rows that a vote decides count as those of the owner `undefined`. */
 export class DeleteTally {
   readonly #byOwner = new Map<string | undefined, Counts>();
@@ -46,10 +52,7 @@ export class DeleteTally {
     const counts = this.#countsOf(first.owner);
     counts.keys++;
     counts.deletes += Number(isDelete);
-    // An undecided row of an owner stays in the base, where it has been counted.
-    if (first.owner && first.state !== 'divergent') return;
-    const hasRow = !isVotedOut(first) && (first.state === 'divergent' || first.field !== null);
-    counts.rows += Number(first.holders.includes(bank)) - Number(hasRow);
+    counts.rows += Number(first.holders.includes(bank)) - Number(hasAgreedRow(first));
   }
 
   /** Returns the number of an owner's keys that have a break. */

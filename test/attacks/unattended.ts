@@ -94,18 +94,18 @@ const lookAlikes = (): Promise<void> =>
     await ensureEntries(await directory.night(), expected);
   });
 
-/** The bank keeps a note on which the owner abstains, and both texts together exceed the size of a record. */
+/** The bank keeps the notes on which the owner abstains, and all texts together exceed the size of a record. */
 const longRow = (): Promise<void> => {
-  const fields = { note: { type: 'string', optional: true, empty: 'abstain' } };
-  const long = 'x'.repeat(40_000);
-  return Directory.run(
-    { rows: [...TEN_EACH, ...accountsOf('b', 1, { note: long })], fields },
-    async (directory) => {
-      await directory.night();
-      directory.put('b', accountsOf('b', 2, { state: long }));
-      await ensureEntries(await directory.night(), { 'b update applied': 1, 'b update spelling': 1 });
-    },
-  );
+  const text = { type: 'string', maxLength: 16_384 };
+  const note = { ...text, optional: true, empty: 'abstain' };
+  const fields = { state: text, first: note, second: note, third: note };
+  const long = 'x'.repeat(text.maxLength);
+  const rows = [...TEN_EACH, ...accountsOf('b', 1, { first: long, second: long, third: long })];
+  return Directory.run({ rows, fields }, async (directory) => {
+    await directory.night();
+    directory.put('b', accountsOf('b', 2, { state: long }));
+    await ensureEntries(await directory.night(), { 'b update applied': 1, 'b update spelling': 1 });
+  });
 };
 
 const respelledKeys = (): Promise<void> => {

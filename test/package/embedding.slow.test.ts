@@ -33,81 +33,76 @@ it('the service passes its test, and prints what the page says', async () => {
   expect(stdout).toBe(blocks.find(({ language }) => language === 'text')!.code);
 });
 
-const REVERSING = `
+it('the function that corrects a table has at most 15 lines', () => {
+  const [correct] = /^export async function correct.*?^\}/ms.exec(blocks[0]!.code)!;
+  expect(correct.split('\n').length).toBeLessThanOrEqual(15);
+});
+
+/** South owns the rows of the stories, and north runs the service. */
+const STORIES = `
 import { createTestConsortium } from 'concordat/testing';
-import { correct, Database, datasetOf, schema } from './service.mjs';
+import { correct, Database, datasetOf, owners, schema } from './service.mjs';
 
 const [ours, theirs] = [new Database(), new Database()];
-const book = (db, id, balance) => (balance ? db.rows.set(id, { id, balance }) : db.rows.delete(id));
 const consortium = await createTestConsortium({
   schema,
+  owners,
   banks: ['north', 'south', 'east', 'west'],
   profile: 'shared',
+  config: { masterTable: true },
   records: (bank) => datasetOf((bank === 'north' ? ours : theirs).rows.values()),
 });
 const stories = JSON.parse(process.env.STORIES);
+const unread = [];
 for (let night = 0; night < 4; night++) {
-  const enter = (db, side) => {
+  for (const [side, { rows }] of Object.entries({ ours, theirs })) {
     for (const [i, story] of stories.entries()) {
-      if (night in (story[side] ?? {})) book(db, BigInt(10 + i), story[side][night]);
+      const [id, status] = ['20-' + i, story[side][night]];
+      if (status) rows.set(id, { id, status });
+      if (status === null) rows.delete(id);
     }
-  };
-  enter(ours, 'ours');
-  enter(theirs, 'theirs');
-  await consortium.runEpoch();
-  enter(ours, 'during');
-  // A late service catches up after the last night, and is called once for each result.
-  const calls = process.env.LATE ? (night === 3 ? 4 : 0) : 1;
-  for (let call = 0; call < calls; call++) await correct(ours, consortium.banks.north);
+  }
+  unread.push((await consortium.runEpoch()).epoch);
+  // A late service works through all results after the last night.
+  if (process.env.LATE && night < 3) continue;
+  for (const epoch of unread.splice(0)) await correct(ours, await consortium.banks.north.result(epoch));
 }
 await consortium.close();
-console.log(JSON.stringify(stories.map((_, i) => ours.rows.get(BigInt(10 + i))?.balance ?? null)));
+console.log(JSON.stringify(stories.map((_, i) => ours.rows.get('20-' + i)?.status ?? null)));
 `;
 
-it('the service never undoes the reversal of a correction, and still corrects a row that only lags', async () => {
-  // The balances that are booked before each night's epoch, or between it and the corrections. Null deletes the row.
-  const stories = [
-    { ours: { 0: '1.00', 2: '1.00' }, theirs: { 0: '1.00', 1: '2.00' }, end: '1.00' },
-    { ours: { 0: '1.00', 2: '1.00' }, theirs: { 0: '1.00', 1: '2.00', 2: '3.00' }, end: '1.00' },
-    { ours: { 0: '1.00', 2: '1.00' }, theirs: { 0: '1.00', 1: null }, end: '1.00' },
-    { ours: { 2: null }, theirs: { 1: '2.00' }, end: null },
-    { ours: { 0: '1.00' }, theirs: { 0: '1.00', 1: '2.00', 2: '3.00', 3: '4.00' }, end: '4.00' },
-    { ours: { 0: '1.00' }, theirs: { 0: '1.00', 1: '2.00', 2: '1.00' }, end: '1.00' },
-    { ours: { 0: '1.00', 2: '1.00' }, during: { 1: '7.00' }, theirs: { 0: '1.00', 1: '2.00' }, end: '1.00' },
-    { ours: { 0: '1.00', 2: '1.00' }, during: { 1: '2.00' }, theirs: { 0: '1.00', 1: '2.00' }, end: '1.00' },
-  ];
-  const { stdout } = await run(folder.write('reversing.mjs', REVERSING), {
-    STORIES: JSON.stringify(stories),
-  });
-  const lines = stdout.trim().split('\n');
-  expect(JSON.parse(lines.at(-1)!)).toEqual(stories.map(({ end }) => end));
-  for (const id of [10, 11, 12, 13]) expect(lines).toContain(`for a person: { id: ${id}n } reversed`);
-});
-
-it('a late service applies no outdated correction', async () => {
-  const stories = [
-    { ours: { 0: '1.00', 2: '2.00', 3: '1.00' }, theirs: { 0: '1.00', 1: '2.00' }, end: '1.00' },
-    { ours: { 0: '1.00' }, theirs: { 0: '1.00', 1: '2.00', 2: '3.00' }, end: '3.00' },
-    { ours: { 0: '1.00' }, theirs: { 0: '1.00', 1: null, 2: '1.00' }, end: '1.00' },
-  ];
-  const { stdout } = await run(folder.write('late.mjs', REVERSING), {
-    STORIES: JSON.stringify(stories),
-    LATE: '1',
-  });
-  expect(JSON.parse(stdout.trim().split('\n').at(-1)!)).toEqual(stories.map(({ end }) => end));
-});
+it.each(['', 'late'])(
+  'the service ends with the owner’s rows, and keeps its own entries: %s',
+  async (LATE) => {
+    // The statuses that are booked before each night's epoch. Null deletes the row.
+    const stories = [
+      { ours: { 0: 'open' }, theirs: { 0: 'open', 1: 'blocked', 2: 'open', 3: 'closed' }, end: 'closed' },
+      { ours: { 0: 'open' }, theirs: { 0: 'open', 1: null, 2: 'open' }, end: 'open' },
+      { ours: { 0: 'open' }, theirs: { 0: 'open', 2: null }, end: null },
+      { ours: { 2: 'due', 3: null }, theirs: { 1: 'due', 3: null }, end: null },
+      { ours: { 0: 'open', 2: 'doubted' }, theirs: { 0: 'open', 3: 'blocked' }, end: 'doubted' },
+    ];
+    const { stdout } = await run(folder.write('stories.mjs', STORIES), {
+      STORIES: JSON.stringify(stories),
+      LATE,
+    });
+    const lines = stdout.trim().split('\n');
+    expect(JSON.parse(lines.at(-1)!)).toEqual(stories.map(({ end }) => end));
+    expect(lines).toContain("for a person: { id: '20-4' } own standing");
+  },
+);
 
 const MIRRORING = `
 import { createTestConsortium } from 'concordat/testing';
 import { mirror, table } from './mirror.mjs';
-import { schema } from './service.mjs';
+import { owners, schema } from './service.mjs';
 
-let records = [{ id: 1, balance: '12.50' }, { id: 2, balance: '7.00' }];
+let records = [{ id: '101', status: 'open' }, { id: '102', status: 'open' }];
 const banks = ['north', 'south', 'east', 'west'];
-const consortium = await createTestConsortium({ schema, banks, profile: 'shared', records: () => records });
+const consortium = await createTestConsortium({ schema, owners, banks, profile: 'shared', records: () => records });
 const mirroring = mirror(consortium.banks.north);
 await consortium.runEpoch();
-records = [{ id: 1, balance: '13.00' }];
+records = [{ id: '101', status: 'blocked' }];
 await consortium.runEpoch();
 while (table.size > 1) await consortium.clock.advance(100);
 await consortium.close();
@@ -117,7 +112,7 @@ console.log(JSON.stringify([...table.values()]));
 
 it('the mirror follows a changed and a removed row', async () => {
   const { stdout } = await run(folder.write('mirroring.mjs', MIRRORING));
-  expect(JSON.parse(stdout)).toEqual([{ id: '1', balance: '13.00' }]);
+  expect(JSON.parse(stdout)).toEqual([{ id: '101', status: 'blocked' }]);
 });
 
 it('four real banks are set up, print what the page says, and stop on SIGTERM', async () => {
