@@ -99,6 +99,7 @@ export {
 } from '../consortium/reconfiguration/reconfiguration.js';
 export type { IdentityScheme, Suite } from '../consortium/signing/suite.js';
 export type { BaseStore, BaseSummary } from '../data/base/base.js';
+export type { OwnerCodes } from '../data/owners/owners.js';
 export { Bank, type BankCoreOptions } from './bank/bank.js';
 export { encodeSealedEpoch } from './bank/sync/history-sync.js';
 export type { HistoryRequest, Input, Output, SealedOutput } from './effects/effects.js';

@@ -82,7 +82,7 @@ const removedFlood = (): Promise<void> =>
 const lookAlikes = (): Promise<void> =>
   Directory.run({ rows: TEN_EACH }, async (directory) => {
     await directory.night();
-    const twins = ['\u00c5sa', 'A\u030asa'].map((id) => ['d', id, 'open']);
+    const twins = ['\u00c5sa', 'A\u030asa', 'Asa\0'].map((id) => ['d', id, 'open']);
     const adversary = defineAdversary({
       name: 'look-alikes',
       records: ({ schema, entries }) =>
@@ -90,7 +90,7 @@ const lookAlikes = (): Promise<void> =>
     });
     directory.consortium.makeByzantine('d', adversary);
     directory.put('b', accountsOf('b', 1, BLOCKED));
-    const expected = { 'b update applied': 1, 'd insert applied': 1, 'd insert spelling': 1 };
+    const expected = { 'b update applied': 1, 'd insert applied': 1, 'd insert spelling': 2 };
     await ensureEntries(await directory.night(), expected);
   });
 

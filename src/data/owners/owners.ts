@@ -12,7 +12,7 @@ import type { Value } from '../schema/value.js';
 /**
  * The codes of each member, by its name. A code is the text that the schema's `owner` selects from a key.
  *
- * @category Reconciling
+ * @category Manifests and seals
  * @experimental
  */
 export type OwnerCodes = Readonly<Record<string, readonly string[]>>;
