@@ -142,7 +142,11 @@ export interface LastExport {
   readonly hasLineEnd: boolean;
 }
 
-const ownedCodec = struct({ ownedRows: u53, codes: list(text(MAX_CODE_BYTES, 'code'), MAX_CODES, 'codes') });
+/** The stored form of the facts on the bank's own rows. */
+export const ownedCodec = struct({
+  ownedRows: u53,
+  codes: list(text(MAX_CODE_BYTES, 'code'), MAX_CODES, 'codes'),
+});
 
 /** The facts that are assumed before the first export. They refuse nothing. */
 export const NO_EXPORT: LastExport = { rows: 0, ownedRows: 0, codes: [], hasLineEnd: false };
