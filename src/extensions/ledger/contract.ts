@@ -129,6 +129,8 @@ export interface LedgerBreak {
   readonly advice: string | null;
   /** The class of the break when it was last observed. A missed epoch or day is `unresolved`. */
   readonly class: 'unresolved' | 'unvouched' | 'divergent';
+  /** The member that owns the row, if it has decided a `divergent` break. Otherwise it is omitted. */
+  readonly decidedBy?: string;
   /** The values that the banks held when it was last observed. */
   readonly sides: readonly LedgerSide[];
   /** The first epoch in which the break was observed. */

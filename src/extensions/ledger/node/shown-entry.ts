@@ -48,6 +48,7 @@ function withoutRecords({ manifest: { schema } }: Ledger, line: BreakRow): Shown
     field: about ? null : line.field,
     about,
     state: line.class,
+    ...(line.decidedBy && { owner: line.decidedBy }),
     reason: '',
     agreed,
     agreedRecord: about && isDecided && !isAgreedAbsent ? [] : null,
