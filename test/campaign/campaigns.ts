@@ -31,6 +31,7 @@ import { ledgerCampaign } from './ledger/run.js';
 import { withBadRows } from './nodes/bad-rows.js';
 import { loadCryptography, speedUpKeyGeneration } from './nodes/cryptography.js';
 import { withDeception } from './nodes/deceiver.js';
+import { withOwners } from './nodes/owners.js';
 import { withRestore } from './nodes/restores.js';
 import { drawFullScenario, MIN_GUARDED_COVERAGE, MIN_NODE_COVERAGE, runNodes } from './nodes/run.js';
 import {
@@ -163,7 +164,7 @@ async function nodes(banks?: number, isGuarded = false): Promise<Campaign<NodeSc
     draw(seed) {
       const drawn = drawFullScenario(seed, banks ?? largeSize(seed) ?? drawSize(seed, 0.4), isGuarded);
       const withOldKeys = withDeception(withRetiredKeys(withAbsenceAtChange(withCalmStart(drawn))));
-      return withRestore(withBadRows(withWeek(withOldKeys)));
+      return withOwners(withRestore(withBadRows(withWeek(withOldKeys))));
     },
     run: (scenario) => runNodes(scenario, cryptography),
     smaller: smallerNodeScenarios,

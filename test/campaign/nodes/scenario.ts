@@ -7,6 +7,7 @@ import type { ManifestChange } from '../../../src/testing/types.js';
 import { Random } from '../../../src/virtual/random.js';
 import type { DeadEnd } from './dead-end.js';
 import type { Night } from './night.js';
+import type { OwnersPlan } from './owners.js';
 import type { Restore } from './restores.js';
 import { RESULT_ADVERSARIES, type ResultStrategy } from './result-attacks.js';
 import { SEAL_ADVERSARIES, type SealStrategy } from './seal-attacks.js';
@@ -84,6 +85,8 @@ export interface NodeScenario {
   readonly mistaken: string | null;
   /** The banks that cannot read one row in most epochs. The manifests then set `maxUnreadableRows`. */
   readonly badRows?: readonly string[] | undefined;
+  /** The owners of some further rows. They need protocol 15. */
+  readonly owners?: OwnersPlan | undefined;
   /** A reconcile function that takes `afterMs`, and has a fault at some banks. */
   readonly reconcileFunction?:
     | {
@@ -374,6 +377,7 @@ export function* smallerNodeScenarios(scenario: NodeScenario): Iterable<NodeScen
   if (skewsMs.length > 0) yield { ...scenario, skewsMs: [] };
   const plain = {
     badRows: undefined,
+    owners: undefined,
     profile: 'shared',
     protocol: undefined,
     nextProfile: undefined,
