@@ -3,6 +3,7 @@
 import { Option } from 'commander';
 import {
   isOwnerCodes,
+  noCodeFault,
   OWNERS_FORM,
   ownersFault,
   unreadableCodeFault,
@@ -37,7 +38,8 @@ export function readOwnersFor(schema: Schema, file: string, banks?: readonly str
   }
   const owners = readOwners(file);
   const table = { schema, parameters: { owners } };
-  const fault = ownersFault(table, banks ?? Object.keys(owners)) ?? unreadableCodeFault(table);
+  const fault =
+    ownersFault(table, banks ?? Object.keys(owners)) ?? unreadableCodeFault(table) ?? noCodeFault(owners);
   return fault ? throwInputError(file, fault) : owners;
 }
 

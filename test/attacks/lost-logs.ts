@@ -3,6 +3,7 @@
 
 import { withStateFile } from '../../src/host/storage/state-file.js';
 import { type Channel, decodeFrame } from '../../src/host/transport/channels.js';
+import { recordLossOfSuccessor } from '../../src/node/storage/lost-logs.js';
 import { RunStore } from '../../src/node/storage/run-store.js';
 import { decodeBarrierStatus } from '../../src/protocol/bank/barrier/status.js';
 import { isEpochMessage, type Message } from '../../src/protocol/wire/messages.js';
@@ -415,8 +416,10 @@ export const LOST_LOG_ATTACKS: Readonly<Record<string, (world: LossWorld) => Pro
     const present = copiesOfPeers();
 
     for (const [node, copy] of old) putBack(node, copy);
-    putBack(world.node('d'), backup);
-    world.node('d').statedLog = 'lost';
+    const restored = world.node('d');
+    putBack(restored, backup);
+    // This lists the first log as lost. As in a further partition, it does not suspend the consent.
+    restored.computer.operate(() => recordLossOfSuccessor(restored.path('state'), -1));
     world.isDropped = () => false;
     await world.start('abcd');
     await world.wait(10);
@@ -430,6 +433,23 @@ export const LOST_LOG_ATTACKS: Readonly<Record<string, (world: LossWorld) => Pro
     ensure(world.violations.splice(0).length > 0, 'setup: d has not signed the change again');
     for (const [node, copy] of present) putBack(node, copy);
     await world.tempt();
+  },
+
+  async 'two banks are restored in turn, and repeat their consents'(world) {
+    const successor = world.cluster.prepareSuccessor({ rotate: ['a'] });
+    for (const bank of 'cd') {
+      const node = world.node(bank);
+      node.consentTo(successor);
+      putBack(node, node.backUp());
+      node.statedLog = 'lost';
+      await world.start(bank);
+      await world.awaitEvent(bank, 'recovered');
+      for (let epoch = 0; epoch < 2; epoch++) await world.seal('abcd');
+    }
+    for (const bank of 'abcd') world.node(bank).consentTo(successor);
+    await world.awaitEvent('abcd', 'manifest changed');
+    await world.wait(10);
+    await world.seal('abcd');
   },
 
   async 'a retired key asks for later changes'(world) {

@@ -119,7 +119,7 @@ function codeProblem(field: Field, code: string): string | null {
     const width = owner.to - owner.from + 1;
     return [...code].length === width
       ? null
-      : `characters ${owner.from} to ${owner.to} of "${name}" are ${width}`;
+      : `a code has ${width} characters, from ${owner.from} to ${owner.to} of "${name}"`;
   }
   if (field.type === 'enum') return field.values.includes(code) ? null : `it is not a value of "${name}"`;
   if (field.type === 'string') return length <= field.maxLength ? null : `it is longer than "${name}" may be`;
@@ -155,6 +155,10 @@ export function unreadableCodeFault(
   }
   return null;
 }
+
+/** Describes the map of a new table that would be decided by vote in silence, or returns null. */
+export const noCodeFault = (owners: OwnerCodes): string | null =>
+  Object.values(owners).flat().length === 0 ? 'owners lists no code, so no row would have an owner' : null;
 
 /** Returns a text of the field that has this code. The other characters are a digit that no step concerns. */
 function textWith({ owner, normalise }: Field, code: string): string {

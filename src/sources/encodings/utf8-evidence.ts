@@ -37,13 +37,16 @@ const TEXT = new RegExp(
  */
 const SIGN = /(?<![A-Za-z])[\u0080-\u07ff](?![A-Za-z])/;
 
+/** Matches a sign or letter of Latin-1 that stands as a word in a line of ASCII, as in `Rent à Paris`. */
+const LATIN_1_WORD = /^[\0-\x7f]*(?: [\u00a0-\u00ff]|[\u00a0-\u00ff] )[\0-\x7f]*$/;
+
 /**
  * Examines a file up to its second line that is not valid UTF-8. One row from an older system thus never hides
  * that the others are UTF-8, and a file in a code page is hardly read.
  * @param rival the encoding that the file is said to have
  */
 export function utf8Evidence(lines: Iterable<EncodedLine>, rival: Encoding): Utf8Evidence {
-  const patterns = isSingleByte(rival) ? [TEXT, SIGN] : [TEXT];
+  const patterns = isSingleByte(rival) ? [TEXT, SIGN] : [TEXT, LATIN_1_WORD];
   let utf8Line: number | null = null;
   let invalidLine: number | null = null;
   for (const { line, bytes } of lines) {

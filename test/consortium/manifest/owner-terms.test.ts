@@ -83,7 +83,7 @@ describe('the term owners', () => {
     [schemaWith({ type: 'string', maxLength: 3 }), { north: ['ABCD'] }, 'longer'],
     [schemaWith({ type: 'string', normalise: steps }), { north: ['abc'] }, 'turns it into "ABC"'],
     [schemaWith({ type: 'string', normalise: [{ pad: 4, with: '0' }] }), { north: ['1'] }, '"0001"'],
-    [schemaWith({ type: 'string' }, IBAN), { north: ['3704004'] }, 'characters 5 to 12'],
+    [schemaWith({ type: 'string' }, IBAN), { north: ['3704004'] }, '8 characters, from 5 to 12'],
     [schemaWith({ type: 'string', normalise: steps }, IBAN), { north: ['3704 004'] }, 'changes it'],
     [schemaWith({ type: 'enum', values: ['N', 'S'] }), { north: ['n'] }, 'not a value'],
     [schemaWith({ type: 'integer' }), { north: ['007'] }, 'without leading zeros'],

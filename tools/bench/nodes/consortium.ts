@@ -137,11 +137,12 @@ export class Consortium {
   startBank(index: number): void {
     const { build, input, records } = this.setup;
     const config = `${this.#banks[index]}/node.json`;
-    const script = (name: string) => fileURLToPath(new URL(`./${name}-bank.js`, import.meta.url));
+    const programBank = fileURLToPath(new URL('./program-bank.js', import.meta.url));
+    const feedBank = fileURLToPath(new URL('./feed-bank.js', import.meta.url));
     const args = {
       export: [this.#command, 'node', '--config', config],
-      program: [script('program'), build.folder, config, `${this.#banks[index]}.csv`],
-      feed: [script('feed'), build.folder, config, String(index), String(records)],
+      program: [programBank, build.folder, config, `${this.#banks[index]}.csv`],
+      feed: [feedBank, build.folder, config, String(index), String(records)],
     }[input];
     const profiling =
       index === 0 && process.env.PROFILE ? ['--cpu-prof', `--cpu-prof-dir=${process.env.PROFILE}`] : [];
