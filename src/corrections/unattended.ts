@@ -10,7 +10,7 @@ import type { Break } from '../protocol/model/outcome/breaks.js';
 import { type Change, type CorrectedBank, indexOfField, offeredIn } from './changes.js';
 import type { Correction, HoldReason } from './correction.js';
 
-/** What a bank has declared about the table from which it reads. */
+/** The settings that a bank has declared for the table from which it reads. */
 export interface TableSettings {
   /** Whether a row leaves the exports only when it is deleted. */
   readonly masterTable?: boolean | undefined;

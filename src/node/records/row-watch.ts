@@ -57,7 +57,7 @@ export interface RowCount {
     /** The rows of the read that other members own. */
     readonly copies: number;
     readonly codes: readonly string[];
-    /** What becomes of all the bank's rows, and of those of each code that it has gained since its last export. */
+    /** The losses among all the bank's rows, and among those of each code that it has gained since its last export. */
     readonly losses: readonly Loss[];
   };
 }

@@ -25,7 +25,7 @@ export interface OwnedRow {
   readonly opened: Entry | undefined;
 }
 
-/** What the rules on owners require of one epoch. All maps and sets are by row id (hex). */
+/** The requirements of the rules on owners in one epoch. All maps and sets are by row id (hex). */
 export class OwnedRows {
   readonly rows = new Map<string, OwnedRow>();
   /** The new keys that must be closed although the disclosure rules allow them. */
