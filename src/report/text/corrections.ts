@@ -24,6 +24,9 @@ const HOLD_REASONS: Readonly<Record<HoldReason, string>> = {
   standing: 'in which this bank is not known to be behind',
 };
 
+/** A dry run has no `masterTable`, so its words give the doubt itself. */
+const DRY_RUN_HOLD_REASONS = { ...HOLD_REASONS, 'no-master-table': 'to delete that may only have aged out' };
+
 /** Lists the counts that are not zero, each with its words. */
 function countsInWords<Name extends string>(
   words: Readonly<Record<Name, string>>,
@@ -35,17 +38,21 @@ function countsInWords<Name extends string>(
 }
 
 /** Says why the overwrites are no corrections. */
-const whyHeldBack = ({ hasSource, heldBack }: KnownSummary): string =>
+const whyHeldBack = ({ hasSource, heldBack }: KnownSummary, isDryRun: boolean): string =>
   hasSource
-    ? `: ${countsInWords(HOLD_REASONS, heldBack)}`
+    ? `: ${countsInWords(isDryRun ? DRY_RUN_HOLD_REASONS : HOLD_REASONS, heldBack)}`
     : ', because the table has no owners or authorities';
 
 /** Says how many corrections and overwrites a bank has, and how many of its breaks have neither and why. */
-export function correctionsInWords(bank: string, summary: CorrectionsSummary): string {
+export function correctionsInWords(
+  bank: string,
+  summary: CorrectionsSummary,
+  { isDryRun = false } = {},
+): string {
   if (!summary.isKnown) return `the corrections of ${bank} are unknown, because ${summary.reason}`;
   const { count, overwrites, uncorrected } = summary;
   const toApprove = `${counted(overwrites, 'overwrite')} for a person to approve`;
-  const found = `${counted(count, 'correction')} for ${bank}, and ${toApprove}${overwrites > 0 ? whyHeldBack(summary) : ''}`;
+  const found = `${counted(count, 'correction')} for ${bank}, and ${toApprove}${overwrites > 0 ? whyHeldBack(summary, isDryRun) : ''}`;
   const total = Object.values(uncorrected).reduce((sum, breaks) => sum + breaks, 0);
   if (total === 0) return found;
   return `${found}; none for ${grouped(total)} of its breaks: ${countsInWords(CAUSES, uncorrected)}`;
