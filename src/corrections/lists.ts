@@ -244,14 +244,7 @@ function verdictOn({ own, heldDeletes }: Survey, key: KeyBreaks, isLatest: boole
   const reason = ofOwner ?? holdReasonOf(own, change);
   // An older result would undo what has happened since, such as the cancellation of a payment.
   const heldBack = isLatest ? reason : 'outdated';
-  // The earlier epochs do not show who has moved if a row may only be hidden from an export.
-  const isDoubted = ofOwner !== undefined || reason === 'filter';
-  return {
-    ...change,
-    ...(isDoubted && { standing: 'unknown', ownFields: [] }),
-    heldBack,
-    list: heldBack ? 'overwrites' : 'corrections',
-  };
+  return { ...change, heldBack, list: heldBack ? 'overwrites' : 'corrections' };
 }
 
 function listsOf(

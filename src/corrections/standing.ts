@@ -74,9 +74,12 @@ function heldBy({ holders, unreadable = [] }: Break, { banks, entry }: BreakSide
 export const trailOfField = (trail: Trail, f: number): ValueTrail =>
   trail.find(({ fields }) => fields.includes(f))!;
 
-/** Returns whether earlier epochs need not be read: the state has its trail, or the key had no break. */
-export const isConclusive = ({ own, sides, trail }: KeyState): boolean =>
+/** Returns whether a state sums up its past: it has its trail, or the key had no break. */
+const isConclusive = ({ own, sides, trail }: KeyState): boolean =>
   trail !== undefined || (own !== undefined && sides.length <= 1);
+
+/** Returns whether the bank already differed with a value in the epoch before this one. */
+const differedBefore = ({ since }: ValueTrail, epoch: number): boolean => since !== null && since < epoch;
 
 /** Follows the rows of one bank through the epochs. */
 export class TrailRules {
@@ -130,19 +133,33 @@ export class TrailRules {
   }
 
   /**
+   * Returns whether earlier epochs need not be read. A bank that has left a value with which it differed twice may
+   * have applied the earlier of those results, so that one is needed too.
+   * @param states those of two or more consecutive epochs, oldest first
+   */
+  isComplete(states: readonly KeyState[]): boolean {
+    if (states.slice(1, -1).some(isConclusive)) return true;
+    const oldest = states[0]!;
+    const { trail, epoch, own } = oldest;
+    if (!trail) return isConclusive(oldest);
+    const isKept = (f: number): boolean => this.#isSame(f, own, states.at(-1)!.own);
+    return trail.every((past) => !differedBefore(past, epoch) || past.fields.every(isKept));
+  }
+
+  /**
    * Returns the trail of a key in the last of its states, in which the bank's own row must be known.
    * @param states those of consecutive epochs, oldest first
    */
   follow(states: readonly KeyState[]): Trail {
     let last: Followed | null = null;
     let gap: KeyState[] = [];
-    for (const state of states) {
+    for (const [i, state] of states.entries()) {
       if (state.own === undefined) {
         gap.push(state);
         continue;
       }
       const trail: Trail = state.trail ?? merged(this.#groups.map((_, f) => this.#step(f, last, gap, state)));
-      last = { ...state, trail };
+      last = { ...state, trail, previous: states[i - 1] };
       gap = [];
     }
     return last!.trail;
@@ -155,7 +172,7 @@ export class TrailRules {
    */
   #step(f: number, last: Followed | null, gap: readonly KeyState[], now: KeyState): ValueTrail {
     const isOwnValue = (held: Held): boolean => this.#isSame(f, held, now.own);
-    const past = last ? this.#inherited(f, last, now.own) : NO_PAST;
+    const past = last ? this.#inherited(f, last, gap, now) : NO_PAST;
     const inherited = now.isNews ? { ...NO_PAST, witnesses: [now.owner!] } : past;
     // If another value was sealed during the gap, the bank may have followed it and then gone back. That is
     // no news if the row has an owner, whose word counts and who has not gone back.
@@ -173,16 +190,29 @@ export class TrailRules {
     return { witnesses: earlier, isOwn, isBehind: this.#isEnough(f, moved, now), since: since ?? now.epoch };
   }
 
-  /** Returns what the last known state says about the value that the bank holds now. */
-  #inherited(f: number, last: Followed, own: Held): ValueTrail {
+  /** Returns what the earlier states say about the value that the bank holds now. */
+  #inherited(f: number, last: Followed, gap: readonly KeyState[], { own, owner }: KeyState): ValueTrail {
     const past = trailOfField(last.trail, f);
     if (this.#isSame(f, last.own, own)) return past;
-    // A bank that takes the sealed value follows the others only if it was behind them. Otherwise it is ahead,
-    // like a bank that has blocked an account and freed it before they hear of either.
-    if (past.isBehind && this.#isSame(f, last.sealed, own)) {
-      return { ...NO_PAST, witnesses: this.#winners(f, last) };
+
+    // While the last export was read, the result before it was still the latest, and its entries could be applied.
+    const seen = differedBefore(past, last.epoch) ? [last, last.previous] : [last];
+    const sealedSince = [...seen, ...gap];
+    const source = sealedSince.find((state) => state && this.#isSame(f, state.sealed, own));
+    if (!source) {
+      const isEachKnown = sealedSince.every(
+        (state) => state?.own !== undefined || state?.sealed !== undefined,
+      );
+      return { ...NO_PAST, isOwn: isEachKnown };
     }
-    return { ...NO_PAST, isOwn: true };
+    if (owner) return { ...NO_PAST, witnesses: [owner] };
+
+    const holders = this.#winners(f, source);
+    if (past.isBehind) return { ...NO_PAST, witnesses: holders };
+    // A bank that undoes its own change is ahead, like one that has blocked an account and freed it before the
+    // others hear of either. One whose past is unknown may have done the same, so no vote shows it to be behind.
+    if (past.isOwn && seen.includes(source)) return { ...NO_PAST, isOwn: true };
+    return { ...NO_PAST, witnesses: holders.filter((bank) => this.#isAuthority(f, bank)) };
   }
 
   /** Returns the banks that are known to hold the sealed value of a field. */
@@ -196,9 +226,12 @@ export class TrailRules {
    */
   #isEnough(f: number, moved: readonly string[], { owner }: KeyState): boolean {
     if (owner) return moved.includes(owner);
-    const { schema, faults } = this.manifest;
-    const authorities = trustedBanks(schema.fields[this.#groups[f]![0]!]!);
-    return moved.length > faults || moved.some((bank) => authorities.includes(bank));
+    const { faults } = this.manifest;
+    return moved.length > faults || moved.some((bank) => this.#isAuthority(f, bank));
+  }
+
+  #isAuthority(f: number, bank: string): boolean {
+    return trustedBanks(this.manifest.schema.fields[this.#groups[f]![0]!]!).includes(bank);
   }
 
   #isSame(f: number, a: Held, b: Held): boolean {
@@ -207,7 +240,12 @@ export class TrailRules {
   }
 }
 
-type Followed = KeyState & { readonly trail: Trail };
+/** A state in which the bank's row is known. */
+interface Followed extends KeyState {
+  readonly trail: Trail;
+  /** The state one epoch earlier, if it has been read. */
+  readonly previous: KeyState | undefined;
+}
 
 const NO_PAST: ValueTrail = { witnesses: [], isOwn: false, isBehind: false, since: null };
 

@@ -29,6 +29,7 @@ interface Setting
 /** The tables of four banks, and their consortium. */
 export class Directory {
   consortium!: TestConsortium;
+  #afterExport: (() => void) | undefined;
   readonly #tables: Readonly<Record<string, Map<string, Account>>>;
 
   private constructor(rows: readonly Account[]) {
@@ -46,7 +47,7 @@ export class Directory {
       banks: BANKS,
       profile: 'shared',
       owners: Object.fromEntries(BANKS.map((bank) => [bank, [bank]])),
-      records: (bank) => [...directory.#tables[bank]!.values()] as never,
+      records: (bank) => directory.#export(bank) as never,
       ...options,
     });
     try {
@@ -54,6 +55,12 @@ export class Directory {
     } finally {
       await directory.consortium.close();
     }
+  }
+
+  #export(bank: string): Account[] {
+    const rows = [...this.#tables[bank]!.values()];
+    if (bank === 'a') this.#afterExport?.();
+    return rows;
   }
 
   put(bank: string, rows: readonly Account[]): void {
@@ -64,10 +71,21 @@ export class Directory {
     for (const row of rows) this.#tables[bank]!.delete(nameOf(row));
   }
 
-  /** Runs an epoch, and returns the result of bank a. */
-  async night(): Promise<EpochResult> {
+  /**
+   * Runs an epoch, and returns the result of bank a.
+   * @param afterExport is called just after the table of bank a has been read
+   */
+  async night(afterExport?: () => void): Promise<EpochResult> {
+    this.#afterExport = afterExport;
     const { epoch } = await this.consortium.runEpoch();
     return this.consortium.banks.a!.result(epoch);
+  }
+
+  /** Runs an epoch while bank a is down. */
+  async missedNight(): Promise<void> {
+    await this.consortium.crash('a');
+    await this.consortium.runEpoch();
+    await this.consortium.restart('a');
   }
 }
 

@@ -1,9 +1,10 @@
 // Ways in which an owner's word could harm bank a if a program applied it, beside their harmless neighbours.
 
 import { type Correction, Dataset } from '../../src/index.js';
+import type { EpochResult } from '../../src/node/index.js';
 import { defineAdversary } from '../../src/sim/index.js';
 import { ensure } from './attack.js';
-import { accountsOf, BANKS, Directory, ensureEntries, entriesOf } from './directory.js';
+import { type Account, accountsOf, BANKS, Directory, ensureEntries, entriesOf } from './directory.js';
 
 const TEN_EACH = BANKS.flatMap((bank) => accountsOf(bank, 10));
 const BLOCKED = { state: 'blocked' };
@@ -185,6 +186,70 @@ const toleratedCopy = (): Promise<void> => {
   });
 };
 
+/** Rejects unless the entries are these, each as its key, its reason, its standing and its own fields. */
+async function ensureStandings(result: EpochResult, expected: readonly string[]): Promise<void> {
+  const told = (await entriesOf(result)).map(({ key, heldBack, standing, ownFields }) =>
+    [`${key.home}${key.id}`, heldBack ?? 'applied', standing, ...ownFields].join(' '),
+  );
+  ensure(told.sort().join('; ') === expected.join('; '), `the entries are ${told.join('; ')}`);
+}
+
+const version = (owner: string, number: number): Account[] => accountsOf(owner, 1, { state: `v${number}` });
+
+/** The bank applies b's second version late, returns to c's from the third, and invents one of d's row. */
+const lateCorrection = (): Promise<void> =>
+  Directory.run({ rows: TEN_EACH }, async (directory) => {
+    await directory.night();
+    for (const owner of 'bcd') directory.put(owner, version(owner, 2));
+    await directory.night();
+    for (const owner of 'bcd') directory.put(owner, version(owner, 3));
+    directory.put('a', version('c', 3));
+    await directory.night(() => directory.put('a', version('b', 2)));
+
+    directory.put('a', [...version('c', 2), ...version('d', 9)]);
+    const expected = ['b0 applied behind', 'c0 standing own state', 'd0 standing own state'];
+    for (let night = 0; night < 2; night++) await ensureStandings(await directory.night(), expected);
+  });
+
+/** The bank takes b's row from the first epoch and c's from the one that it misses, and invents d's. */
+const filledCopy = (): Promise<void> =>
+  Directory.run({ rows: [] }, async (directory) => {
+    for (const bank of BANKS) directory.put(bank, version(bank, 1));
+    await directory.night();
+    directory.put('a', version('b', 1));
+    for (const owner of 'bc') directory.put(owner, version(owner, 2));
+    await directory.missedNight();
+
+    directory.put('c', version('c', 3));
+    directory.put('a', [...version('c', 2), ...version('d', 9)]);
+    const expected = ['b0 applied behind', 'c0 applied behind', 'd0 standing own state'];
+    for (let night = 0; night < 2; night++) await ensureStandings(await directory.night(), expected);
+  });
+
+/** The row has no owner, so the first epoch does not show whether the bank lagged or had changed it. */
+const approvedVote = (): Promise<void> =>
+  Directory.run({ rows: [...TEN_EACH, ...version('x', 1)] }, async (directory) => {
+    directory.put('a', version('x', 0));
+    await directory.night();
+    directory.put('a', version('x', 1));
+    for (const bank of 'bcd') directory.put(bank, version('x', 2));
+    await ensureStandings(await directory.night(), ['x0 vote unknown']);
+  });
+
+const editedAmongDeletes = (reason: string, parameters = {}): Promise<void> =>
+  Directory.run({ rows: TEN_EACH, config: MASTER, parameters }, async (directory) => {
+    await directory.night();
+    directory.put('a', accountsOf('b', 10, BLOCKED).slice(0, 9));
+    await directory.night();
+    directory.drop('b', accountsOf('b', 10));
+    const deletes = (await entriesOf(await directory.night())).filter(({ type }) => type === 'delete');
+    ensure(deletes.length > 1, 'the deletes are missing');
+    for (const { key, heldBack, standing, ownFields } of deletes) {
+      const told = [heldBack, standing, ...ownFields].join(' ');
+      ensure(told === `${reason} ${key.id === '9' ? 'behind' : 'own state'}`, `b${key.id} is ${told}`);
+    }
+  });
+
 /** The attacks by title. Each rejects if an entry is in the wrong list, or is held back for the wrong reason. */
 export const UNATTENDED_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
   'an owner takes its news back in a later epoch': laterResult,
@@ -207,6 +272,13 @@ export const UNATTENDED_ATTACKS: Readonly<Record<string, () => Promise<void>>> =
   'owners respell keys': respelledKeys,
   'an owner restores a backup': restoredOwner,
   "the bank has edited an owner's row": ownEdit,
+  "the bank has edited rows among an owner's many deletes": async () => {
+    await editedAmongDeletes('many-deletes');
+    await editedAmongDeletes('pending', { disclosureRateLimit: 4 });
+  },
+  'a correction is applied just after the next export': lateCorrection,
+  'the bank fills its copy, and misses the next epoch': filledCopy,
+  'the bank takes the first vote, and the others move on': approvedVote,
   'the banks start with only their own rows': emptyStart,
   'a break of the first epoch lasts under the private profile': renamedBreaks,
   'an owner moves within a tolerance, and then beyond it': toleratedCopy,

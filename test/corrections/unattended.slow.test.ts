@@ -77,8 +77,17 @@ function isOwnEntry(nights: readonly Night[], bank: string, id: string, field: F
   const before = nights.findLastIndex(
     ({ exports }) => exports[bank] && cell(exports[bank], id, field) !== value,
   );
-  // A bank that takes the value which is sealed only follows.
-  return before >= 0 && nights.slice(before).every(({ sealed }) => cell(sealed, id, field) !== value);
+  if (before < 0) return false;
+
+  // A bank that takes the value which is sealed only follows. While an export is read, that is still the value of
+  // the night before, which counts if the bank lagged with the same value on both nights.
+  const old = cell(nights[before]!.exports[bank]!, id, field);
+  const lags = (night: Night | undefined): boolean => {
+    const table = night?.exports[bank];
+    return !!table && cell(table, id, field) === old && cell(night.sealed, id, field) !== old;
+  };
+  const start = lags(nights[before - 1]) && lags(nights[before]) ? before - 1 : before;
+  return nights.slice(start).every(({ sealed }) => cell(sealed, id, field) !== value);
 }
 
 function expectLawful({ type, key, agreed }: Correction, bank: string, nights: readonly Night[]): void {
