@@ -1,5 +1,6 @@
 // `node tools/readme-images.mjs [sweep|playground|report]` redraws the pictures in docs/images. `sweep` runs the commands above the
-// tutorial's table of profiles, rewrites that table, and plots the first command. The other two are screenshots, which need Chromium.
+// tutorial's table of profiles, rewrites that table, and plots the first command. The other two are screenshots, which need Chromium
+// and pngquant.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -155,7 +156,7 @@ async function writeScreenshot(name, url, capture) {
     const png = await capture(page);
     if (png.length > MAX_SCREENSHOT_BYTES)
       throw new Error(`the screenshot is too large: ${byteSize(png.length)}`);
-    writeFileSync(`docs/images/${name}.png`, png);
+    writeFileSync(`docs/images/${name}.png`, execFileSync('pngquant', ['--strip', '-'], { input: png }));
   } finally {
     await browser.close();
   }
