@@ -137,7 +137,7 @@ function destroyedFields(
   return fields.flatMap((field, f) => (isAbstention(field, offered?.[f]) ? [] : f));
 }
 
-/** What the earlier epochs say about a change. */
+/** The standing of a change, as the earlier epochs show it. */
 type Past = Pick<Correction, 'standing' | 'since' | 'ownFields'>;
 
 /** Sums up the pasts of the values that a bank would lose. It is behind only if it is so in every one. */
