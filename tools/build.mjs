@@ -145,14 +145,6 @@ function emitDeclarations() {
   });
   if (status !== 0) process.exit(status ?? 1);
   removeUnreachableDeclarations();
-  // The compiler indents by four spaces, which makes the package larger and has no setting.
-  for (const name of filesIn('dist').filter(isDeclarationOutput)) {
-    const file = join(ROOT, name);
-    writeFileSync(
-      file,
-      readFileSync(file, 'utf8').replaceAll(/^(?: {4})+/gm, (indent) => '\t'.repeat(indent.length / 4)),
-    );
-  }
 }
 
 /** Deletes every declaration file that no entry point imports, directly or indirectly. */
