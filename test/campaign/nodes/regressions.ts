@@ -8,7 +8,7 @@ import type { Night } from './night.js';
 import { drawFullScenario, runNodes } from './run.js';
 import { DELTA, drawNodeScenario, type NodeScenario, PERIOD_MS } from './scenario.js';
 import { runWeek } from './week.js';
-import type { Incident, Role } from './week-scenario.js';
+import { type Incident, type Role, SPREAD_MS } from './week-scenario.js';
 
 const cryptography = once(loadCryptography);
 
@@ -39,6 +39,7 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
         },
         15,
       ),
+  'a restored job waits for the answer of the last of six jobs to start': () => runRestoreAmongJobs(),
   'a bank that follows a forged change leads no other bank after it': () =>
     runDeception({ forgedChange: 'ahead' }),
   'an abstention that retired keys have ended goes on under the manifest in force': () =>
@@ -113,6 +114,21 @@ function runDeception(deception: Pick<Deception, 'forgedChange'> & Partial<Decep
 
 /** Runs a night. It must come so late in an epoch that its draft is sealed in the morning, but before the seal. */
 const runNight = (night: Night): Promise<void> => runScenario({ ...calmScenario(), night });
+
+/** Restores a job that needs the answers of all five others, of which one starts long after the rest. */
+async function runRestoreAmongJobs(): Promise<void> {
+  const job = { role: 'job', startMs: -SPREAD_MS } as const;
+  const week = {
+    seed: 1,
+    profile: 'shared',
+    banks: { a: job, b: job, c: job, d: job, e: job, f: { role: 'job', startMs: SPREAD_MS } },
+    hasCommonSchedule: false,
+    victim: 'a',
+    nights: (['none', 'none', 'snapshot', 'none', 'none'] as const).map((type) => ({ type })),
+  } as const;
+  const { violations } = await runWeek(week, await cryptography());
+  if (violations.length > 0) throw new Error(violations[0]);
+}
 
 /** Runs some nights of a bank that starts before the schedule of three services. */
 async function runAmongServices(

@@ -20,6 +20,16 @@ export const lostLogs = [
     alarm: SECOND_SIGNATURE,
   },
   {
+    name: 'answers-given-up-early',
+    fault: 'stops waiting for the last answers before its epoch is due (rule 4)',
+    file: 'protocol/bank/sync/epoch-sync.ts',
+    find: ' && this.#dueEpoch >= this.host.nextChain().epoch',
+    replace: '',
+    campaign: 'nodes',
+    attack: 'a restored job waits for the answer of the last',
+    alarm: /is on time and left out again/,
+  },
+  {
     name: 'answers-of-snapshot-count',
     fault: 'keeps the stored answers although its log is declared lost again (rule 4)',
     file: 'node/epochs/node.ts',

@@ -40,6 +40,7 @@ type CatchUpInput = Extract<
       | 'history-response'
       | 'pruned'
       | 'overtaken'
+      | 'due'
       | 'stalled'
       | 'awaited'
       | 'peer-linked'
@@ -134,6 +135,9 @@ export class CatchUp {
       }
       case 'overtaken':
         this.#overtaken = input;
+        break;
+      case 'due':
+        this.#epochSync.onEpochDue(input.epoch);
         break;
       case 'stalled':
         if (input.epoch === this.#firstUnsealed) this.#baseServer.onEpoch(input.epoch, true);
