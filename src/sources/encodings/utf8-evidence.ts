@@ -61,6 +61,17 @@ export function utf8Evidence(lines: Iterable<EncodedLine>, rival: Encoding): Utf
   return { utf8Line, invalidLine };
 }
 
+/**
+ * Returns the first line of a whole file that reads as UTF-8 text, or null. In a long file of another encoding,
+ * one may do so by chance.
+ */
+export function firstUtf8Line(lines: Iterable<EncodedLine>): number | null {
+  for (const { line, bytes } of lines) {
+    if (TEXT.test(decodeStrictly('utf-8', bytes)?.normalize() ?? '')) return line;
+  }
+  return null;
+}
+
 /** Returns the cells of a line before its first invalid one. JSON or XML may have all its records in one line. */
 function validCells(bytes: Uint8Array): string {
   return /^[^\ufffd]*[,;|\t"<]/.exec(new TextDecoder().decode(bytes))?.[0] ?? '';
