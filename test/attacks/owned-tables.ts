@@ -253,6 +253,19 @@ export const OWNED_TABLE_ATTACKS: Readonly<Record<string, () => Promise<void>>> 
     expectEqual([table.get('A0'), removed], [5, ['A1']], 'the table once it has half of them');
   },
 
+  async 'two codes pass to a member that had none, and it lacks the rows of the smaller one'() {
+    const start = { a: [...rowsOf('A', 9), ...rowsOf('B', 2)], b: [], c: rowsOf('C', 2), d: rowsOf('D', 2) };
+    await using world = await begin((bank) => start[bank as keyof typeof start], {
+      owners: { a: ['A', 'B'], c: ['C'], d: ['D'] },
+    });
+    const { consortium, tables, errors, night } = world;
+    const whole = (await night()).table;
+    tables.b = new Map(rowsOf('A', 9));
+    await consortium.changeManifest({ terms: { owners: { b: ['A', 'B'], c: ['C'], d: ['D'] } } });
+    expectEqual((await night()).table, whole, 'the table while the new owner lacks them');
+    ensure(errors.includes('b RECORDS_TOO_FEW'), 'the new owner is not told');
+  },
+
   async 'half of the banks have copied a flood, and the table starts empty'() {
     await using world = await begin(() => allRows(2), { parameters: { maxDifferences: 32 } });
     const { consortium, tables, night, follow } = world;

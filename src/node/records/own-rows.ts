@@ -64,8 +64,9 @@ export function* countRead(
     base.summary.rows > 0
       ? { kept: ownedIn(sealed) - ownRemovals.length, previous: ownedIn(sealed) }
       : { kept: ownedIn(read), previous: unsealed };
+  // A node that has lost its state file knows no code, so it checks each of them once.
   const known = new Set(last.codes);
-  const gained = ownRemovals.filter((code) => known.size > 0 && !known.has(code));
+  const gained = ownRemovals.filter((code) => !known.has(code));
   return {
     own,
     others,

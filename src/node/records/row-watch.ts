@@ -124,7 +124,7 @@ function expectOwnedRows({ code, kept: rows, previous }: Loss): void {
       `the export has only ${grouped(rows)} of the ${counted(previous, 'row')}`,
       code === undefined
         ? 'that this bank owns,'
-        : `with the code ${JSON.stringify(code)}, which has passed to this bank,`,
+        : `with the code ${JSON.stringify(code)}, which is new to this node,`,
       'and the epoch would remove the others for all banks.',
       'Complete the export.',
       'If they are really gone, set "minRows" to 0 until they have been removed, and restart the node',

@@ -81,7 +81,7 @@ export const ownedTables = [
     name: 'gained-code-loses-rows',
     fault: 'lets a bank remove the rows of a code that has just passed to it, and that it has never loaded',
     file: 'node/records/own-rows.ts',
-    find: 'known.size > 0 && !known.has(code)',
+    find: '!known.has(code)',
     replace: 'false',
     campaign: 'owned-tables',
     attack: 'a code passes to a member that lacks',
