@@ -112,6 +112,8 @@ interface SealedTable {
   readonly manifest: string;
   /** The keys that may lack a row only because their owner's version did not arrive in time. */
   readonly unopened: ReadonlySet<number>;
+  /** The banks whose rows all arrived when they were last an input of this manifest. */
+  readonly heard: readonly string[];
 }
 
 /** Returns whether a result admits that an owner's version has not arrived. A fetched one has only the count. */
@@ -162,13 +164,19 @@ export class OwnedRowChecker {
     const { epoch, manifest, seal } = result;
     const values = new Map<number, number>();
     for await (const { k, v } of result.rows) values.set(Number(k), Number(v));
-    const sealed = { values, manifest: `${manifest.consortiumId}`, unopened: new Set<number>() };
-    this.#sealedByEpoch.set(epoch, sealed);
+    const id = `${manifest.consortiumId}`;
     const earlier = this.#sealedByEpoch.get(epoch - 1);
+    const heardBefore = earlier?.manifest === id ? earlier.heard : [];
+    const heard = [
+      ...heardBefore.filter((bank) => !seal.inputs.includes(bank)),
+      ...(seal.totals.unresolved === 0 ? seal.inputs : []),
+    ];
+    const sealed = { values, manifest: id, unopened: new Set<number>(), heard };
+    this.#sealedByEpoch.set(epoch, sealed);
 
     /** The owner of each row that was exported, but has not arrived. */
     const lost: string[] = [];
-    const members = manifest.banks.map(({ id }) => id);
+    const members = manifest.banks.map((bank) => bank.id);
     for (const key of keysOf(this.plan)) {
       const owner = ownerOf(this.plan, key, members);
       if (owner && owner === this.byzantine) continue;
@@ -232,7 +240,7 @@ export class OwnedRowChecker {
    * @param current the sealed value and the one before it, neither of which is a break
    */
   #copyFault(
-    { isFetched, seal, breaks }: CompleteResult,
+    { epoch, isFetched, seal, breaks }: CompleteResult,
     versions: readonly number[],
     key: number,
     current: readonly (number | undefined)[],
@@ -244,9 +252,10 @@ export class OwnedRowChecker {
     const isLeftOut = held === undefined && this.plan.mirrors.includes(bank);
     if (isLeftOut || current.includes(held)) return found ? `has the break "${found.reason}"` : null;
     this.seen.add('a break of a lagging copy');
-    // While an owner's new rows have not all arrived, nothing is decided about a key without a row.
-    const isComplete = seal.inputs.includes(found?.owner ?? '') && seal.totals.unresolved === 0;
-    const isAwaited = current[0] === undefined && !isComplete;
+    // Until an owner's rows have all arrived, nothing is decided about a key without a row, nor while it is away.
+    const owner = found?.owner ?? '';
+    const isHeard = this.#sealedByEpoch.get(epoch)!.heard.includes(owner);
+    const isAwaited = !isHeard && (current[0] === undefined || !seal.inputs.includes(owner));
     const wording = isAwaited ? 'its owner' : 'decided by its owner';
     return found?.reason.includes(wording) ? null : `has no break of its owner on ${held}`;
   }
