@@ -5,8 +5,10 @@ import { bankBranches, broadcastBytes, daysOf, generated } from '../../tools/mea
 const IDLE_BYTES = 20_000;
 
 it('two services wait for a day at no more than the limit of an idle link, with their statuses', async () => {
-  const { firstDay, secondDay, epoch } = await daysOf(generated(2, 10));
+  const { firstDay, secondDay, firstEpoch, epoch } = await daysOf(generated(2, 10));
 
+  expect(firstEpoch).toBeGreaterThan(1000);
+  expect(firstDay - firstEpoch).toBeGreaterThan(secondDay - epoch);
   expect(epoch).toBeGreaterThan(1000);
   expect(secondDay - epoch).toBeGreaterThan(IDLE_BYTES / 2);
   expect(secondDay - epoch).toBeLessThanOrEqual(2 * IDLE_BYTES);

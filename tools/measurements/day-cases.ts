@@ -31,15 +31,20 @@ export function generated(banks: number, records: number): DayCase {
   return { datasets: generate({ ...options, random: new Random(1) }).datasets };
 }
 
-/** Returns the bytes on the wire in the first two days, and those of the second day's epoch. */
+/** Returns the bytes on the wire in the first two days, and those of each day's epoch. */
 export async function daysOf(consortium: DayCase) {
-  const epochAt = DAY_MS + EPOCH_HOUR * HOUR_MS;
+  const epochAt = EPOCH_HOUR * HOUR_MS;
+  const timesOfDay = [epochAt, epochAt + EPOCH_MS, DAY_MS];
   const trace = await traceOf(consortium, 2 * DAY_MS);
-  const times = [DAY_MS, epochAt, epochAt + EPOCH_MS, 2 * DAY_MS];
-  const [firstDay = 0, beforeEpoch = 0, afterEpoch = 0, bothDays = 0] = (
-    await wireTrafficBy(trace, times)
-  ).map(({ bytes }) => bytes);
-  return { firstDay, secondDay: bothDays - firstDay, epoch: afterEpoch - beforeEpoch };
+  const traffic = await wireTrafficBy(trace, [...timesOfDay, ...timesOfDay.map((time) => DAY_MS + time)]);
+  const [beforeFirst = 0, afterFirst = 0, firstDay = 0, beforeSecond = 0, afterSecond = 0, bothDays = 0] =
+    traffic.map(({ bytes }) => bytes);
+  return {
+    firstDay,
+    secondDay: bothDays - firstDay,
+    firstEpoch: afterFirst - beforeFirst,
+    epoch: afterSecond - beforeSecond,
+  };
 }
 
 /** Returns the traffic on the wire between two times before the first epoch, which no table affects. */

@@ -46,7 +46,7 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
     ...counted('whole-day'),
     trial: '--trial',
     legend:
-      'Whole nodes run as services on simulated computers, under `shared`, with default settings and one epoch a day. Their messages are replayed over the real link layer on a fake clock. The bytes are those of all banks, with the headers of TLS, TCP, IPv4 and Ethernet, and without the first handshakes. The generated tables have an error at one bank on 1% of the keys, and no honest bank\'s table changes. "Compressed" counts only the messages of one broadcast, with no header, heartbeat or attacker. The ratio is that of the second day. "Compressed changes" is that day\'s broadcast if banks send only their changed rows.',
+      'Whole nodes run as services on simulated computers, under `shared`, with default settings and one epoch a day. Their messages are replayed over the real link layer on a fake clock. The bytes are those of all banks, with the headers of TLS, TCP, IPv4 and Ethernet, and without the first handshakes. The generated tables have an error at one bank on 1% of the keys, and no honest bank\'s table changes. "Compressed" counts only the messages of one broadcast, with no header, heartbeat or attacker. The ratio is that of the second day. "Compressed changes" is that day\'s broadcast if banks send only their changed rows. The last column exceeds the figure that `npm start` prints, which counts no headers. [Its second epoch is not much cheaper](../../examples/bank-branches/README.md#why-the-second-day-is-not-much-cheaper), because the tables still differ.',
   },
   'owned-changes': {
     ...counted('owners'),

@@ -28,12 +28,14 @@ printHeader([
   'compressed',
   'ratio',
   'compressed changes',
+  "first day's epoch",
 ]);
 for (const { table, create } of process.argv.includes('--trial') ? CASES.slice(0, 1) : CASES) {
   const consortium = create();
-  const { firstDay, secondDay, epoch } = await daysOf(consortium);
+  const { firstDay, secondDay, firstEpoch, epoch } = await daysOf(consortium);
   const broadcast = broadcastBytes(consortium);
   const sizes = [firstDay, secondDay, epoch, broadcast].map(byteSize);
   const ratio = (secondDay / broadcast).toFixed(2);
-  printRow([consortium.datasets.length, table, ...sizes, ratio, byteSize(changesBytes(consortium))]);
+  const changes = byteSize(changesBytes(consortium));
+  printRow([consortium.datasets.length, table, ...sizes, ratio, changes, byteSize(firstEpoch)]);
 }
