@@ -36,6 +36,12 @@ describe('the first sketch', () => {
     expect(epoch(net, datasetsWith(80))).toEqual({ first: [294], asked: 0 });
   });
 
+  it('does not cover rows twice after an epoch without a base, in which both banks claimed each', () => {
+    const net = new Net(four);
+    epoch(net, datasetsWith(80));
+    expect(epoch(net, datasetsWith(80))).toEqual({ first: [294], asked: 0 });
+  });
+
   it('is accepted by a restarted leader that has forgotten the differences that determined its length', () => {
     const net = new Net(four);
     epoch(net, datasetsWith(80));
@@ -53,7 +59,7 @@ describe('the first sketch', () => {
 
   it('has at most one symbol per four records, however large the previous difference was', () => {
     const net = new Net(four);
-    epoch(net, datasetsWith(300));
+    epoch(net, datasetsWith(500));
     expect(epoch(net, datasetsWith(1)).first).toEqual([600]);
   });
 
