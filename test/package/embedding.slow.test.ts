@@ -20,7 +20,8 @@ beforeAll(() => {
   build();
   folder = new Folder();
   installForShell(folder);
-  for (const { title, code } of blocks)
+  const mirror = blocksOf(textOf('docs/guides/database.md#mirror-the-table-in-a-program'));
+  for (const { title, code } of [...blocks, ...mirror])
     if (title !== '') folder.write(title.replace(/mts$/, 'mjs'), transpiled(code));
 });
 afterAll(() => folder.remove());

@@ -73,7 +73,7 @@ const schema = defineSchema({
 });
 
 const NIGHTLY = 'docs/guides/lifecycle.md#run-only-at-night';
-const MIRROR = 'docs/tutorials/embedding.md#mirror-the-agreed-table';
+const MIRROR = 'docs/guides/database.md#mirror-the-table-in-a-program';
 
 /** Returns the block of a section that has this text. */
 const codeWith = (section: string, text: string): string =>
@@ -129,7 +129,7 @@ it('the guide’s recipe gives a crashed program its sealed rows once, while the
   expect(await runNight()).toMatchObject(BANKS.map(() => ({ epoch: 1, isClean: true })));
 });
 
-it('the tutorial’s mirror trusts only sealed rows after its bank was restored from an older snapshot', async () => {
+it('the guide’s mirror trusts only sealed rows after its bank was restored from an older snapshot', async () => {
   const [source] = /async function mirror.*?^}/ms.exec(transpiled(codeWith(MIRROR, 'function mirror')))!;
   const table = new Map<bigint, { id: bigint }>();
   const doubtful = new Set<bigint>();
