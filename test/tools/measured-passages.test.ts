@@ -1,9 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { HEADLINES, README, withHeadlines } from '../../tools/measurements/headlines.js';
 import {
   COSTS_PAGE,
-  HEADLINES,
   passageOf,
-  README,
   SIMULATOR_GUIDE,
   withOrigins,
   withPassage,
@@ -35,10 +34,17 @@ describe('the passages that `npm run measure` writes', () => {
     expect(shown).toEqual([...new Set(shown)]);
   });
 
-  it.each(Object.entries(HEADLINES))(
-    'include a headline of the README, which follows from %s',
-    (name, headlineOf) => {
-      expect(passageOf(textOf(README), name)).toBe(headlineOf(passageOf(page, name)));
-    },
-  );
+  it.each(Object.entries(HEADLINES))('give the README the rows that follow from %s', (name, headlinesOf) => {
+    const passage = passageOf(textOf(SECTIONS[name]!.page ?? COSTS_PAGE), name);
+    const readme = textOf(README);
+    expect(withHeadlines(readme, headlinesOf(passage))).toBe(readme);
+  });
+
+  it('replace a row of the README by its first cell, and refuse one that it lacks', () => {
+    const table = '| Bytes | 1 | 2 | old |\n| Rounds | 8 | 2 | kept |';
+    expect(withHeadlines(table, [['Bytes', '3', '4', 'new']])).toBe(
+      '| Bytes | 3 | 4 | new |\n| Rounds | 8 | 2 | kept |',
+    );
+    expect(() => withHeadlines(table, [['Time', '3', '4', 'new']])).toThrow('Time');
+  });
 });

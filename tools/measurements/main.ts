@@ -10,7 +10,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { buildOf } from '../bench/epochs/build.js';
 import { describeHostBriefly } from '../bench/machine.js';
-import { COSTS_PAGE, HEADLINES, originComment, README, withOrigins, withPassage } from './passages.js';
+import { HEADLINES, README, withHeadlines } from './headlines.js';
+import { COSTS_PAGE, originComment, withOrigins, withPassage } from './passages.js';
 import { SECTIONS, type Section, sectionsIn } from './sections.js';
 
 /** A section that takes longer has hung, and must not keep the others from running. */
@@ -57,8 +58,8 @@ for (const [index, [name, section]] of chosen.entries()) {
     const passage = measure(section);
     rewrite(section.page ?? COSTS_PAGE, (page) => withPassage(page, name, passage));
     rewrite(COSTS_PAGE, (page) => withOrigins(page, sectionsIn(COSTS_PAGE)));
-    const headlineOf = HEADLINES[name];
-    if (headlineOf) rewrite(README, (page) => withPassage(page, name, headlineOf(passage)));
+    const headlinesOf = HEADLINES[name];
+    if (headlinesOf) rewrite(README, (page) => withHeadlines(page, headlinesOf(passage)));
     console.error(`measure: ${name} took ${Math.round((performance.now() - start) / 1000)} s`);
   } catch (error) {
     console.error(`measure: ${name} failed: ${(error as Error).message}`);
