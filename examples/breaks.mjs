@@ -2,7 +2,7 @@
 // resolution, the bank corrects its record, and the next epoch seals the correction.
 //
 //   node examples/breaks.mjs [FOLDER]
-//   npx concordat breaks verify --config FOLDER/north/node.json
+//   npx --no concordat breaks verify --config FOLDER/north/node.json
 //
 // This is a dry run, so one process has all keys. Each bank's folder ends up as `concordat node` and
 // `concordat breaks` would leave it.
@@ -168,4 +168,4 @@ for (let epoch = 0; epoch < 10; epoch++) {
   if (epoch === 8) for (const bank of [north, south]) correctRecord(bank, 39);
 }
 
-console.log(`to verify all of this: npx concordat breaks verify --config ${join(out, 'north/node.json')}`);
+console.log(`to verify all of this: npx --no concordat breaks verify --config ${join(out, 'north/node.json')}`);

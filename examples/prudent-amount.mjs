@@ -1,6 +1,6 @@
 // A reconcile function for the simulator's payments. It decides the amount together with its currency, and the
 // schema's rules decide the other fields.
-//   npx concordat simulate --disputed 0.01 --function-module examples/prudent-amount.mjs
+//   npx --no concordat simulate --disputed 0.01 --function-module examples/prudent-amount.mjs
 import { perKey } from 'concordat';
 
 export default {

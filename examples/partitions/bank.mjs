@@ -3,11 +3,11 @@
 // schema.json into your folder. For each of its four banks, make keys, and add the printed fingerprint to
 // consortium.json, as in "fingerprints": { "north": "9f3c…" }:
 //
-//   npx concordat node keygen --bank north --password-file password
+//   npx --no concordat node keygen --bank north --password-file password
 //
 // Then, with files that have the columns id and amount, run for all banks at the same time:
 //
-//   npx concordat node init consortium.json --bank north --data north.csv --password-file password
+//   npx --no concordat node init consortium.json --bank north --data north.csv --password-file password
 //   node examples/partitions/bank.mjs north 0 CUT [ADDRESS]
 //
 // CUT is a time after the files were written, such as 2026-03-31T18:00Z, and is the same at all banks.

@@ -84,7 +84,7 @@ describe('a command line for a report', () => {
   it('spells flags as they are typed, and puts -- before files that begin with a dash', () => {
     const flags = { actualFaults: 2, json: undefined, skipBadRows: true, adversary: ['a=b', 'c=d'] };
     expect(commandLine('reconcile', flags, ['-x.csv', 'a b.csv'])).toBe(
-      "npx concordat reconcile --actual-faults 2 --skip-bad-rows --adversary a=b --adversary c=d -- -x.csv 'a b.csv'",
+      "npx --no concordat reconcile --actual-faults 2 --skip-bad-rows --adversary a=b --adversary c=d -- -x.csv 'a b.csv'",
     );
   });
 });

@@ -4,6 +4,7 @@ import type { Folder } from '../cli/folder.js';
 
 /** Stands in for `npx`, and makes the keystores cheap. */
 const NPX = `#!/bin/sh
+[ "$1" = --no ] && shift
 shift
 [ "$2" = init ] && set -- "$@" --kdf-cost 10
 exec "${process.execPath}" "${ROOT}/dist/cli/main.js" "$@"

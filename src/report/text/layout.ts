@@ -81,7 +81,7 @@ function brokenRow(row: readonly string[], shrinking: number, widths: readonly n
 }
 
 /** Matches a command in backticks, in which a quoted word may have backticks of its own, or else a space. */
-const COMMAND_OR_SPACE = /`(?:npx )?concordat (?:'[^']*'|\\'|[^`'\\]|\\(?!'))*`| /g;
+const COMMAND_OR_SPACE = /`(?:npx --no )?concordat (?:'[^']*'|\\'|[^`'\\]|\\(?!'))*`| /g;
 
 /** Splits a text at its spaces. A proposed command counts as one word, so that it can be pasted. */
 function wordsOf(text: string): string[] {

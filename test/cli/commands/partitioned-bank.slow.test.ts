@@ -23,7 +23,7 @@ const atSecond = (line: string) => run(`${line} --config ${configOf('north', 1)}
 function follow(guide: string, title: string, cwd = world.path): string {
   const { code } = blocksOf(textOf(guide)).find((each) => each.title === title)!;
   const script = code.replaceAll(
-    'npx concordat',
+    /npx (--no )?concordat/g,
     `"${process.execPath}" "${join(ROOT, 'dist/cli/main.js')}"`,
   );
   const env = { ...process.env, BANK: 'north', EPOCH: '0' };

@@ -61,7 +61,7 @@ describe('an input that cannot be read ends with 2, one line, and no output', ()
   it('a duplicate key, with both lines', async () => {
     put('bank-2.csv', table({ 3: ['2', 'Owner 4', '1.00'] }));
     expect(await refused()).toBe(
-      'bank-2.csv:3: line 5 has the key "2" too, and differs; --skip-bad-rows leaves such rows out, as if the bank did not know them; 1 more fault, which npx concordat check --schema schema.json bank-1.csv bank-2.csv bank-3.csv bank-4.csv lists',
+      'bank-2.csv:3: line 5 has the key "2" too, and differs; --skip-bad-rows leaves such rows out, as if the bank did not know them; 1 more fault, which npx --no concordat check --schema schema.json bank-1.csv bank-2.csv bank-3.csv bank-4.csv lists',
     );
   });
   it('a missing column, with the names that were looked for', async () => {

@@ -75,7 +75,7 @@ describe('reconcile', () => {
       /^key,field,state,reason,holders,support,about,agreed,dissenters,sides,key_text,[a-z_,]*\n8,[a-z]*,divergent,/,
     );
     expect(read('out/report.html')).toContain(
-      'npx concordat reconcile --schema schema.json --seed 1 bank-1.csv',
+      'npx --no concordat reconcile --schema schema.json --seed 1 bank-1.csv',
     );
     for (const line of read('out/explain.jsonl').trimEnd().split('\n'))
       expect(JSON.parse(line)).toMatchObject({
@@ -127,7 +127,7 @@ describe('reconcile', () => {
     expect(report.statistics).toMatchObject({ mode: 'on' });
     const page = read('elsewhere/report.html');
     expect(page).toContain(
-      '<pre>npx concordat reconcile --schema schema.json --seed 1 --out elsewhere bank-1.csv',
+      '<pre>npx --no concordat reconcile --schema schema.json --seed 1 --out elsewhere bank-1.csv',
     );
     for (const name of ['skipBadRows', 'maxDifferences', 'schemaDigest'])
       expect(page).toContain(`<td>${name}</td>`);

@@ -107,7 +107,7 @@ describe('simulate', () => {
     expect(code).toBe(0);
     expect(readdirSync(cwd)).toEqual(['report.html']);
     const page = readFileSync(join(cwd, 'report.html'), 'utf8');
-    const command = /<pre>npx concordat (.*)<\/pre>/.exec(page)?.[1]?.split(' ') ?? [];
+    const command = /<pre>npx --no concordat (.*)<\/pre>/.exec(page)?.[1]?.split(' ') ?? [];
     expect(command).toEqual(
       expect.arrayContaining(['simulate', '--banks', '4', '--network', 'wan', '--seed', '1', '--report']),
     );

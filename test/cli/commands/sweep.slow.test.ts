@@ -155,7 +155,7 @@ describe('concordat sweep', () => {
     const page = folder.text('page.html');
     expect(page).toContain('0.00000012% churn');
 
-    const [, again] = /<pre[^>]*>npx concordat (.*?)<\/pre>/.exec(page)!;
+    const [, again] = /<pre[^>]*>npx --no concordat (.*?)<\/pre>/.exec(page)!;
     folder.write('page.html', '');
     expect(await concordat(folder.path, ...again!.split(' '))).toMatchObject({ code: 0 });
     expect(folder.text('page.html')).toBe(page);

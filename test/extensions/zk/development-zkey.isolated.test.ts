@@ -27,7 +27,7 @@ describe('the development proving key in an installed package', () => {
     expect(error).toMatchObject({
       code: 'ZK_DEVELOPMENT_KEY_MISSING',
       message:
-        'the development proving key is not part of the package; generate it once with: npx concordat ceremony development-key',
+        'the development proving key is not part of the package; generate it once with: npx --no concordat ceremony development-key',
     });
   });
 });

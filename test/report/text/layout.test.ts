@@ -4,7 +4,7 @@ import { wrapped } from '../../../src/report/text/layout.js';
 describe('wrapped text', () => {
   it.each([
     '`concordat node --config north/node.json`',
-    "`npx concordat export --config 'North  Bank/node.json'`",
+    "`npx --no concordat export --config 'North  Bank/node.json'`",
     "`concordat node --config 'North'\\''s `own` bank/node.json'`",
     '`concordat node --config "C:\\North Bank\\node.json"`',
   ])('keeps %s on one line', (command) => {

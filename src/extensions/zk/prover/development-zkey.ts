@@ -39,7 +39,7 @@ export function developmentZkeyFile(): string {
   // Generating the key needs the optional packages, so report their absence first.
   peerFolder('snarkjs');
   peerFolder('circom2');
-  const command = 'npx concordat ceremony development-key';
+  const command = 'npx --no concordat ceremony development-key';
   return throwZkError(
     { code: 'ZK_DEVELOPMENT_KEY_MISSING', command },
     `the development proving key is not part of the package; generate it once with: ${command}`,
