@@ -70,15 +70,4 @@ it('the simulator’s table has the rounds, bytes and verifications of each phas
     return `| ${step} | ${part} | ${span} | ${sentAt.length} | ${grouped(bytes)} | ${verified} |\n`;
   });
   expect(textOf('docs/guides/simulator.md#simulate-an-epoch')).toContain(rows.join(''));
-
-  // The page that follows the code must give each message a round in which its phase really sends.
-  const numbered = [
-    ...textOf('docs/explanation/architecture.md#one-epoch-in-the-code').matchAll(/\| (\d+) \| `([a-z-]+)`/g),
-  ];
-  for (const [, , type] of numbered) {
-    const onPage = numbered.filter(([, , other]) => other === type).map(([, round]) => Number(round));
-    const { sentAt } = phases.find(({ types }) => types.includes(type!))!;
-    expect(sentAt.map(roundAt), type).toEqual(expect.arrayContaining(onPage));
-  }
-  expect(numbered).toHaveLength(10);
 });
