@@ -50,13 +50,19 @@ export type Correction<S extends Schema = Schema> = (
   /**
    * The reason why this is an overwrite, or null in `corrections`. It is the first of these that applies:
    * - `outdated`: the bank has a later result.
-   * - `many-deletes`: so many of the owner's rows would be deleted that an export may have been cut short.
-   * - `pending`: it is a delete, and the owner has further differences that this result does not show.
-   * - `filter`: it is an insert or a delete, and the bank's filter may only hide the row.
-   * - `spelling`: the bank's reader would change or refuse the agreed row, or the key is only respelled.
+   * - `many-deletes`: the deletes exceed half of the owner's rows, or both 100 and a tenth of them, so an export
+   *   may have been cut short. Rows without an owner count together. The second limit also holds for each
+   *   partition.
+   * - `pending`: it is a delete, and the owner has more changes than this epoch carries, or the bank's copy of
+   *   its rows differs in more keys than a result describes.
+   * - `filter`: it is an insert or a delete, and a filter may only hide the row: `where` in the dialect,
+   *   `data.where` or `data.asOf`.
+   * - `spelling`: the bank would not read the agreed row back as it is, because of Unicode's normal form,
+   *   `normalise`, `nulls`, its length or the character U+0000. Or the owner has only respelled the key.
    * - `older-date`: the date of a `latest` rule would fall, as after a restore.
-   * - `no-master-table`: it is a delete, and without `masterTable` the row may only have aged out.
-   * - `vote`: neither an owner nor an authority has decided it.
+   * - `no-master-table`: it is a delete, and without `masterTable` the row may only have aged out of an export.
+   * - `vote`: neither the row's owner nor an authority of each changed field holds the agreed values. An
+   *   authority never decides whether a row exists.
    * - `standing`: the bank is not `behind`, and nothing else holds it back.
    *
    * Later versions may add reasons.
@@ -86,7 +92,10 @@ export type HoldReason = NonNullable<Correction['heldBack']>;
 export interface UncorrectedBreaks {
   /** Nothing was decided against the bank, or it only spells a key without an owner differently. */
   readonly undecided: number;
-  /** The bank was outvoted, but another field of the row is unresolved. */
+  /**
+   * The bank was outvoted, but another field of the row is unresolved. Half a correction would mix two records,
+   * for which the bank would then vote.
+   */
   readonly partialRow: number;
   /** The others leave the field empty under `"empty": "abstain"`, which erases no value. */
   readonly abstention: number;

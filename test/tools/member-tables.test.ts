@@ -23,6 +23,17 @@ export interface Link {
   /** @internal */
   hidden?: boolean;
 }
+export interface Loss {
+  /**
+   * The cause:
+   * - \`late\`: it came
+   *   too late.
+   * - \`cut\`: the link ended.
+   *
+   * Others may follow.
+   */
+  cause: 'late' | 'cut';
+}
 export type LinkKind = { kind: 'plain' } | {
   /** The certificate. */
   certificate: string;
@@ -53,6 +64,16 @@ describe('a table of members', () => {
       CLOSING,
       'After',
     ]);
+  });
+
+  it('has a row for each value that the docstring of one member lists', () => {
+    expect(withMemberTables(`${opening('Loss.cause')}\n${CLOSING}`, sources).split('\n').slice(2, -2)).toEqual([
+      '| `cause` | meaning |',
+      '|---|---|',
+      '| `late` | It came too late. |',
+      '| `cut` | The link ended. |',
+    ]);
+    expect(() => withMemberTables(`${opening('Link.peer')}\n${CLOSING}`, sources)).toThrow('lists no values');
   });
 
   it('is refused for a type that no file exports, or that two do', () => {

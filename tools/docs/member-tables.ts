@@ -1,10 +1,13 @@
-// Writes tables of settings into hand-written pages, from the docstrings of the types that declare the settings.
+// Writes tables of settings, and of the values of one member, into hand-written pages, from their docstrings.
 import { readdirSync, readFileSync } from 'node:fs';
 import ts from 'typescript';
 
-/** The two comments with which a page asks for the table of one or more types, and the table between them. */
+/** The two comments with which a page asks for the table of some types or of a member, and the table between them. */
 const TABLE =
   /^(<!-- Written by `npm run docs:generate` from the docstrings of (.+)\. -->)\n[\s\S]*?^(<!-- End of the table\. -->)$/gm;
+
+/** An item of a docstring's list, such as "- `late`: it came too late.", with its indented further lines. */
+const LISTED_VALUE = /^- (`[^`]+`): (.)(.*(?:\n +\S.*)*)/gm;
 
 type Row = readonly [member: string, defaultValue: string, meaning: string];
 
@@ -18,16 +21,42 @@ export function pagesWithMemberTables(): string[] {
 
 /**
  * Returns a page with its tables rewritten. Each member that has a docstring gets a row, and nested members get
- * dotted names. The default is the text of `@defaultValue`, or else "required" or "none".
+ * dotted names. The default is the text of `@defaultValue`, or else "required" or "none". A page that names
+ * `Type.member` instead gets a row for each value that the list in that member's docstring describes.
  * @param sources the text of each TypeScript file, by its path
- * @throws unless exactly one file exports each type
+ * @throws unless exactly one file exports each type, or if a named member lists no values
  */
 export function withMemberTables(page: string, sources: ReadonlyMap<string, string>): string {
   return page.replace(TABLE, (_, opening: string, names: string, closing: string) => {
-    const rows = names.split(' and ').flatMap((name) => rowsOf(declarationOf(name, sources), ''));
-    const lines = rows.map((row) => `| ${row.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`);
-    return [opening, '', '| member | default | meaning |', '|---|---|---|', ...lines, '', closing].join('\n');
+    const table = names.includes('.') ? valuesTable(names, sources) : membersTable(names, sources);
+    return [opening, '', ...table, '', closing].join('\n');
   });
+}
+
+const lineOf = (cells: readonly string[]): string =>
+  `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
+
+function membersTable(names: string, sources: ReadonlyMap<string, string>): string[] {
+  const rows = names.split(' and ').flatMap((name) => rowsOf(declarationOf(name, sources), ''));
+  return ['| member | default | meaning |', '|---|---|---|', ...rows.map(lineOf)];
+}
+
+function valuesTable(path: string, sources: ReadonlyMap<string, string>): string[] {
+  const [type, member] = path.split('.') as [string, string];
+  const docstring = docstringIn(declarationOf(type, sources), member);
+  const items = [...(ts.getTextOfJSDocComment(docstring?.comment) ?? '').matchAll(LISTED_VALUE)];
+  if (items.length === 0) throw new Error(`the docstring of ${path} lists no values`);
+
+  const rows = items.map(([, value, first, rest]) => [value!, first!.toUpperCase() + oneLine(rest!)]);
+  return [lineOf([`\`${member}\``, 'meaning']), '|---|---|', ...rows.map(lineOf)];
+}
+
+/** Returns the docstring of the first member with this name that is written within a node. */
+function docstringIn(node: ts.Node, member: string): ts.JSDoc | undefined {
+  if (ts.isPropertySignature(node) && node.name.getText() === member) {
+    return ts.getJSDocCommentsAndTags(node).find(ts.isJSDoc);
+  }
+  return ts.forEachChild(node, (child) => docstringIn(child, member));
 }
 
 function declarationOf(name: string, sources: ReadonlyMap<string, string>): ts.Node {
@@ -63,8 +92,9 @@ function rowsOf(node: ts.Node, prefix: string): Row[] {
   return [[`\`${path}\``, defaultValue, meaning], ...rowsOf(node.type!, `${path}.`)];
 }
 
-/** Returns the text of a docstring or a tag as one line, in which a link to a name has become code. */
+/** Returns a docstring's text as one line, in which a link to a name has become code. */
+const oneLine = (text: string): string =>
+  text.replaceAll(/\{@link ([\w.]+)\s*\}/g, '`$1`').replaceAll(/\s*\n\s*/g, ' ');
+
 const markdownOf = (node: ts.JSDoc | ts.JSDocTag | undefined): string =>
-  (ts.getTextOfJSDocComment(node?.comment) ?? '')
-    .replaceAll(/\{@link ([\w.]+)\s*\}/g, '`$1`')
-    .replaceAll(/\s*\n\s*/g, ' ');
+  oneLine(ts.getTextOfJSDocComment(node?.comment) ?? '');
