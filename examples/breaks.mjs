@@ -168,4 +168,6 @@ for (let epoch = 0; epoch < 10; epoch++) {
   if (epoch === 8) for (const bank of [north, south]) correctRecord(bank, 39);
 }
 
-console.log(`to verify all of this: npx --no concordat breaks verify --config ${join(out, 'north/node.json')}`);
+console.log(
+  `to verify all of this: npx --no concordat breaks verify --config ${join(out, 'north/node.json')}`,
+);

@@ -3,6 +3,7 @@
 // `secureTransport` runs TLS from end to end over byte streams, so the broker sees only names, sizes and timing. This file
 // cuts those streams into numbered chunks. A missing chunk ends its stream; the banks then open a new one, and repeat
 // the messages that were not acknowledged. The broker therefore need not store anything, and QoS 0 is enough.
+// Give it the access rules in mosquitto.acl, or any of its clients can cut the links of others.
 import { randomBytes } from 'node:crypto';
 import { Duplex } from 'node:stream';
 import { secureTransport } from 'concordat/node';

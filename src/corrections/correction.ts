@@ -34,6 +34,18 @@ export type Correction<S extends Schema = Schema> = (
    * - `behind`: the bank still holds what was sealed, and those who decide have moved on.
    * - `own`: the bank has itself changed, added or deleted the row.
    * - `unknown`: the earlier epochs do not tell, as in a dry run or a table's first epoch.
+   *
+   * It is also `unknown` in these cases:
+   * - The bank has differed since its first result of the table, as after a new schema, joining, a lost disk or a
+   *   damaged result. That includes a bank that started with only its own rows.
+   * - The result was stored by a release that kept no standings.
+   * - The row has no owner, and the bank missed an epoch, or could not read its row then, and has no result that
+   *   shows its value as sealed in that epoch. That includes epochs that a recovery skipped, and any gap of more
+   *   than 14 epochs.
+   * - Nothing shows who held the sealed value, as is usual for a computed value, within a tolerance, and where
+   *   banks may abstain.
+   * - The bank has changed its value, and a result that may have sealed the new one is pruned, damaged or missing.
+   * - A vote decides, and the bank took a sealed value without being `behind`, as from its first result.
    */
   readonly standing: 'behind' | 'own' | 'unknown';
   /**

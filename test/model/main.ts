@@ -3,6 +3,14 @@
 //   node tools/run.mjs test/model/main.ts            runs all parts
 //   node tools/run.mjs test/model/main.ts PART…      runs some: consensus, reduction, removals, inclusion, runs, base, barrier, stop, oprf-key, holder-threshold, slices, recovery, resolution, rows
 //   node tools/run.mjs test/model/main.ts golden     writes the counterexample for each removed rule to test/golden
+//
+// The model of consensus calls the production classes `Safety` and `WriteAheadLog`. Every leader is Byzantine, and any signed
+// message may arrive at any time or never. It checks that at most one value is decided, and that an honest leader could still
+// finish. It covers two competing values, with up to four views among four banks and three views among seven. It does not model
+// time or the contents of a proposal.
+//
+// The model of a disputed row runs the real rules on every combination of a few small records, among up to seven banks and with
+// at most one withheld version. Each result must be justified by the honest records, whichever f banks are Byzantine.
 
 import { writeFileSync } from 'node:fs';
 import { BARRIER_WORLDS, searchBarrier } from './barrier/search.js';

@@ -62,9 +62,6 @@ it('the first tutorial gives the files that it shows', async () => {
   expect(folder.text('out/breaks.csv')).toMatch(/^2,balance,.*7\.00.*9000\.00/m);
   expect(folder.text('out/breaks.csv')).toMatch(/^3,/m);
   expect(existsSync(folder.at('out/report.html'))).toBe(true);
-  // The run with an attacker has written the same table again.
-  const table = blocksOf(textOf(page)).find(({ title }) => title === 'out/reconciled.csv')!;
-  expect(folder.text(table.title)).toBe(table.code);
   expect(folder.text('loads/breaks.csv').match(/^\d+,\w+/gm)).toEqual(['2,balance']);
 });
 

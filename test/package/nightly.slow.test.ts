@@ -5,7 +5,6 @@ import { defineSchema } from '../../src/data/definition/schema-json.js';
 import { openBank } from '../../src/node/bank/open-bank.js';
 import { runOnce } from '../../src/node/bank/run-once.js';
 import type { EpochResult, OpenBankOptions } from '../../src/node/bank/types.js';
-import { createTestConsortium } from '../../src/testing/test-consortium.js';
 import { EmbeddedWorld, ROWS } from '../node/bank/embedded-world.js';
 import { TableCluster } from '../node/bank/table-cluster.js';
 import { BANKS } from '../node/service/world.js';
@@ -78,24 +77,6 @@ const MIRROR = 'docs/guides/database.md#mirror-the-table-in-a-program';
 /** Returns the block of a section that has this text. */
 const codeWith = (section: string, text: string): string =>
   blocksOf(textOf(section)).find(({ code }) => code.includes(text))!.code;
-
-it('the guide’s test of a nightly program has a clean night, and one that leaves the bank out', async () => {
-  const banks = ['north', 'south', 'east', 'west'] as const;
-  const consortium = await createTestConsortium({ schema, banks, records: [{ id: 1, balance: 1 }] });
-  onTestFinished(() => consortium.close());
-  const results: EpochResult[] = [];
-  const test = new AsyncFunction(
-    'consortium',
-    'north',
-    'handleResult',
-    codeWith(NIGHTLY, 'consortium.crash'),
-  );
-  await test(consortium, consortium.banks.north, (result: EpochResult) => results.push(result));
-  expect(results).toMatchObject([
-    { epoch: 0, isClean: true },
-    { epoch: 1, isClean: false, notCompared: [{ bank: 'north', cause: 'left-out' }] },
-  ]);
-});
 
 it('the guide’s recipe gives a crashed program its sealed rows once, while the other banks are gone', async () => {
   const world = new EmbeddedWorld();

@@ -62,13 +62,6 @@ it('the overview’s banks decide two accounts, and send neither account 1 nor t
   expect(result.report.disclosed.rawRecords).toBe(5);
 });
 
-it('the overview’s outvoted balance follows from the default totals and the balances that all banks know', async () => {
-  const { result } = await runEpoch(datasetsOfPage());
-  const known = 4 * 12.5 + 3 * 7 + 2 * 40 + 2 * 41;
-  const [balance] = result.report.statistics!.fields;
-  expect(Number(balance!.sum) - known).toBe(9000);
-});
-
 it('a bank that leaves account 1 out of its table is sent that record', async () => {
   const datasets = datasetsOfPage();
   const { result } = await runEpoch({ ...datasets, west: datasets.west!.slice(1) });

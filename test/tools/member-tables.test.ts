@@ -34,6 +34,16 @@ export interface Loss {
    */
   cause: 'late' | 'cut';
 }
+export type Rule =
+  /** The most votes. */
+  | 'majority'
+  /**
+   * The newest
+   * value.
+   */
+  | { readonly latest: string }
+  /** A day. */
+  | { readonly type: 'date' };
 export type LinkKind = { kind: 'plain' } | {
   /** The certificate. */
   certificate: string;
@@ -67,13 +77,26 @@ describe('a table of members', () => {
   });
 
   it('has a row for each value that the docstring of one member lists', () => {
-    expect(withMemberTables(`${opening('Loss.cause')}\n${CLOSING}`, sources).split('\n').slice(2, -2)).toEqual([
+    expect(
+      withMemberTables(`${opening('Loss.cause')}\n${CLOSING}`, sources)
+        .split('\n')
+        .slice(2, -2),
+    ).toEqual([
       '| `cause` | meaning |',
       '|---|---|',
       '| `late` | It came too late. |',
       '| `cut` | The link ended. |',
     ]);
     expect(() => withMemberTables(`${opening('Link.peer')}\n${CLOSING}`, sources)).toThrow('lists no values');
+  });
+
+  it('has a row for each case of a union', () => {
+    const lines = withMemberTables(`${opening('the cases of Rule')}\n${CLOSING}`, sources).split('\n');
+    expect(lines.slice(4, -2)).toEqual([
+      '| `majority` | The most votes. |',
+      '| `latest` | The newest value. |',
+      '| `date` | A day. |',
+    ]);
   });
 
   it('is refused for a type that no file exports, or that two do', () => {

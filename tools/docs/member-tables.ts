@@ -1,4 +1,4 @@
-// Writes tables of settings, and of the values of one member, into hand-written pages, from their docstrings.
+// Writes tables of settings, and of the values that a setting or a member can have, into hand-written pages, from their docstrings.
 import { readdirSync, readFileSync } from 'node:fs';
 import ts from 'typescript';
 
@@ -8,6 +8,8 @@ const TABLE =
 
 /** An item of a docstring's list, such as "- `late`: it came too late.", with its indented further lines. */
 const LISTED_VALUE = /^- (`[^`]+`): (.)(.*(?:\n +\S.*)*)/gm;
+
+const CASES_OF = 'the cases of ';
 
 type Row = readonly [member: string, defaultValue: string, meaning: string];
 
@@ -22,15 +24,20 @@ export function pagesWithMemberTables(): string[] {
 /**
  * Returns a page with its tables rewritten. Each member that has a docstring gets a row, and nested members get
  * dotted names. The default is the text of `@defaultValue`, or else "required" or "none". A page that names
- * `Type.member` instead gets a row for each value that the list in that member's docstring describes.
+ * `Type.member` instead gets a row for each value that the list in that member's docstring describes, and one that
+ * names "the cases of Type" a row for each case of that union.
  * @param sources the text of each TypeScript file, by its path
  * @throws unless exactly one file exports each type, or if a named member lists no values
  */
 export function withMemberTables(page: string, sources: ReadonlyMap<string, string>): string {
   return page.replace(TABLE, (_, opening: string, names: string, closing: string) => {
-    const table = names.includes('.') ? valuesTable(names, sources) : membersTable(names, sources);
-    return [opening, '', ...table, '', closing].join('\n');
+    return [opening, '', ...tableOf(names, sources), '', closing].join('\n');
   });
+}
+
+function tableOf(names: string, sources: ReadonlyMap<string, string>): string[] {
+  if (names.startsWith(CASES_OF)) return casesTable(names.slice(CASES_OF.length), sources);
+  return names.includes('.') ? valuesTable(names, sources) : membersTable(names, sources);
 }
 
 const lineOf = (cells: readonly string[]): string =>
@@ -49,6 +56,19 @@ function valuesTable(path: string, sources: ReadonlyMap<string, string>): string
 
   const rows = items.map(([, value, first, rest]) => [value!, first!.toUpperCase() + oneLine(rest!)]);
   return [lineOf([`\`${member}\``, 'meaning']), '|---|---|', ...rows.map(lineOf)];
+}
+
+/** A case is named by its first word: its own text, the text of its first member, or else that member's name. */
+function casesTable(type: string, sources: ReadonlyMap<string, string>): string[] {
+  // The compiler attaches no docstring to a case of a union, so they are read from the text.
+  const cases = declarationOf(type, sources)
+    .getText()
+    .matchAll(/\/\*\*(.*?)\*\/\s*\| (?:\{ readonly )?(?:type: )?'?([\w-]+)/gs);
+  const rows = [...cases].map(([, text, name]) => [
+    `\`${name}\``,
+    oneLine(text!.replaceAll(/^ *\* /gm, '').trim()),
+  ]);
+  return ['| name | meaning |', '|---|---|', ...rows.map(lineOf)];
 }
 
 /** Returns the docstring of the first member with this name that is written within a node. */

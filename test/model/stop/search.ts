@@ -5,6 +5,9 @@
  * Byzantine, and each step restores a bank from its log, as after a restart. The real `View` says when a bank
  * proposes STOP and vouches for it, and the real log says what it may sign at the end. The real start barrier of
  * protocol 15 says which consents make a bank want to stop, and whether a consent touches its epoch.
+ *
+ * For two views among four banks, it checks that an epoch has one outcome, that no epoch is stopped without consents
+ * or while it is untouched, and that an honest leader can always finish.
  */
 
 import type { TimeoutCertificate } from '../../../src/consortium/consensus/certificate.js';

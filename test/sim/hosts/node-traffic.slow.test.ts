@@ -1,3 +1,12 @@
+// Compares the messages of real nodes with the simulator's. The simulator still differs in these ways:
+//
+// - All banks share one invented wall clock, so the time in a dry run's seal is not a real one.
+// - Banks wait for an honest bank that lacks OPRF outputs, whereas nodes would begin without it.
+// - A network's partitions and an adversary's clock are counted from the first view.
+// - Byzantine banks follow the start barrier's rules or stay away.
+// - A bank that has missed an epoch fetches the latest table, but no earlier results or seals, and banks serve a sealed
+//   epoch's records until the next seal. Only whole nodes cover that fetching.
+
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { decodeFrame } from '../../../src/host/transport/channels.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';

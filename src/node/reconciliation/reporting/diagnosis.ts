@@ -4,6 +4,14 @@
  *
  * A peer's status is its own claim. A cause is therefore named only if more than f banks are hindered, so
  * that Byzantine banks alone cannot make a node advise a recovery.
+ *
+ * A lost log counts for every epoch that its bank's abstention covers, even if that bank is behind. Byzantine banks
+ * can keep that bank behind by offering no checkpoint, but the honest banks that are furthest ahead still name the
+ * loss. A bank that does not yet know the end of its abstention counts for any epoch, because the abstention that
+ * it will adopt covers the first epoch without a seal. The status of a bank that is behind may be stale, so it
+ * counts only after 130 seconds, when a dead link has been closed. A node forgets a bank's losses when their link
+ * goes down, and counts them again only once the bank repeats them, which an honest bank does within a minute. A
+ * link that has died can hide a repair for those 130 seconds after the next message on it.
  */
 
 import { getOrInsert } from '../../../data/maps.js';
