@@ -237,6 +237,18 @@ export const OWNED_TABLE_ATTACKS: Readonly<Record<string, () => Promise<void>>> 
     expectEqual((await night()).table, tables.c, 'the table of the majority');
   },
 
+  async 'a bank lacks a row of an owner that is away from a change of manifest on'() {
+    await using world = await begin(() => allRows(3));
+    const { consortium, tables, night } = world;
+    await night();
+    await consortium.changeManifest({ terms: { delta: 2000 } });
+    consortium.crash('a');
+    tables.b!.delete('A0');
+    const { breaks } = await (await night()).ownResult('b');
+    const told = breaks.map(({ key, reason }) => [key?.id, reason]);
+    expectEqual(told, [['A0', 'its owner a has yet to offer all its rows']], 'the breaks of b');
+  },
+
   async 'a code passes to a member that lacks its rows'() {
     await using world = await begin((bank) => rowsOf(bank.toUpperCase(), bank === 'a' ? 2 : 9), {
       config: { ownRowsOnly: true },
