@@ -1,8 +1,8 @@
 // Runs before each test file.
-import { isDeepStrictEqual } from 'node:util';
 import { afterAll, expect } from 'vitest';
 import { STOP_SIGNALS } from '../../src/system/signals.js';
 import { IS_UNCACHED_RUN } from './cached-crypto.js';
+import './equality.js';
 
 // The tests of the cryptography compute everything. The choice is in the environment, so that child processes follow it.
 const isCryptoTest = /test[\\/]crypto[\\/]/.test(expect.getState().testPath!);
@@ -10,9 +10,6 @@ process.env.CONCORDAT_TEST_CACHE = isCryptoTest || IS_UNCACHED_RUN ? '' : proces
 
 // The processes that tests start can run on another Node.js than the tests do. .ci/run gives the reason.
 if (process.env.CONCORDAT_TEST_NODE) process.execPath = process.env.CONCORDAT_TEST_NODE;
-
-// Node.js compares equal bytes at once, and vitest one by one. Whatever is not strictly equal is left to vitest.
-expect.addEqualityTesters([(a, b) => (a instanceof Uint8Array && isDeepStrictEqual(a, b)) || undefined]);
 
 // A command that writes files handles stop signals until its process exits, and many tests run commands inside the worker.
 // Vitest ends a worker with SIGTERM, so a remaining handler would print "stopped by SIGTERM" for a command that finished long ago.
