@@ -294,6 +294,13 @@ function isRefused(encoded: Uint8Array): boolean {
 }
 
 describe('text', () => {
+  it.each(['a', 'é', '€', '😀'])('is written alike on both sides of the limit of the loop: %s', (last) => {
+    for (const length of [126, 127, 128, 5000]) {
+      const value = 'x'.repeat(length) + last;
+      expect(encode(text(8000), value)).toEqual(encode(bytes(8000), new TextEncoder().encode(value)));
+    }
+  });
+
   it('is written as the platform encodes it, whatever it is made of', () => {
     const texts = anyText({ maxLength: 300 });
     fc.assert(
