@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { concatBytes, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
@@ -12,11 +12,7 @@ import {
 import { isConcordatError } from '../../../src/errors/error.js';
 
 const sha256 = (...parts: Uint8Array[]): Uint8Array =>
-  Uint8Array.from(
-    createHash('sha256')
-      .update(concatBytes(...parts))
-      .digest(),
-  );
+  new Uint8Array(hash('sha256', Buffer.concat(parts), 'buffer'));
 const node = (left: Uint8Array, right: Uint8Array) => sha256(Uint8Array.of(1), left, right);
 
 /** The largest power of two below n. */
