@@ -145,7 +145,13 @@ describe('the corrections of a bank', () => {
     const tied = defineSchema({ name: 'fees', version: 1, absence: 'vote', key: ['id'], fields } as never);
     const others = [{ id: 'A', ...theirs }];
     const datasets = { b0: others, b1: others, b2: others, b3: [{ id: 'A', fee: 15_000, currency: 'JPY' }] };
-    const result = await reconcile({ schema: tied, datasets, reportOf: 'b3', profile: 'shared' } as never);
+    const result = await reconcile({
+      schema: tied,
+      datasets,
+      reportOf: 'b3',
+      profile: 'shared',
+      seed: 1,
+    } as never);
     for await (const each of result.overwrites!) expect.fail(JSON.stringify(each));
     expect(result.uncorrected).toEqual({ ...NONE, abstention: 2 });
   });
@@ -158,7 +164,14 @@ describe('the corrections of a bank', () => {
       key.id === 'A' ? expect.fail('no rate') : { amount: 25n },
     );
     const options = { reconcileFunction: { name: 'rate', version: 1, run }, onError() {} };
-    const result = await reconcile({ schema, datasets, reportOf: 'b3', profile: 'shared', ...options });
+    const result = await reconcile({
+      schema,
+      datasets,
+      reportOf: 'b3',
+      profile: 'shared',
+      seed: 1,
+      ...options,
+    });
     const found = [];
     for await (const { key, agreed } of result.overwrites!) found.push({ ...key, ...agreed });
     expect(found).toEqual([{ id: 'B', amount: 25n }]);
@@ -172,7 +185,14 @@ describe('the corrections of a bank', () => {
     const owned = defineSchema({ name: 'owned', version: 1, absence: 'vote', key: ['id'], owner, fields });
     const datasets = { north: [{ id: 'N1', state: 'open' }], south: [{ id: 'S1', state: 'open' }] };
     const owners = { north: ['N'], south: ['S'] };
-    const result = await reconcile({ schema: owned, datasets, owners, reportOf: 'south', profile: 'shared' });
+    const result = await reconcile({
+      schema: owned,
+      datasets,
+      owners,
+      reportOf: 'south',
+      profile: 'shared',
+      seed: 1,
+    });
     for await (const each of result.corrections!) expect.fail(JSON.stringify(each));
     const found = [];
     for await (const each of result.overwrites!) found.push(each);
@@ -183,7 +203,7 @@ describe('the corrections of a bank', () => {
 
   it('stay out of the JSON of a result', async () => {
     const datasets = { b0: right, b1: right, b2: right, b3: right.slice(1) };
-    const result = await reconcile({ schema, datasets, reportOf: 'b3', profile: 'shared' });
+    const result = await reconcile({ schema, datasets, reportOf: 'b3', profile: 'shared', seed: 1 });
     for (const name of ['corrections', 'overwrites'] as const) {
       expect(result[name]).not.toBeNull();
       expect(JSON.parse(JSON.stringify(result))).not.toHaveProperty(name);

@@ -38,7 +38,12 @@ class Exports {
       const source = await openSource(this.#folder.at(`${bank}.csv`), { dialect });
       datasets.push([bank, (await readSource(schema, source)).dataset] as const);
     }
-    const { breaks } = await reconcile({ schema, datasets: Object.fromEntries(datasets) });
+    const { breaks } = await reconcile({
+      schema,
+      datasets: Object.fromEntries(datasets),
+      seed: 1,
+      statistics: 'none',
+    });
 
     const asked = questions.map(({ question }) => question).join('\n');
     const keys = breaks.map(({ key }) => Object.values(key!).join()).sort();

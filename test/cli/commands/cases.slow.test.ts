@@ -36,6 +36,7 @@ const reconcile = (cwd: string, banks = 4, ...options: string[]): Promise<Run> =
   concordat(
     cwd,
     'reconcile',
+    '--seed=1',
     '--schema',
     'schema.json',
     '--statistics',

@@ -17,6 +17,6 @@ export async function runOn(files: Files, ...command: string[]) {
   return { ...run, said: (run.stdout + run.stderr).replace(/\s+/g, ' '), breaks, folder };
 }
 
-/** Reconciles the files with a gate. */
+/** Reconciles the files with a gate. One seed gives the same keys, whose arithmetic is then cached. */
 export const compare = (files: Files, options = ['--key', 'id']) =>
-  runOn(files, 'reconcile', ...options, '--max-breaks', '0');
+  runOn(files, 'reconcile', '--seed=1', ...options, '--max-breaks', '0');

@@ -9,7 +9,15 @@ afterAll(() => folder.remove());
 
 async function reconcile(schema: object, ...args: string[]) {
   folder.write('schema.json', schema);
-  const run = await concordat(folder.path, 'reconcile', '--schema', 'schema.json', '--json', ...args);
+  const run = await concordat(
+    folder.path,
+    'reconcile',
+    '--seed=1',
+    '--schema',
+    'schema.json',
+    '--json',
+    ...args,
+  );
   return { ...JSON.parse(run.stdout), breaks: folder.text('out/breaks.csv').split('\n').slice(1, -1) };
 }
 

@@ -18,7 +18,16 @@ function reconcile(fields: object, header: string, rows: readonly string[], ...f
   };
   writeFileSync(join(cwd, 'schema.json'), JSON.stringify(schema));
   for (const [i, row] of rows.entries()) writeFileSync(join(cwd, `b${i}.csv`), `id,${header}\nL1,${row}\n`);
-  return concordat(cwd, 'reconcile', '--schema', 'schema.json', ...rows.map((_, i) => `b${i}.csv`), ...flags);
+  return concordat(
+    cwd,
+    'reconcile',
+    '--schema',
+    'schema.json',
+    '--seed',
+    '1',
+    ...rows.map((_, i) => `b${i}.csv`),
+    ...flags,
+  );
 }
 
 it('marks a composed row in the summary, the files and the page', async () => {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { widthOf } from '../../../src/report/text/layout.js';
 import { ROOT } from '../built.js';
-import { compare } from './own-files.js';
+import { compare, runOn } from './own-files.js';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 const tables = (...rows: string[]) =>
@@ -24,7 +24,13 @@ it.each([
   ['--baseline', true],
   ['--adversary=bank-3=falsify', true],
 ])('with %s, shows the protocol in the summary and the report: %s', async (option, isShown) => {
-  const { said, folder } = await compare(tables('A,1', 'A,1', 'A,1', 'A,2'), ['--key=id', option]);
+  const { said, folder } = await runOn(
+    tables('A,1', 'A,1', 'A,1', 'A,2'),
+    'reconcile',
+    '--key=id',
+    '--max-breaks=0',
+    option,
+  );
   for (const label of ['Attack', 'Agreement', 'Bytes', 'Rounds', 'Disclosed'])
     expect(said.includes(` ${label} `), label).toBe(isShown);
   expect(said).toContain('✔ agreed, 1 break ');

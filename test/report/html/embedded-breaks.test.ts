@@ -84,6 +84,7 @@ describe('a report', () => {
       folder,
       ROWS,
       absence,
+      '--seed=1',
       '--for',
       'south',
       '--profile',
@@ -105,7 +106,7 @@ describe('a report', () => {
   });
 
   it('names the keys that each bank lacks under abstain', async () => {
-    const { markup } = await reconcileRows(folder, ROWS, 'abstain');
+    const { markup } = await reconcileRows(folder, ROWS, 'abstain', '--seed=1');
     const lists = [...markup.matchAll(/<summary>(\w+) lacks[^<]*<\/summary><pre>([^<]*)/g)];
     expect(Object.fromEntries(lists.map(([, bank, keys]) => [bank, keys!.trim().split('\n')]))).toEqual({
       north: ['secret-key'],

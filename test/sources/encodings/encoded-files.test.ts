@@ -18,7 +18,14 @@ folder.write('clean.csv', CSV);
 const run = (...args: string[]) => concordat(folder.path, ...args);
 
 async function expectAgreement(file: string, ...options: string[]): Promise<void> {
-  const { code, stderr } = await run('reconcile', '--max-breaks', '0', ...options, 'clean.csv', file);
+  const { code, stderr } = await run(
+    'reconcile',
+    '--seed=1',
+    '--max-breaks=0',
+    ...options,
+    'clean.csv',
+    file,
+  );
   expect(code, stderr).toBe(0);
   expect(folder.text('out/reconciled.csv')).toContain('A,Łódź');
 }

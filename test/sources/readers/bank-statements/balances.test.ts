@@ -199,7 +199,12 @@ describe('copies of a statement', () => {
   async function brokenKeys(banks: number, other: Dataset): Promise<number> {
     const { dataset } = await whole(1000);
     const datasets = Array.from({ length: banks }, (_, i) => [`bank${i}`, i < banks - 1 ? dataset : other]);
-    const { breaks, notCompared } = await reconcile({ schema, datasets: Object.fromEntries(datasets) });
+    const { breaks, notCompared } = await reconcile({
+      schema,
+      datasets: Object.fromEntries(datasets),
+      seed: 1,
+      statistics: 'none',
+    });
     expect(notCompared).toEqual([]);
     return new Set(breaks.map(({ key }) => Object.values(key!).join())).size;
   }
