@@ -28,6 +28,13 @@ describe.skipIf(LACKS_POSIX_SHELL)('the nightly run', () => {
     );
   });
 
+  it('gives the generated fast tests their full number of cases', () => {
+    expect(nightly('--list')).toContain('fast-samples');
+    const call = nightly('fast-samples').find((line) => line.startsWith('npm test -- --mode=long '));
+    expect(call).toContain(' test/sources/layout/moved-lines.test.ts ');
+    expect(call).not.toContain('.slow.');
+  });
+
   it('repeats for a release the seeds that CONTRIBUTING.md names', () => {
     const workflow = textOf('.github/workflows/release.yml');
     const [, first, count] = /first-seed: "(\d+)", seeds: "(\d+)"/.exec(workflow)!;

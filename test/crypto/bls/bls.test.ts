@@ -5,6 +5,7 @@ import { ProvenKey } from '../../../src/crypto/bls/bls.js';
 import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { coded } from '../../code-of.js';
+import { sweep } from '../../sweep.js';
 import {
   backends,
   infiniteKey,
@@ -34,7 +35,7 @@ describe('both backends', () => {
         expect(nobleBls.sign(key, bytes)).toEqual(native.sign(key, bytes));
         expect(nobleBls.provePossession(key)).toEqual(native.provePossession(key));
       }),
-      { numRuns: 8 },
+      { numRuns: sweep(3, 20) },
     );
   });
 
@@ -56,7 +57,7 @@ describe('both backends', () => {
           expect(bls.aggregateVerify(own, other, aggregate)).toBe(false);
         }
       }),
-      { numRuns: 5 },
+      { numRuns: sweep(2, 20) },
     );
   });
 

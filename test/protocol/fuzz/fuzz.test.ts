@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
+import { sweep } from '../../sweep.js';
 import { BankFuzzer, DecoderFuzzer, problemOf } from './fuzz.js';
 import { fuzzTargets } from './fuzz-targets.js';
 import { makeCorpus, ROUTES } from './hostile.js';
@@ -22,7 +23,7 @@ describe.each(corpora)('a decoder of untrusted input, with totals by %s', (_, co
 
   it('accepts or refuses mutated samples, and never fails in another way', () => {
     const fuzzer = new DecoderFuzzer(targets, 1);
-    fuzzer.run(4000);
+    fuzzer.run(sweep(1500, 4000));
     expect(fuzzer.failures).toEqual([]);
     for (const [name, { inputs, refused }] of fuzzer.tallies)
       if (inputs > 20) expect(refused, name).toBeGreaterThan(0);

@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
 import { Folder } from '../../cli/folder.js';
+import { sweep } from '../../sweep.js';
 import { byInference, byKey, bySchema, sorted } from './ways.js';
 
 const folder = new Folder();
@@ -118,7 +119,7 @@ it('every way of reading gives the table, whatever the layout of each file', asy
       expect(await byKey(files, 'ref'), '--key').toEqual(expected);
       expect(await byInference(files), 'inference').toEqual(expected);
     }),
-    { numRuns: 100 },
+    { numRuns: sweep(30, 300) },
   );
 });
 
@@ -131,7 +132,7 @@ it('a schema and the inference of one file give the values, however days and amo
       expect(await bySchema(files, schema), 'a schema').toEqual(expected);
       expect(await byInference(files), 'inference').toEqual(expected);
     }),
-    { numRuns: 100 },
+    { numRuns: sweep(30, 300) },
   );
 });
 
