@@ -278,6 +278,18 @@ export const OWNED_TABLE_ATTACKS: Readonly<Record<string, () => Promise<void>>> 
     ensure(errors.includes('b RECORDS_TOO_FEW'), 'the new owner is not told');
   },
 
+  async 'an owner that has missed the first epoch closes the only row of a code'() {
+    await using world = await begin(() => [...allRows(3), ...rowsOf('E', 1)], {
+      owners: { ...OWNERS, a: ['A', 'E'] },
+    });
+    const { consortium, tables, night } = world;
+    consortium.crash('a');
+    await night();
+    tables.a!.delete('E0');
+    await consortium.restart('a');
+    expectEqual((await night()).removed, ['E0'], 'the removed rows');
+  },
+
   async 'half of the banks have copied a flood, and the table starts empty'() {
     await using world = await begin(() => allRows(2), { parameters: { maxDifferences: 32 } });
     const { consortium, tables, night, follow } = world;

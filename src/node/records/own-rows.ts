@@ -7,12 +7,26 @@ import { countOccurrences } from '../../data/maps.js';
 import { type Census, censusOfBase, censusOfTable } from '../../data/owners/census.js';
 import type { Owners } from '../../data/owners/owners.js';
 import { mapInSteps, type Steps } from '../../data/steps.js';
+import type { Configuration } from '../../protocol/model/seal/reconfiguration-document.js';
 import type { LastExport, Loss, RowCount } from './row-watch.js';
 
 /** The settings of a node that concern its own rows. */
 interface OwnRowSettings {
   readonly bank: string;
   readonly ownRowsOnly?: boolean | undefined;
+}
+
+const codesOf = ({ parameters }: Manifest, bank: string): readonly string[] =>
+  Object.entries(parameters.owners ?? {}).find(([name]) => name === bank)?.[1] ?? [];
+
+/** Returns the codes that a bank has had ever since the table got owners, so that none has passed to it. */
+export function originalCodes(configuration: Configuration, bank: string): readonly string[] {
+  let codes = codesOf(configuration.manifest, bank);
+  for (let { previous } = configuration; previous?.manifest.owners; previous = previous.previous) {
+    const earlier = new Set(codesOf(previous.manifest, bank));
+    codes = codes.filter((code) => earlier.has(code));
+  }
+  return codes;
 }
 
 /**
@@ -45,7 +59,7 @@ export function* countRead(
   others: number,
   last: LastExport,
 ): Steps<RowCount> {
-  const { owners, parameters } = manifest;
+  const { owners } = manifest;
   const { base, removed } = claims;
   if (!owners) return { own: tableSize(claims), others, sealed: base.summary };
 
@@ -55,7 +69,7 @@ export function* countRead(
   const ownedIn = ({ owned }: Census): number => owned[self] ?? 0;
   const own = ownedIn(read) + read.unowned;
 
-  const codes = new Set(Object.entries(parameters.owners!).find(([name]) => name === bank)?.[1]);
+  const codes = new Set(codesOf(manifest, bank));
   const removedCodes = yield* mapInSteps(removed, (number) => owners.codeOf(base.row(number)!.bytes)!);
   const ownRemovals = Array.from(removedCodes).filter((code) => codes.has(code));
   // The last export shows nothing about the rows that remain after a code has passed to another member.
@@ -64,7 +78,6 @@ export function* countRead(
     base.summary.rows > 0
       ? { kept: ownedIn(sealed) - ownRemovals.length, previous: ownedIn(sealed) }
       : { kept: ownedIn(read), previous: unsealed };
-  // A node that has lost its state file knows no code, so it checks each of them once.
   const known = new Set(last.codes);
   const gained = ownRemovals.filter((code) => !known.has(code));
   return {

@@ -124,7 +124,7 @@ function expectOwnedRows({ code, kept: rows, previous }: Loss): void {
       `the export has only ${grouped(rows)} of the ${counted(previous, 'row')}`,
       code === undefined
         ? 'that this bank owns,'
-        : `with the code ${JSON.stringify(code)}, which is new to this node,`,
+        : `with the code ${JSON.stringify(code)}, which has passed to this bank,`,
       'and the epoch would remove the others for all banks.',
       'Complete the export.',
       'If they are really gone, set "minRows" to 0 until they have been removed, and restart the node',
@@ -164,12 +164,13 @@ function lastOffered(results: string): LastExport {
 
 /**
  * Returns a node's last accepted export.
+ * @param codes the codes that it is assumed to have had, if the state file does not say
  * @throws `INPUT_UNREADABLE` if the state file is damaged
  */
-export function lastExport(state: StateFile, results: string): LastExport {
+export function lastExport(state: StateFile, results: string, codes: readonly string[]): LastExport {
   const rows = state.get('export-rows', u53);
   const hasLineEnd = state.get('export-line-end', bool);
-  const owned = state.get('export-owned', ownedCodec) ?? { ownedRows: 0, codes: [] };
+  const owned = state.get('export-owned', ownedCodec) ?? { ownedRows: 0, codes };
   if (rows !== null && hasLineEnd !== null) return { rows, ...owned, hasLineEnd };
   const offered = lastOffered(results);
   return { rows: rows ?? offered.rows, ...owned, hasLineEnd: hasLineEnd ?? offered.hasLineEnd };
@@ -192,6 +193,7 @@ export class RowWatch {
     private readonly log: NodeLog,
     private readonly results: string,
     private readonly minRows?: number,
+    private readonly originalCodes: readonly string[] = [],
   ) {
     this.collapse = state.get('export-collapse', collapseCodec);
     this.#topics = new Set(
@@ -203,7 +205,7 @@ export class RowWatch {
    * The last accepted export. It is found on first use, or a node without records would search all results.
    */
   get last(): LastExport {
-    this.#loaded ??= lastExport(this.state, this.results);
+    this.#loaded ??= lastExport(this.state, this.results, this.originalCodes);
     return this.#loaded;
   }
 
