@@ -59,7 +59,7 @@ export class LossWorld {
   /** Runs a script on nodes that have just sealed epoch 0, and rejects if a bank signs twice. */
   static async run(
     script: (world: LossWorld) => Promise<void>,
-    { banks = 'abcd', machine, ...terms }: { banks?: string; machine?: object; protocol?: number } = {},
+    { banks = 'abcd', machine }: { banks?: string; machine?: object } = {},
   ): Promise<void> {
     const world = new LossWorld({
       ...(await cryptography())(),
@@ -67,7 +67,7 @@ export class LossWorld {
       machine,
       random: new Random(1),
       startTime: Date.UTC(2030, 0, 1),
-      terms: { schema: SCHEMA, parameters: { delta: DELTA, statistics: 'none' }, ...terms },
+      terms: { schema: SCHEMA, parameters: { delta: DELTA, statistics: 'none' } },
       configOf: () => ({}),
       records: () => tableOf(0),
     });

@@ -17,7 +17,7 @@ import { alterMessages, flipBit } from '../../src/sim/adversaries/toolkit/attack
 import { KeyThief, withOtherCounts } from '../campaign/nodes/key-thief.js';
 import { SEAL_ADVERSARIES } from '../campaign/nodes/seal-attacks.js';
 import { resolvedValueOf } from '../campaign/nodes/tables.js';
-import { FetchingWorld, type WorldOptions } from '../node/fetching/world.js';
+import { FetchingWorld } from '../node/fetching/world.js';
 import { ensure } from './attack.js';
 import { missChange } from './fetching-seals.js';
 
@@ -170,15 +170,15 @@ const useCopiedSeal = (): Promise<void> =>
     ensure(!world.hasFile('d', 3), 'validity: d stores false counts');
   });
 
-const plantCounts = (options: WorldOptions): Promise<void> =>
-  FetchingWorld.run(options, async (world) => {
+const plantCounts = (): Promise<void> =>
+  FetchingWorld.run({}, async (world) => {
     await missChange(world, 'bc');
     plantSeal(world, withOtherCounts);
     await world.start('d');
     await world.wait(20);
     await world.seal(1);
     ensure(!hasFalseCounts(world, 3), 'validity: d stores false counts');
-    if (options.protocol !== 12) await world.ensureEveryTable('bcd');
+    await world.ensureEveryTable('bcd');
   });
 
 /** The file names the table of epoch 0, which d holds. Only c sends seals until the next epoch is over. */
@@ -340,8 +340,7 @@ export const RETIRED_KEY_ATTACKS: Readonly<Record<string, () => Promise<void>>> 
   'a thief sends seals with other counts': sendOtherCounts,
   'a thief adds a certificate to a true seal': addCertificateToSeal,
   'a thief has given its seal to the operator of a peer': useCopiedSeal,
-  'a thief puts other counts into a succession file': () => plantCounts({}),
-  'under protocol 12, a thief puts other counts into a succession file': () => plantCounts({ protocol: 12 }),
+  'a thief puts other counts into a succession file': plantCounts,
   'a thief puts another table into a succession file': plantTable,
   'a thief puts a false summary into a succession file': () =>
     plantInLastFile((seal) => ({ ...seal, base: { ...seal.base, rows: seal.base.rows - 1 } })),

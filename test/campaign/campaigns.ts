@@ -28,6 +28,7 @@ import { MIN_OWNER_COVERAGE, ownerCoverage } from './epochs/owners.js';
 import { EpochCampaign } from './epochs/run.js';
 import type { Scenario } from './epochs/scenario.js';
 import { ledgerCampaign } from './ledger/run.js';
+import { migrationCampaign } from './migration/run.js';
 import { withBadRows } from './nodes/bad-rows.js';
 import { loadCryptography, speedUpKeyGeneration } from './nodes/cryptography.js';
 import { withDeception } from './nodes/deceiver.js';
@@ -42,7 +43,6 @@ import {
   withRetiredKeys,
 } from './nodes/scenario.js';
 import { withWeek } from './nodes/week-scenario.js';
-import { MIN_PROTOCOL_COVERAGE, protocolCoverage } from './protocols.js';
 import { ENGINES } from './replication/engines.js';
 import { runReconfiguration } from './replication/reconfiguration/run.js';
 import { type ReconfiguringScenario, withManifests } from './replication/reconfiguration/scenario.js';
@@ -65,6 +65,7 @@ export const CAMPAIGNS: Readonly<
   epochs,
   resolution: resolutionCampaign,
   nodes,
+  migration: migrationCampaign,
   consensus,
   decisions,
   barrier,
@@ -93,7 +94,6 @@ async function epochs(banks?: number, isGuarded = false): Promise<Campaign<Scena
       const situations = Object.keys(MIN_BASE_COVERAGE) as BaseSituation[];
       const baseCoverage = Object.fromEntries(situations.map((name) => [name, verdict.situations.has(name)]));
       const coverage = {
-        ...protocolCoverage(scenario),
         ...placeholderCoverage(verdict.placeholders),
         ...newerValueCoverage(scenario, verdict),
         ...ownerCoverage(scenario, verdict.owners),
@@ -127,7 +127,6 @@ async function epochs(banks?: number, isGuarded = false): Promise<Campaign<Scena
     smaller: smallerScenarios,
     maxShrinkRuns: 60,
     minCoverage: {
-      ...MIN_PROTOCOL_COVERAGE,
       ...MIN_PLACEHOLDER_COVERAGE,
       // Among a fixed number of banks, a clear majority may leave no room for f + 1 others.
       ...(banks === undefined && MIN_NEWER_VALUE_COVERAGE),

@@ -3,7 +3,12 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { unzipSync, zipSync } from 'fflate';
-import { type BankHandle, openBank } from '../../src/node/index.js';
+import {
+  type BankHandle,
+  type ChangeConsortiumOptions,
+  changeConsortium,
+  openBank,
+} from '../../src/node/index.js';
 import { memoryTransports } from '../host/transport/memory-streams.js';
 
 /** The password of all keystores in the fixtures. */
@@ -41,6 +46,34 @@ export function openBanks(
       },
     });
   return Promise.all(names.map(open));
+}
+
+/** Changes the terms of running banks. By default it moves them to protocol 15, unless they have that. */
+export async function changeTerms(
+  folder: string,
+  names: readonly string[],
+  attempt = 'newest-protocol',
+  terms: ChangeConsortiumOptions['terms'] = { protocol: 15 },
+): Promise<void> {
+  const exchange = memoryExchange();
+  const change = (bank: string) =>
+    changeConsortium({
+      config: join(folder, bank, 'node.json'),
+      password: PASSWORD,
+      exchange,
+      attempt,
+      terms,
+    });
+  await Promise.all(names.map(change));
+}
+
+/** Returns an empty exchange for the documents of a setup or a change. */
+export function memoryExchange() {
+  const documents = new Map<string, string>();
+  return {
+    put: (name: string, text: string) => documents.set(name, text),
+    get: (name: string) => documents.get(name),
+  };
 }
 
 /** Runs an epoch, and returns each bank's result. */

@@ -11,6 +11,12 @@ export const RELEASES = readdirSync(FOLDER)
   .sort((a, b) => sortKeyOf(a).localeCompare(sortKeyOf(b), 'en', { numeric: true }))
   .map((version) => ({ version, folder: join(FOLDER, version) }));
 
+/** The first release with each older protocol as its newest. */
+export const OLDER_PROTOCOLS = ['1.0.0', '2.0.0-rc.1', '2.0.0'].map((version, i) => ({
+  protocol: 12 + i,
+  folder: join(FOLDER, version),
+}));
+
 /** Returns the paths of all files in a folder and its subfolders. */
 export const filesOf = (folder: string): string[] =>
   readdirSync(folder, { recursive: true, withFileTypes: true })

@@ -16,7 +16,7 @@ import {
   withdrawConsent,
 } from '../../src/node/index.js';
 import { timeSource } from '../../src/system/time.js';
-import { openBanks, PASSWORD } from './banks.js';
+import { changeTerms, memoryExchange, openBanks, PASSWORD } from './banks.js';
 
 export const SERVICE_BANKS = ['upper', 'lower'];
 
@@ -41,11 +41,7 @@ export const ATTEMPTS = {
 
 /** The programs of both banks, whose folders are in one folder. */
 export class Service {
-  readonly #documents = new Map<string, string>();
-  readonly #exchange = {
-    put: (name: string, text: string) => this.#documents.set(name, text),
-    get: (name: string) => this.#documents.get(name),
-  };
+  readonly #exchange = memoryExchange();
 
   constructor(private readonly folder: string) {}
 
@@ -103,6 +99,7 @@ export class Service {
       setClock(epoch === 0 ? exported.getTime() : due);
       banks = await openBanks(this.folder, SERVICE_BANKS);
       if (epoch === 0) setClock(due);
+      if (banks[0]!.status().protocol < 15) await changeTerms(this.folder, SERVICE_BANKS);
       await Promise.all(banks.map((bank) => bank.result(epoch)));
       await work?.();
     } finally {

@@ -1,11 +1,9 @@
-// The fixture `unreadable.zip` has the nodes of release 2.0.0-rc.1 after they have moved from protocol 13 to 14. Their stored
+// The fixture `unreadable.zip` has the nodes of release 2.0.0-rc.1 after they have left protocol 13. Their stored
 // claims and breaks have placeholders, and their last succession file covers its seal. Both the script that makes a release's
 // folder and the tests use this file.
 
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { type ChangeConsortiumOptions, changeConsortium } from '../../src/node/index.js';
-import { openBanks, PASSWORD, runEpoch, TABLE_BANKS, unpackFolders } from './banks.js';
+import { changeTerms, openBanks, runEpoch, TABLE_BANKS, unpackFolders } from './banks.js';
 
 /** The last epoch of the fixture. Like the one before it, it has placeholders. */
 export const LAST_UNREADABLE_EPOCH = 3;
@@ -21,29 +19,11 @@ const rowsOf = (bank: string) => [
 /** Makes the banks' folders. */
 export async function recordUnreadable(folder: string): Promise<void> {
   unpackFolders(readFileSync('test/formats/releases/2.0.0-rc.1/nodes.zip'), folder);
-  const documents = new Map<string, string>();
-  const exchange = {
-    put: (name: string, text: string) => documents.set(name, text),
-    get: (name: string) => documents.get(name),
-  };
-  const change = (attempt: string, terms: NonNullable<ChangeConsortiumOptions['terms']>) =>
-    Promise.all(
-      TABLE_BANKS.map((bank) =>
-        changeConsortium({
-          config: join(folder, bank, 'node.json'),
-          password: PASSWORD,
-          exchange,
-          attempt,
-          terms,
-        }),
-      ),
-    );
-
   const banks = await openBanks(folder, TABLE_BANKS, rowsOf, 'RECORDS_UNREADABLE');
   try {
-    await change('unreadable', { protocol: 14, maxUnreadableRows: 20 });
+    await changeTerms(folder, TABLE_BANKS, 'unreadable', { protocol: 15, maxUnreadableRows: 20 });
     await runEpoch(banks, LAST_UNREADABLE_EPOCH - 1);
-    await change('differences', { maxDifferences: 2000 });
+    await changeTerms(folder, TABLE_BANKS, 'differences', { maxDifferences: 2000 });
     await runEpoch(banks, LAST_UNREADABLE_EPOCH);
   } finally {
     await Promise.all(banks.map((bank) => bank.close()));

@@ -71,6 +71,7 @@ export interface ScriptedCampaign {
     | 'inheritance'
     | 'log'
     | 'lost-logs'
+    | 'migration'
     | 'nodes'
     | 'oprf-epoch'
     | 'oprf-protocol'

@@ -43,6 +43,7 @@ const NODE_ATTACKS = {
   feeds: '../attacks/feeds.ts',
   fetching: '../attacks/fetching.ts',
   'lost-logs': '../attacks/lost-logs.ts',
+  migration: '../campaign/migration/attacks.ts',
   nodes: '../campaign/nodes/regressions.ts',
   'owned-tables': '../attacks/owned-tables.ts',
   'recovery-checks': '../attacks/recovery-checks.ts',

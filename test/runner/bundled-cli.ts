@@ -41,8 +41,6 @@ const SCRIPTS: Readonly<Record<string, readonly Program[]>> = {
 interface Variant {
   readonly folder: string;
   readonly dist: string;
-  /** The programs that have another path in that build. */
-  readonly programs?: Partial<typeof PROGRAMS>;
 }
 
 /** Returns the URL of the file that starts a bundled program. */
@@ -56,11 +54,11 @@ function asFunction(code: string): string {
 }
 
 /** Returns a module of dist/ that still finds the files beside it, and starts the bundled programs. */
-function relocated(path: string, { folder, dist, programs }: Variant): string {
+function relocated(path: string, { folder, dist }: Variant): string {
   let code = readFileSync(path, 'utf8');
   code = code.replaceAll('import.meta.url', JSON.stringify(pathToFileURL(path)));
   code = code.replace('"string-width"', JSON.stringify(LAZY_WIDTH));
-  for (const [name, program] of Object.entries({ ...PROGRAMS, ...programs })) {
+  for (const [name, program] of Object.entries(PROGRAMS)) {
     code = code.replaceAll(
       `builtProgram("${program}")`,
       `new URL(${JSON.stringify(launcherOf(name, folder))})`,
@@ -75,8 +73,7 @@ async function bundledScript(names: readonly Program[], variant: Variant): Promi
   const load = ({ path }: esbuild.OnLoadArgs) =>
     path.startsWith(variant.dist) ? { contents: relocated(path, variant) } : null;
   const choices = names.map(
-    (name) =>
-      `if (program === '${name}') module.exports = require('./${variant.programs?.[name] ?? PROGRAMS[name]}');`,
+    (name) => `if (program === '${name}') module.exports = require('./${PROGRAMS[name]}');`,
   );
   const { outputFiles } = await esbuild.build({
     stdin: { contents: choices.join('\n'), resolveDir: variant.dist },

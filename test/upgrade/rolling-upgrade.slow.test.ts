@@ -24,9 +24,7 @@ import {
   nodes,
   OLD,
   outputOf,
-  proposedCommand,
   type Release,
-  type Run,
   recover,
   replaceText,
   resultOf,
@@ -36,6 +34,7 @@ import {
   start,
   startNode,
   stopNode,
+  useOldRelease,
   useStory,
 } from './story.js';
 
@@ -47,6 +46,7 @@ const SUBMISSION_PAUSE_MS = 10_000;
 const SCHEMA = {
   name: 'accounts',
   version: 1,
+  absence: 'vote',
   key: ['account'],
   fields: { account: { type: 'integer' }, balance: { type: 'integer' } },
 };
@@ -65,20 +65,13 @@ export default {
   },
 };`;
 
-const [versionLine, startLine, protocolLine, checkLine, historyLine] = guideLines('sh');
-const guardLine = 'node change --config $BANK/node.json --profile guarded';
+const [versionLine, startLine, , checkLine, historyLine] = guideLines('sh');
 const [versionOutput, checkOutput] = guideLines('text');
 
 const apis = new Map<string, Api>();
 let submitters: Submitters;
-/** The rows that only north and south export. */
-let rowsOfTwoBanks: string[];
-/** The number of keys that each epoch must leave unresolved. */
-let unresolved: number;
 /** The scheduled time of each epoch that has come. */
 const scheduled: number[] = [];
-/** The nodes that have replaced one which had only just started. */
-const restartedTwice = new Set<Run>();
 
 const roundBalanceOf = (epoch: number): number => 100 * (epoch + 1);
 
@@ -90,7 +83,6 @@ function writeExports(epoch: number, time = scheduled.at(-1) ?? firstHour): void
       `2,${epoch}`,
       `3,${bank === 'west' ? 31 : 30}`,
       `4,${roundBalanceOf(epoch) + i + 1}`,
-      ...(i < 2 ? rowsOfTwoBanks : []),
     ];
     const text = `account,balance\n${rows.join('\n')}\n`;
     replaceText(`${bank}.csv`, bank === 'north' ? text.replaceAll(/,(?=[1-9])/g, ',-') : text, time);
@@ -116,7 +108,7 @@ async function awaitResults(epoch: number): Promise<SealDocument> {
     expect(sealOf(bank, epoch)).toMatchObject({
       resultRoot: seal.resultRoot,
       resolution: { isCertified: true },
-      totals: { unresolved },
+      totals: { unresolved: 0 },
     });
     if (seal.inputs.includes(bank))
       expect(folder.text(`${resultOf(bank, epoch)}/changes.csv`)).toContain(`,4,${roundBalanceOf(epoch)}`);
@@ -155,22 +147,25 @@ async function switchRelease(release: Release, bank: string): Promise<void> {
   await startNode(release, bank);
 }
 
-async function createConsortium(profile: 'shared' | 'private', absence = 'vote'): Promise<void> {
+async function createConsortium(profile: 'shared' | 'private'): Promise<void> {
   const addresses = await freeAddresses(2 * BANKS.length);
-  folder.write('schema.json', { ...SCHEMA, absence });
+  const keys = BANKS.map((bank) => outputOf(start(OLD, 'node keygen --bank $BANK --kdf-cost 10', bank)));
+  const fingerprints = (await Promise.all(keys)).map((output) => /\b[0-9a-f]{32,}\b/.exec(output)![0]);
+  folder.write('schema.json', SCHEMA);
   writeExports(0);
   folder.write('north.dialect.json', DIALECT);
   folder.write('machine.mjs', COUNTING_MACHINE);
   folder.write('consortium.json', {
     schema: 'schema.json',
     banks: Object.fromEntries(BANKS.map((bank, i) => [bank, addresses[i]])),
+    fingerprints: Object.fromEntries(BANKS.map((bank, i) => [bank, fingerprints[i]])),
     profile,
     reconcileFunction: 'round@1',
     delta: 500,
     epochs: { cron: '0 * * * *', gatherMs: 1000 },
     replication: { machine: 'machine.mjs' },
   });
-  const init = 'node init consortium.json --bank $BANK --data $BANK.csv --kdf-cost 10 --http';
+  const init = 'node init consortium.json --bank $BANK --data $BANK.csv --http';
   await Promise.all(
     BANKS.map(async (bank, i) => {
       const http = addresses[BANKS.length + i];
@@ -247,120 +242,53 @@ async function expectNothingLost(): Promise<void> {
   for (const run of runs) {
     const refusals = [...logged('message refused', [run]), ...logged('log message refused', [run])];
     const codes = refusals.map(({ code }) => code).filter((code) => /MALFORMED|INVALID/.test(code));
-    // A node asks a peer for missed seals when it starts. After a quick double restart, the answer can reach the next process,
-    // which has not asked. That one refuses it with HISTORY_INVALID, and catches up by its own request. Nothing else is allowed.
-    expect(codes).toBeOneOf(restartedTwice.has(run) ? [[], ['HISTORY_INVALID']] : [[]]);
+    expect(codes).toEqual([]);
   }
 }
 
 function useScheduledStory(): void {
+  useOldRelease();
   useStory();
   beforeAll(() => {
     submitters = new Submitters(SUBMISSION_PAUSE_MS);
     scheduled.length = 0;
-    rowsOfTwoBanks = [];
-    unresolved = 0;
   });
   afterAll(() => submitters.abort());
 }
 
-describe('a rolling upgrade, followed by moves to protocol 15 and to the guarded profile', {
-  timeout: 300_000,
-}, () => {
+describe('a rolling upgrade', { timeout: 300_000 }, () => {
   useScheduledStory();
 
-  /** Returns the accounts in the agreed table of east, whose own export lacks account 5. */
-  async function agreedAccounts(): Promise<string[]> {
-    const out = `table-${scheduled.length}`;
-    await outputOf(start(NEW, `export --config east/node.json --out ${out}`));
-    return folder.text(`${out}/reconciled.csv`).match(/^\d+/gm)!;
-  }
-
-  it('is between two releases that name their versions', async () => {
-    expect(await outputOf(start(OLD, versionLine!))).toBe(`${OLD.version} (protocol 12)\n`);
-    expect(await outputOf(start(NEW, versionLine!))).toBe(`${versionOutput}\n`);
-  });
-
   it('begins with a consortium that the old release has created', async () => {
-    rowsOfTwoBanks = ['5,50'];
-    await createConsortium('shared', 'abstain');
+    expect(await outputOf(start(OLD, versionLine!))).toBe(`${OLD.version} (protocol 15)\n`);
+    expect(await outputOf(start(NEW, versionLine!))).toBe(`${versionOutput}\n`);
+    await createConsortium('shared');
     await expectService(OLD, OLD, OLD, OLD);
   });
 
-  async function upgrade(bank: string): Promise<void> {
-    await switchRelease(NEW, bank);
-    await expectService(...BANKS.map((_, i) => (i <= BANKS.indexOf(bank) ? NEW : OLD)));
-  }
-
-  it.each(['north', 'south'])('continues after the upgrade of %s', upgrade);
-
-  it('continues after a rollback that is followed at once by a second upgrade', async () => {
-    await switchRelease(OLD, 'south');
-    await switchRelease(NEW, 'south');
-    restartedTwice.add(nodes.get('south')!);
+  it('continues while two banks have each release', async () => {
+    for (const bank of ['north', 'south']) await switchRelease(NEW, bank);
     await expectService(NEW, NEW, OLD, OLD);
   });
 
-  it('changes the terms while two banks have each release', async () => {
+  it('changes the terms meanwhile', async () => {
     await changeTerms(DELTA_CHANGE);
-    for (const bank of BANKS) {
-      expect(folder.json(`${bank}/${FIRST_SUCCESSOR}`)).toMatchObject({
-        protocol: 12,
-        parameters: { delta: 600, statistics: 'on' },
-      });
-    }
-    expect(await outputOf(start(OLD, protocolLine!, 'east'), 2)).toContain('not protocol 15');
-    // A switch of manifest asks for missed seals as a start does, so a restart right after it would be a quick double one.
+    for (const bank of BANKS)
+      expect(folder.json(`${bank}/${FIRST_SUCCESSOR}`).parameters).toMatchObject({ delta: 600 });
+    // A switch of manifest asks for missed seals as a start does, so an answer could reach the process after a restart.
     await expectService(NEW, NEW, OLD, OLD);
   });
 
-  it.each(['east', 'west'])('continues under the new terms after the upgrade of %s', upgrade);
-
-  it('moves to protocol 15 as node check proposes, and seals epochs while the banks join in one at a time', async () => {
-    expect(await proposedCommand('north')).toBe(protocolLine!.replace('$BANK', 'north'));
-    const switches = logged('listening').length;
-    const changing: Run[] = [];
-    for (const bank of BANKS.slice(0, -1)) {
-      const run = start(NEW, protocolLine!, bank);
-      changing.push(run);
-      await until(() => run.output.includes('waiting for'));
-      await awaitResults(beginEpoch());
-    }
-    expect(logged('listening')).toHaveLength(switches);
-
-    changing.push(start(NEW, protocolLine!, BANKS.at(-1)));
-    await Promise.all(changing.map((run) => outputOf(run)));
-    await awaitSwitches(switches);
-    expect(logged('listening', nodes.values()).filter(({ protocol }) => protocol === 15)).toHaveLength(
-      BANKS.length,
-    );
+  it('reaches all banks', async () => {
+    for (const bank of ['east', 'west']) await switchRelease(NEW, bank);
     await expectService(NEW, NEW, NEW, NEW);
-    expect(await outputOf(start(NEW, checkLine!, 'north'))).toMatch(
-      new RegExp(`^${checkOutput}\\n(?!Protocol)`, 'm'),
-    );
-  });
-
-  it('keeps a row that two banks hold', async () => {
-    expect(await agreedAccounts()).toEqual(['1', '2', '3', '4', '5']);
-  });
-
-  it('moves to the guarded profile for good, and builds the table anew without that row', async () => {
-    await changeTerms(guardLine);
-    unresolved = rowsOfTwoBanks.length;
-    await expectService(NEW, NEW, NEW, NEW);
-    expect(await agreedAccounts()).toEqual(['1', '2', '3', '4']);
-    const back = guardLine.replace('guarded', 'shared');
-    expect(await outputOf(start(NEW, back, 'north'), 2)).toContain('the manifest in force is guarded');
+    expect(await outputOf(start(NEW, checkLine!, 'north'))).toContain(checkOutput);
   });
 
   it('has lost no scheduled epoch and no operation, and nobody is accused', expectNothingLost);
 
-  it('leaves one history across the upgrade and the changes', async () => {
+  it('leaves one history across the upgrade and the change', async () => {
     expect(await outputOf(start(NEW, historyLine!, 'north'))).toContain(`${scheduled.length} seals`);
-  });
-
-  it('has run every command of the guide', () => {
-    expect(runs.map(({ line }) => line)).toEqual(expect.arrayContaining(guideLines('sh')));
   });
 });
 
@@ -466,7 +394,7 @@ describe('a rolling upgrade and rollback under the private profile', {
     expect(after).toMatchObject({ profile: 'private', oprf: before.oprf, parameters: { delta: 600 } });
     // A successor that started empty would have a store of bases of its own.
     expect(readdirSync(folder.at(`north/state/from-${first}`))).not.toContain('bases');
-    expect(await outputOf(start(NEW, checkLine!, 'east'))).toContain('Protocol 12 is in force');
+    expect(await outputOf(start(NEW, checkLine!, 'east'))).toContain('Protocol 15 is in force');
   });
 
   it.each(['east', 'west'])('continues under the new terms after the rollback of %s', rollBack);

@@ -12,24 +12,23 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
 import { epochFolder } from '../../src/node/results/folders.js';
 import type { SealDocument } from '../../src/protocol/model/seal/documents.js';
 import { Folder } from '../cli/folder.js';
-import { freeAddresses, PASSWORD, until } from '../node/service/world.js';
+import { PASSWORD } from '../formats/banks.js';
+import { until } from '../node/service/world.js';
 import { blocksOf, textOf } from '../package/documents.js';
 import { PACKAGE } from '../package/installed.js';
 import { BUNDLED_CLI, bundle } from '../runner/bundled-cli.js';
-import { type EarlierRelease, PREVIOUS, usePreviousRelease } from './previous-release.js';
+import { PREVIOUS_DIST, PREVIOUS_VERSION, usePreviousRelease } from './previous-release.js';
 
 export interface Release {
   readonly cli: string;
   readonly version: string;
 }
 
-/** Returns an earlier release as the stories run it. {@link useStory} bundles its command line. */
-export const bundled = ({ version }: EarlierRelease): Release => ({
-  cli: join(process.env.CONCORDAT_TEST_RUN!, `cli-${version}`, 'main.mjs'),
-  version,
-});
-
-export const OLD = bundled(PREVIOUS);
+/** The previous release, whose command line {@link useOldRelease} bundles. */
+export const OLD: Release = {
+  cli: join(process.env.CONCORDAT_TEST_RUN!, 'cli-previous', 'main.mjs'),
+  version: PREVIOUS_VERSION,
+};
 export const NEW: Release = { cli: BUNDLED_CLI, version: PACKAGE.version };
 export const BANKS = ['north', 'south', 'east', 'west'];
 export const HOUR_MS = 3_600_000;
@@ -117,40 +116,6 @@ export async function stopNode(bank: string): Promise<void> {
   await outputOf(node);
 }
 
-const SCHEMA = {
-  name: 'accounts',
-  version: 1,
-  absence: 'vote',
-  key: ['account'],
-  fields: { account: { type: 'integer' }, balance: { type: 'integer' } },
-};
-
-/**
- * Creates a consortium with an epoch in every hour, whose banks all read `export.csv`.
- * @param options further options of `node init`
- */
-export async function createHourlyConsortium(
-  release: Release,
-  banks: readonly string[],
-  terms: object,
-  ...options: string[]
-): Promise<void> {
-  const addresses = await freeAddresses(banks.length);
-  const keys = banks.map((bank) => outputOf(start(release, 'node keygen --bank $BANK --kdf-cost 10', bank)));
-  const fingerprints = (await Promise.all(keys)).map((output) => /\b[0-9a-f]{32,}\b/.exec(output)![0]);
-  const byBank = (values: readonly string[]) => Object.fromEntries(banks.map((bank, i) => [bank, values[i]]));
-  folder.write('schema.json', SCHEMA);
-  folder.write('consortium.json', {
-    schema: 'schema.json',
-    ...terms,
-    banks: byBank(addresses),
-    fingerprints: byBank(fingerprints),
-    epochs: { cron: '0 * * * *' },
-  });
-  const init = ['node init consortium.json --bank $BANK --data export.csv', ...options].join(' ');
-  await Promise.all(banks.map((bank) => outputOf(start(release, init, bank))));
-}
-
 /** @param time the file's time of modification, by the clock of the nodes */
 export function replaceText(name: string, text: string, time = Date.now()): void {
   const next = folder.write(`${name}.new`, text);
@@ -180,18 +145,18 @@ export async function recover(...options: string[]) {
   return output!;
 }
 
-/** Gives the calling suite an empty folder, skips its remaining tests after a failure, and finally kills its processes. */
-export function useStory(earlier = PREVIOUS): void {
-  usePreviousRelease(earlier);
-
+/** Makes {@link OLD} available to the calling suite. */
+export function useOldRelease(): void {
+  usePreviousRelease();
   beforeEach(async () => {
-    const release = bundled(earlier);
-    const target = dirname(release.cli);
-    mkdirSync(cacheOf(release)!, { recursive: true });
-    const programs = earlier === PREVIOUS ? { partition: 'node/temporal/job-process.js' } : {};
-    if (!existsSync(target)) await bundle({ folder: target, dist: earlier.dist, programs });
+    const target = dirname(OLD.cli);
+    mkdirSync(cacheOf(OLD)!, { recursive: true });
+    if (!existsSync(target)) await bundle({ folder: target, dist: PREVIOUS_DIST });
   });
+}
 
+/** Gives the calling suite an empty folder, skips its remaining tests after a failure, and finally kills its processes. */
+export function useStory(): void {
   let hasFailed = false;
   beforeEach(({ skip }) => skip(hasFailed, 'an earlier step has failed'));
   afterEach(({ task }) => {

@@ -47,7 +47,6 @@ const EVENT: NoticeRule = { kind: 'event' };
 /** The rule of each topic. */
 const RULES = {
   'days not selected': STATE,
-  'older protocol': STATE,
   'out of service': STATE,
   'records unreadable': STATE,
 
@@ -57,6 +56,7 @@ const RULES = {
   'link missing': { kind: 'session-state' },
   'log failover slow': SESSION_STATE,
   'log stopped': SESSION_STATE,
+  'older protocol': SESSION_STATE,
   'OPRF outputs missing': SESSION_STATE,
   'OPRF share missing': SESSION_STATE,
   'records withdrawn': SESSION_STATE,

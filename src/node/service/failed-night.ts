@@ -41,7 +41,7 @@ export function judgeSealedNight(own: OwnResult, results: string): NightFailure 
   if (rows !== 'in-time') {
     const lack = [
       `epoch ${epoch} has compared this bank’s records, but the bank lacks the sealed rows.`,
-      `From protocol 13, it fetches them when the banks next meet. To have them now, ask another bank to run ${command}`,
+      `It fetches them when the banks next meet. To have them now, ask another bank to run ${command}`,
     ].join(' ');
     const reason = rows === 'late' ? cameLate('the sealed rows') : lack;
     return failure({ code: 'RESULT_UNAVAILABLE', epoch }, reason);

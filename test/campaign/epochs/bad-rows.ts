@@ -1,6 +1,5 @@
 /** Adds unreadable rows to a scenario of whole epochs, and attacks with placeholders. */
 
-import { PROTOCOL_VERSION, protocolRules } from '../../../src/consortium/manifest/protocol-version.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import type { Output } from '../../../src/protocol/effects/effects.js';
@@ -10,7 +9,7 @@ import type { Scenario } from './scenario.js';
 
 /** The strategy that is drawn only here. */
 export const FALSE_PLACEHOLDERS = 'false-placeholders';
-/** The share of the manifests from protocol 14 on under which banks have unreadable rows. */
+/** The share of the manifests under which banks have unreadable rows. */
 const BAD_ROWS_SHARE = 0.6;
 /** The share of those scenarios in which the Byzantine banks claim false placeholders. */
 const ATTACK_SHARE = 0.6;
@@ -27,15 +26,13 @@ export const MIN_PLACEHOLDER_COVERAGE = {
 
 export type PlaceholderSituation = keyof typeof MIN_PLACEHOLDER_COVERAGE;
 
-/** Gives most manifests from protocol 14 on unreadable rows. A successor draws anew, so it may add or remove the term. */
+/** Gives most manifests unreadable rows. A successor draws anew, so it may add or remove the term. */
 export function withBadRows(scenario: Scenario): Scenario {
   const random = new Random(scenario.seed).fork('bad rows');
-  const drawShare = (isAllowed: boolean): number =>
-    isAllowed && random.chance(BAD_ROWS_SHARE) ? random.pick([0.15, 0.3, 0.6]) : 0;
-  const { protocol, reconfiguration: plan, outages, outlier } = scenario;
-  const { allowsPlaceholders } = protocolRules(protocol ?? PROTOCOL_VERSION);
-  const badRows = drawShare(allowsPlaceholders);
-  const nextBadRows = drawShare(allowsPlaceholders || plan?.raisesProtocol === true);
+  const drawShare = (): number => (random.chance(BAD_ROWS_SHARE) ? random.pick([0.15, 0.3, 0.6]) : 0);
+  const { reconfiguration: plan, outages, outlier } = scenario;
+  const badRows = drawShare();
+  const nextBadRows = drawShare();
 
   // While an honest bank is down or differs too much, the epochs need the Byzantine banks as inputs.
   const mayAttack = !outages?.length && outlier === undefined;

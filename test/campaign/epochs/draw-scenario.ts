@@ -1,5 +1,4 @@
 import { PROFILES, type Profile, STATISTICS_MODES } from '../../../src/consortium/manifest/parameters.js';
-import { OLDEST_PROTOCOL } from '../../../src/consortium/manifest/protocol-version.js';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import {
   adversaries,
@@ -37,12 +36,6 @@ const PRIVATE_SIZES = [4, 4, 4, 4, 4, 4, 4, 5, 5, 7];
 const PRIVATE_SHARE = 1 / 3;
 /** The share of the other scenarios that are under the `guarded` profile. */
 const GUARDED_SHARE = 0.4;
-/** The share of scenarios under the oldest protocol. */
-const OLDEST_PROTOCOL_SHARE = 0.25;
-/** The share of the other scenarios that are under protocol 13. */
-const PROTOCOL_13_SHARE = 0.16;
-/** The share of the remaining scenarios that are under protocol 14. */
-const PROTOCOL_14_SHARE = 0.2;
 /** The share of the scenarios with vouchers in which the Byzantine bank also omits them. */
 const VOUCHERS_SHARE = 0.15;
 /** The share of scenarios that require proofs of statistics. */
@@ -126,23 +119,7 @@ export function variantOf(scenario: Scenario): string {
  */
 export function drawEpochScenario(seed: number, banks = banksForLatest(seed), isGuarded = false): Scenario {
   const drawn = withMinorityVersions(withAttackOnVouchers(drawUnderAnyProfile(seed, banks, isGuarded)));
-  return withOwners(withBadRows(withNewerValues(withProtocol(withStop(withByzantineAuthority(drawn))))));
-}
-
-/** Puts some scenarios under an older protocol. Half of their reconfigurations move to the newest. */
-export function withProtocol(scenario: Scenario): Scenario {
-  const random = new Random(scenario.seed).fork('protocol');
-  const protocol = drawOlderProtocol(random);
-  if (protocol === null) return scenario;
-  const plan = scenario.reconfiguration;
-  const raised = plan && random.chance(0.5) && { reconfiguration: { ...plan, raisesProtocol: true } };
-  return { ...scenario, protocol, ...raised };
-}
-
-function drawOlderProtocol(random: Random): number | null {
-  if (random.chance(OLDEST_PROTOCOL_SHARE)) return OLDEST_PROTOCOL;
-  if (random.chance(PROTOCOL_13_SHARE)) return 13;
-  return random.chance(PROTOCOL_14_SHARE) ? 14 : null;
+  return withOwners(withBadRows(withNewerValues(withStop(withByzantineAuthority(drawn)))));
 }
 
 /** In some scenarios with the rules against blind claims, makes the Byzantine bank omit vouchers. */

@@ -28,7 +28,7 @@ export const MIN_NEWER_VALUE_COVERAGE = {
 export const banksForLatest = (seed: number): number | undefined =>
   new Random(seed).fork('six banks').chance(SIX_BANKS_SHARE) ? 6 : undefined;
 
-/** Adds the rule to some scenarios, under any protocol. */
+/** Adds the rule to some scenarios. */
 export function withNewerValues(scenario: Scenario): Scenario {
   const { seed, banks, faults } = scenario;
   const random = new Random(seed).fork('newer values');

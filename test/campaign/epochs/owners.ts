@@ -31,9 +31,9 @@ export type OwnerSituation = keyof typeof MIN_OWNER_COVERAGE | 'a key under seve
 
 /** Adds owners to most scenarios that allow them. An outlier would withhold the records that make it one. */
 export function withOwners(scenario: Scenario): Scenario {
-  const { seed, protocol, absence, provenRows, outlier, reconfiguration } = scenario;
+  const { seed, absence, provenRows, outlier, reconfiguration } = scenario;
   const random = new Random(seed).fork('owners');
-  const isAllowed = protocol === undefined && absence !== 'abstain' && !provenRows && outlier === undefined;
+  const isAllowed = absence !== 'abstain' && !provenRows && outlier === undefined;
   if (!isAllowed || !random.chance(OWNERS_SHARE)) return scenario;
 
   const owned: Scenario = {

@@ -1,6 +1,5 @@
 import { type ChainState, chainCodec } from '../../../src/consortium/manifest/chain.js';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
-import { PROTOCOL_VERSION } from '../../../src/consortium/manifest/protocol-version.js';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import {
   assembleReconfiguration,
@@ -172,8 +171,7 @@ export class ReconfigurationRun {
 
   #nextConfiguration(): Configuration & { readonly consortium: Consortium } {
     const { scenario } = this;
-    const { joining, leaving, rekeyed, profile, raisesProtocol, badRows, passesCode } =
-      scenario.reconfiguration!;
+    const { joining, leaving, rekeyed, profile, badRows, passesCode } = scenario.reconfiguration!;
     const staying = [...Array(scenario.banks).keys()].filter((bank) => !leaving.includes(bank));
     const spare = this.spare(joining + rekeyed.length);
     const added = Array.from({ length: joining }, (_, i) => scenario.banks + i);
@@ -195,7 +193,6 @@ export class ReconfigurationRun {
       faults: maxFaults(banks),
       byzantine,
       epochs: 1,
-      ...(raisesProtocol && { protocol: PROTOCOL_VERSION }),
       ...(badRows !== undefined && { badRows }),
       ...(scenario.owners && { owners: successorPlan(scenario.owners, staying, { banks, passesCode }) }),
       ...(profile === 'guarded' && { guarded: true }),

@@ -151,8 +151,6 @@ export interface ReconfigurationPlan {
   readonly leaving: readonly number[];
   /** Indices of the banks that stay with new keys. */
   readonly rekeyed: readonly number[];
-  /** Moves the successor to the newest protocol. Otherwise it keeps the one in force. */
-  readonly raisesProtocol?: boolean;
   /** The share of unreadable keys under the successor. When left out, it stays. */
   readonly badRows?: number;
   /** Gives the first code of a table with owners to the successor's last bank. */

@@ -1,4 +1,5 @@
 // Runs a scenario's CSV exports through whole nodes in virtual time, and judges each bank's ledger after each epoch.
+
 import { loadSqlite } from '../../../src/host/storage/sqlite.js';
 import { defineSchema } from '../../../src/index.js';
 import { type BankStatus, type BreakLedger, type LedgerBreak, openLedger } from '../../../src/node/index.js';
@@ -8,6 +9,7 @@ import { Random } from '../../../src/virtual/random.js';
 import { type Campaign, type Verdict, violationOf } from '../campaign.js';
 import { type Cryptography, loadCryptography } from '../nodes/cryptography.js';
 import { isAboutLastRead } from '../nodes/problems.js';
+import { withheldUntouched } from '../nodes/restores.js';
 import { judgeWork, OnceOracle } from './once-oracle.js';
 import { judgeMissedEpochs, KeyOracle, UNRESOLVED } from './oracle.js';
 import { drawScenario, MISSING, type Scenario, smallerScenarios } from './scenario.js';
@@ -59,12 +61,17 @@ class Run {
         schema: defineSchema({ name: 'table', version: 1, absence, key: ['k'], fields }),
         parameters: { delta: 200, statistics: 'none' },
         profile,
-        // The scenario expects a restored bank to abstain for three epochs.
-        ...(scenario.outages.includes('r') && { protocol: 14 }),
         ...(profile === 'private' && { oprf: { allowances: banks.map(() => 100_000) } }),
       },
       configOf: () => ({ data: { source: 'export.csv' }, minRows: 0, epochs: { gatherMs: 2000 } }),
     });
+    // The scenario expects a restored bank to abstain for three epochs, so another one withholds its answer.
+    const restored = scenario.outages
+      .split(' ')
+      .find((cells) => cells.includes('r'))
+      ?.indexOf('r');
+    if (restored !== undefined)
+      this.cluster.nodes.get(banks.at(restored - 1)!)!.adversary = withheldUntouched;
     for (const bank of banks) {
       const oracles = keys.map(() => new KeyOracle(scenario, banks, bank));
       const surplusOracles = keys.map(() => new SurplusOracle(absence, banks, bank));

@@ -11,11 +11,11 @@ export const FRAGILE_ROW = { k: -3, v: 3 } as const;
 /** The cell that cannot be read. It must reach no other bank and no log. */
 export const BAD_CELL = 'not-a-number';
 
-/** In half of the scenarios from protocol 14 on, makes a row unreadable at one bank, at two or at all. */
+/** In half of the scenarios, makes a row unreadable at one bank, at two or at all. */
 export function withBadRows(scenario: NodeScenario): NodeScenario {
-  const { seed, banks, protocol = 14 } = scenario;
+  const { seed, banks } = scenario;
   const random = new Random(seed).fork('bad rows');
-  if (protocol < 14 || !random.chance(0.5)) return scenario;
+  if (!random.chance(0.5)) return scenario;
   const shuffled = random.shuffle([...banks]);
   return {
     ...scenario,

@@ -11,19 +11,13 @@ import { drawNodeScenario, type NodeScenario } from './scenario.js';
 import { runWeek } from './week.js';
 import { drawWeek, type Incident, type Week } from './week-scenario.js';
 
-/** Returns a scenario as it was when it failed. Its leaders depend on the protocol. */
-const pinned = (seed: number, size?: number): NodeScenario => ({
-  protocol: 13,
-  ...drawFullScenario(seed, size),
-});
-
 it.each(Object.keys(REGRESSIONS))('%s', async (title) => {
   await attack(title);
 });
 
 it('a mistaken key may stay unresolved if a bank is absent and no output of the function is certified', async () => {
   const { violations, coverage } = await runNodes(
-    withFunction({ ...drawNodeScenario(790154), protocol: 13 }),
+    withFunction(drawNodeScenario(790154)),
     await loadCryptography(),
   );
   expect([violations, coverage?.['a resolution without a certificate']]).toEqual([[], true]);
@@ -133,19 +127,19 @@ it.each(Array.from({ length: sweep(1, 100) }, (_, i) => i + 1))('seed %i violate
 });
 
 it('a silent bank under the private profile stays up, and the others seal', { tags: 'long' }, async () => {
-  expect((await runNodes(pinned(2000296), await loadCryptography())).violations).toEqual([]);
+  expect((await runNodes(drawFullScenario(2000296), await loadCryptography())).violations).toEqual([]);
 });
 
 it('six banks report a halt and recover if they keep a quorum, but lose two of the agreed executors', {
   tags: 'long',
 }, async () => {
-  const { violations, coverage } = await runNodes(pinned(6300001, 7), await loadCryptography());
+  const { violations, coverage } = await runNodes(drawFullScenario(6300001, 7), await loadCryptography());
   expect([violations, coverage['a recovery']]).toEqual([[], true]);
 });
 
 it('banks recover although a Byzantine bank keeps those without a log from catching up', {
   tags: 'long',
 }, async () => {
-  const { violations, coverage } = await runNodes(pinned(24000046, 4), await loadCryptography());
+  const { violations, coverage } = await runNodes(drawFullScenario(24000046, 4), await loadCryptography());
   expect([violations, coverage['a recovery']]).toEqual([[], true]);
 });

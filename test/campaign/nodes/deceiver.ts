@@ -310,9 +310,16 @@ export function withDeception(scenario: NodeScenario): NodeScenario {
   const [victim, ...rest] = random.shuffle(banks.filter((bank) => bank !== thief)) as [string, ...string[]];
   const retired = rest.slice(0, quorum(banks.length, maxFaults(banks.length)) - 1);
   const rotations = random.pick([[retired], [retired.slice(0, 1), retired.slice(1)], [[thief], retired]]);
-  // Under protocol 12, a bank fetches no seals, and so never misses those that a change has cut off.
-  const before = scenario.protocol === 12 ? 'same' : 'before';
-  const forgedChange = random.pick([null, null, null, 'ahead', 'ahead', 'present', 'same', before] as const);
+  const forgedChange = random.pick([
+    null,
+    null,
+    null,
+    'ahead',
+    'ahead',
+    'present',
+    'same',
+    'before',
+  ] as const);
   const deception: Deception = {
     changesBefore: random.int(rotations.length),
     isInFirstEpoch: random.chance(forgedChange ? 0.3 : 0.8),

@@ -35,18 +35,18 @@ export const MIN_OWNER_COVERAGE = {
 
 export type OwnerSituation = keyof typeof MIN_OWNER_COVERAGE;
 
-/** The share of the scenarios under protocol 15 that have owners. It makes about 15% of all. */
+/** The share of the scenarios that have owners, if they allow it. */
 const OWNERS_SHARE = 0.26;
 const FIRST_KEY = 10_000;
 /** The keys of each holder. The first never changes, the second always does, and one of the others has a row. */
 const KEYS_EACH = 5;
 const LASTING_KEYS = 2;
 
-/** Adds owners to some scenarios under protocol 15. The regression tests pin seeds as they are before this step. */
+/** Adds owners to some scenarios. The regression tests pin seeds as they are before this step. */
 export function withOwners(scenario: NodeScenario): NodeScenario {
-  const { seed, banks, protocol, changes, faults, restore, deadEnd } = scenario;
+  const { seed, banks, changes, faults, restore, deadEnd } = scenario;
   const random = new Random(seed).fork('owners');
-  if (protocol !== undefined || !random.chance(OWNERS_SHARE)) return scenario;
+  if (!random.chance(OWNERS_SHARE)) return scenario;
 
   const [leaver] = changes.flatMap(({ remove = [] }) => remove);
   const struck = [leaver, deadEnd?.gone, restore?.bank, ...faults.map(({ bank }) => bank)];

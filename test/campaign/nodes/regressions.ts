@@ -31,22 +31,23 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
     runSeed(730091),
   'a bank that is restored in an open epoch signs nothing more there, whatever a Byzantine bank answers':
     () =>
-      runScenario(
-        {
-          ...calmScenario(),
-          byzantine: { bank: 'c', strategy: 'false-untouched' },
-          restore: { bank: 'd', afterSignatures: 1 },
-        },
-        15,
-      ),
+      runScenario({
+        ...calmScenario(),
+        byzantine: { bank: 'c', strategy: 'false-untouched' },
+        restore: { bank: 'd', afterSignatures: 1 },
+      }),
   'a bank that follows a forged change leads no other bank after it': () =>
     runDeception({ forgedChange: 'ahead' }),
   'an abstention that retired keys have ended goes on under the manifest in force': () =>
     runDeception({ forgedChange: null, isInFirstEpoch: true }),
   'a bank stops if its own false seals lead to a change that its peers do not continue': () =>
     runDeception({ forgedChange: 'same', servesSeals: true }),
-  'a bank stops if it assembles a first seal that contradicts its forged change': () =>
-    runScenario(withDeception(drawFullScenario(58000002, 5)), 12),
+  'a bank stops if it assembles a first seal that contradicts its forged change': () => {
+    const scenario = withDeception(drawFullScenario(58000002, 5));
+    const restore = scenario.restore!;
+    const deception = { ...restore.deception!, forgedChange: 'same', servesSeals: true } as const;
+    return runScenario({ ...scenario, restore: { ...restore, deception } });
+  },
   'a bank stops if it has skipped from an early forged change to the true chain': () =>
     runDeception({ forgedChange: 'before' }),
   'a request passes over an epoch that a blackout interrupted last night': () =>
@@ -59,8 +60,6 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
     runAmongServices('job', ['none', 'missed', 'early', 'early']),
   'a program that starts before the services does not get the epoch that it has missed': () =>
     runAmongServices('program', ['none', 'missed', 'early']),
-  'under protocol 12, a program does not get the epoch that it has begun only for its rows': () =>
-    runAmongServices('program', ['none', 'missed', 'early'], undefined, 12),
   'a program refuses a table that has collapsed, and returns on the next night': () =>
     runAmongServices('program', ['none', 'failed-read', 'none'], 'collapsed'),
   'a job refuses the export of last night, and returns on the next night': () =>
@@ -108,7 +107,7 @@ function runDeception(deception: Pick<Deception, 'forgedChange'> & Partial<Decep
       },
     },
   };
-  return runScenario(scenario, 15);
+  return runScenario(scenario);
 }
 
 /** Runs a night. It must come so late in an epoch that its draft is sealed in the morning, but before the seal. */
@@ -119,12 +118,10 @@ async function runAmongServices(
   role: Role,
   nights: Exclude<Incident, { afterMs: number } | { from: string }>['type'][],
   flaw?: 'collapsed' | 'stale' | 'late',
-  protocol?: number,
 ): Promise<void> {
   const service = { role: 'service', startMs: 0 } as const;
   const week = {
     seed: 1,
-    protocol,
     profile: 'shared',
     banks: { a: service, b: service, c: service, d: { role, startMs: -30_000 } },
     hasCommonSchedule: false,
@@ -135,9 +132,8 @@ async function runAmongServices(
   if (violations.length > 0) throw new Error(violations[0]);
 }
 
-/** Runs a scenario under the protocol with which it was found, because its leaders depend on that. */
-async function runScenario(scenario: NodeScenario, protocol = 13): Promise<void> {
-  const { violations } = await runNodes({ ...scenario, protocol }, await cryptography());
+async function runScenario(scenario: NodeScenario): Promise<void> {
+  const { violations } = await runNodes(scenario, await cryptography());
   if (violations.length > 0) throw new Error(violations[0]);
 }
 

@@ -37,6 +37,17 @@ export const falseUntouched = defineAdversary({
   attack: (outgoing, context) => rewriteMessages(outgoing, context, denyEverything),
 });
 
+/** Tells a bank that has lost its log nothing about untouched epochs. Among four banks, that one then abstains for three. */
+export const withheldUntouched = defineAdversary({
+  name: 'withheld-untouched',
+  attack: (outgoing, context) =>
+    rewriteMessages(outgoing, context, (message) => {
+      if (message.type !== 'history-response') return message;
+      const question = askingNonce(message.incarnation);
+      return answerIn(message, question) === null ? message : { ...message, incarnation: question };
+    }),
+});
+
 /** Replaces a node's disk by a backup, which lacks the reconfigurations and consents that have come since. */
 export function restoreBackup(node: SimulatedNode, backup: DiskDirectory): void {
   node.replaceDisk(backup);
@@ -59,12 +70,11 @@ export function repeatSuspendedConsent(node: SimulatedNode, firstEpochs: readonl
 }
 
 /**
- * Adds a restore to the scenarios in which a bank loses its log. From protocol 15, it strikes another bank, and takes
- * fewer epochs than the first loss saves. Many of those scenarios also get a Byzantine bank, which otherwise follows
- * the protocol. Under an older protocol, it replaces the drawn loss if the manifest changes.
+ * Adds a restore to the scenarios in which a bank loses its log. It strikes another bank, and takes fewer epochs than
+ * the first loss saves. Many of those scenarios also get a Byzantine bank, which otherwise follows the protocol.
  */
 export function withRestore(scenario: NodeScenario): NodeScenario {
-  const { seed, banks, changes, faults, protocol, deadEnd } = scenario;
+  const { seed, banks, changes, faults, deadEnd } = scenario;
   const loss = faults.find(({ type }) => type === 'lost-disk' || type === 'restored-backup');
   if (!loss || banks.length > 7) return scenario;
   const random = new Random(seed).fork('restore');
@@ -74,10 +84,6 @@ export function withRestore(scenario: NodeScenario): NodeScenario {
   const bank = others.find((each) => !unfit.includes(each))!;
   const restore = { bank, afterSignatures: random.pick([0, 1, 1, 2, 4, 7]) };
 
-  if (protocol !== undefined) {
-    if (changes.length === 0) return scenario;
-    return { ...scenario, restore, faults: faults.filter((fault) => fault !== loss) };
-  }
   // A dead end has chosen its own faulty bank.
   if (deadEnd || !random.chance(0.7)) return { ...scenario, restore };
   const attacker = others.find((each) => each !== bank)!;

@@ -53,8 +53,6 @@ type FaultKind =
 export interface NodeScenario {
   readonly seed: number;
   readonly banks: readonly string[];
-  /** The protocol of all manifests. The default is the newest. */
-  readonly protocol?: number | undefined;
   /** The first manifest's profile. */
   readonly profile: Profile;
   /** The profile of all successors, if it is stronger. */
@@ -85,7 +83,7 @@ export interface NodeScenario {
   readonly mistaken: string | null;
   /** The banks that cannot read one row in most epochs. The manifests then set `maxUnreadableRows`. */
   readonly badRows?: readonly string[] | undefined;
-  /** The owners of some further rows. They need protocol 15. */
+  /** The owners of some further rows. */
   readonly owners?: OwnersPlan | undefined;
   /** A reconcile function that takes `afterMs`, and has a fault at some banks. */
   readonly reconcileFunction?:
@@ -241,15 +239,14 @@ export function withTornAppend(scenario: NodeScenario): NodeScenario {
 }
 
 /**
- * Gives one scenario in five protocol 12, and some protocol 13 or 14. From 13 on, half of the Byzantine banks attack the fetching of results, and
- * an honest bank is then down for long enough to need it.
+ * Lets half of the Byzantine banks attack the fetching of results. An honest bank is then down for long enough to
+ * need it.
  */
-export function withProtocol(drawn: NodeScenario): NodeScenario {
-  const { seed, banks, byzantine, faults, healMs } = drawn;
+export function withAttackOnResults(scenario: NodeScenario): NodeScenario {
+  const { seed, banks, byzantine, faults, healMs } = scenario;
+  // Another label, or using the first number, would change the scenarios of the pinned seeds.
   const random = new Random(seed).fork('protocol');
-  if (random.chance(0.2)) return { ...drawn, protocol: 12 };
-  const protocol = [13, 14].find((each) => new Random(seed).fork(`protocol ${each}`).chance(0.15));
-  const scenario = protocol ? { ...drawn, protocol } : drawn;
+  random.next();
   if (!byzantine || !random.chance(0.5)) return scenario;
   const strategy = random.pick(Object.keys(RESULT_ADVERSARIES) as ResultStrategy[]);
   const victim = random.pick(banks.filter((bank) => bank !== byzantine.bank));
@@ -263,7 +260,7 @@ export function withProtocol(drawn: NodeScenario): NodeScenario {
 }
 
 /**
- * In most scenarios with a change of manifest from protocol 13 on, keeps an honest bank down for the two epochs
+ * In most scenarios with a change of manifest, keeps an honest bank down for the two epochs
  * before that change, so that it must fetch a seal. Where f allows it, a Byzantine bank attacks that fetch, unless it
  * already aims at the change or at results.
  */
@@ -271,7 +268,7 @@ export function withAbsenceAtChange(scenario: NodeScenario): NodeScenario {
   const { seed, banks, changes, faults, byzantine, mistaken, deadEnd } = scenario;
   const random = new Random(seed).fork('absence at change');
   const [change, ...later] = changes;
-  if (!change || scenario.protocol === 12 || !random.chance(0.7)) return scenario;
+  if (!change || !random.chance(0.7)) return scenario;
   const staying = banks.filter((bank) => !change.remove?.includes(bank));
   const losesLog = faults.some(({ type }) => type === 'lost-disk' || type === 'restored-backup');
   const isAimed =
@@ -304,7 +301,7 @@ export function withRetiredKeys(scenario: NodeScenario): NodeScenario {
   const { seed, banks, changes, faults, byzantine, mistaken, deadEnd } = scenario;
   const random = new Random(seed).fork('retired keys');
   const losesLog = faults.some(({ type }) => type === 'lost-disk' || type === 'restored-backup');
-  const isPossible = changes.length === 0 && scenario.protocol !== 12 && !(byzantine || losesLog || deadEnd);
+  const isPossible = changes.length === 0 && !(byzantine || losesLog || deadEnd);
   if (!isPossible || banks.length > 7 || !random.chance(0.5)) return scenario;
 
   const thief = mistaken ?? random.pick(banks);
@@ -379,7 +376,6 @@ export function* smallerNodeScenarios(scenario: NodeScenario): Iterable<NodeScen
     badRows: undefined,
     owners: undefined,
     profile: 'shared',
-    protocol: undefined,
     nextProfile: undefined,
     hasStatistics: false,
     replicates: false,

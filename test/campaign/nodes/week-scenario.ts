@@ -32,8 +32,6 @@ export type Incident =
 
 export interface Week {
   readonly seed: number;
-  /** The protocol. The default is the newest. */
-  readonly protocol?: number | undefined;
   readonly profile: Profile;
   /** The banks by name. `startMs` is the usual start after the scheduled time. A service starts only if it is down. */
   readonly banks: Readonly<Record<string, { readonly role: Role; readonly startMs: number }>>;
@@ -50,8 +48,8 @@ export interface Week {
  * first two both count against f.
  */
 export function withWeek(scenario: NodeScenario): NodeScenario {
-  const { seed, protocol, profile } = scenario;
-  return seed % 4 === 1 ? { ...scenario, week: { ...drawWeek(seed, profile), protocol } } : scenario;
+  const { seed, profile } = scenario;
+  return seed % 4 === 1 ? { ...scenario, week: drawWeek(seed, profile) } : scenario;
 }
 
 export function drawWeek(seed: number, profile: Profile): Week {

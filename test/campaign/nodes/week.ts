@@ -17,7 +17,6 @@ import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/
 import { rmSync } from '../../../src/system/files.js';
 import { Cluster, type SimulatedNode } from '../../../src/testing/cluster.js';
 import type { DiskDirectory } from '../../../src/testing/disk.js';
-import { createConsortium } from '../../../src/virtual/consortium.js';
 import { Random } from '../../../src/virtual/random.js';
 import { type Verdict, violationOf } from '../campaign.js';
 import type { Cryptography } from './cryptography.js';
@@ -50,8 +49,6 @@ const GATHER_MS = 2 * SPREAD_MS + 70 * DELTA;
 const OFF_TIME_MS = GATHER_MS + 2 * SPREAD_MS;
 /** The time after its start within which a program or a job must end. */
 const LIMIT_MS = 600_000;
-/** The number of epochs from which a restored bank abstains below protocol 15. From then on it may miss one. */
-const ABSTENTIONS = 3;
 const POLL_MS = 1000;
 /** The error of a `records` function on a night with a failed read. */
 const DATABASE_DOWN = new Error('the database is down');
@@ -126,7 +123,6 @@ class WeekSimulation {
       banks: Object.keys(banks),
       random: new Random(seed).fork('week'),
       startTime: Date.UTC(2030, 0, 1, 12),
-      deal: (options) => createConsortium({ ...options, protocol: week.protocol }),
       terms: {
         schema: SCHEMA,
         profile,
@@ -180,7 +176,7 @@ class WeekSimulation {
       this.#backup ??= this.#node(this.week.victim).backUp();
       this.#night++;
     }
-    if (this.week.protocol !== 12) await this.#judgeTables();
+    await this.#judgeTables();
   }
 
   /** Checks that all honest banks hold every table from before the last night, if they have all met in that one. */
@@ -436,8 +432,7 @@ class WeekSimulation {
 
     const isVictimAway = ['missed', 'late', 'crash', 'failed-read', 'full-disk'].includes(type);
     const isExcused = type === 'blackout' || (isVictimAway && (bank === victim || size === quorum));
-    const abstentions = this.cluster.generations[0]!.manifest.rules.touchesEpochs ? 1 : ABSTENTIONS;
-    const abstains = bank === victim && this.#night < this.#restoredAt + abstentions;
+    const abstains = bank === victim && this.#night <= this.#restoredAt;
     if (abstains && !this.#hasKeptUp(bank, report)) {
       this.#violate('termination', bank, 'does not keep up while it abstains');
     }

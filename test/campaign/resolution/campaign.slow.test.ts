@@ -7,11 +7,8 @@ import { drawResolutionScenario } from './scenario.js';
 
 const campaign = await resolutionCampaign();
 
-/** Returns a scenario as it was when it failed, under protocol 13 at most. Its leaders depend on the protocol. */
-function pinned(seed: number) {
-  const drawn = drawResolutionScenario(seed);
-  return { ...drawn, protocol: Math.min(drawn.protocol ?? 13, 13) };
-}
+/** Returns a scenario under the protocol with which it failed, because its leaders depend on that. */
+const pinned = (seed: number, protocol = 13) => ({ ...drawResolutionScenario(seed), protocol });
 
 describe('epochs with a reconcile function', () => {
   it('are drawn with every behaviour of a function and every strategy against it', () => {
@@ -26,7 +23,7 @@ describe('epochs with a reconcile function', () => {
   });
 
   it('allow a further view to an honest leader whose sketches by chance do not decode', () => {
-    expect(campaign.run(pinned(45)).violations).toEqual([]);
+    expect(campaign.run(pinned(45, 12)).violations).toEqual([]);
   });
 
   it('go on when the twin of a bank that makes false claims falls behind', () => {

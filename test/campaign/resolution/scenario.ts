@@ -2,7 +2,7 @@
 
 import type { CrashPoint } from '../../../src/virtual/process.js';
 import { Random } from '../../../src/virtual/random.js';
-import { drawScenario, networkOf, ON_RESOLUTIONS, withProtocol } from '../epochs/draw-scenario.js';
+import { drawScenario, networkOf, ON_RESOLUTIONS } from '../epochs/draw-scenario.js';
 import { type FunctionBehaviour, honestOf, type Scenario } from '../epochs/scenario.js';
 import { smallerScenarios } from '../shrink.js';
 import { RESOLUTION_STRATEGIES } from './adversaries.js';
@@ -13,7 +13,7 @@ const DATA_DELTAS = 30;
 
 /** Draws several epochs with disputed keys, in which each bank's function has its own behaviour and duration. */
 export function drawResolutionScenario(seed: number, size?: number): Scenario {
-  const { compared: _, ...drawn } = withProtocol(drawScenario(seed, size));
+  const { compared: _, ...drawn } = drawScenario(seed, size);
   const random = new Random(seed).fork('function');
   const { banks, faults, outages } = drawn;
   const { deltaMs } = networkOf(drawn);

@@ -15,8 +15,8 @@ export const RULES = ['majority', 'median', 'trimmed-mean', 'latest', 'authority
 export const AUTHORITY = 'bank-0';
 
 export interface Terms {
-  /** The protocol version of nodes. The default is the newest, which dry runs always have. */
-  readonly protocol?: 12 | 13 | 14;
+  /** Leaves out the guard for composed rows, in order to tell whether that matters. */
+  readonly isUnguarded?: boolean;
   readonly faults: number;
   readonly absence: 'vote' | 'abstain';
   readonly profile: 'shared' | 'guarded' | 'private';
@@ -82,7 +82,7 @@ function statisticOf({ rule, faults }: Terms, held: readonly Cells[]): string {
   return String(roundHalfEven(kept.reduce((a, b) => a + b) / kept.length));
 }
 
-/** Returns what protocol 13 keeps of a row that was decided field by field. */
+/** Returns what the guard for composed rows keeps of a row that was decided field by field. */
 function guardRow(terms: Terms, held: readonly Cells[], row: DecidedCells): DecidedCells {
   const { rule, faults } = terms;
   const decided = FIELDS.filter((field) => row[field] !== undefined);
@@ -130,7 +130,7 @@ export function fateOf(terms: Terms, files: Files, key: string, presumed = 0): F
   const isSettled = winner && (!trusted || lineOf(trusted) === lineOf(winner));
   if (isSettled) return winner;
   const row = decideFields(terms, held, trusted);
-  return terms.protocol === 12 ? row : guardRow(terms, held, row);
+  return terms.isUnguarded ? row : guardRow(terms, held, row);
 }
 
 export const keysOf = (files: Files): Set<string> =>

@@ -126,9 +126,7 @@ export function drawDryRun(seed: number, sizes = [2, 3, 3, 3, 4, 4, 5, 6, 6, 7, 
 
 /** Draws several epochs of nodes. Faults often last, and on the last day all files are right. */
 export function drawNodes(seed: number): Scenario {
-  // Only nodes still run older protocols.
-  const protocol = new Random(`protocol ${seed}`).pick([12, 13, 14, 14] as const);
-  const scenario = { ...drawDryRun(seed, [2, 3, 3, 4, 4, 4, 5, 6]), protocol };
+  const scenario = drawDryRun(seed, [2, 3, 3, 4, 4, 4, 5, 6]);
   const random = new Random(`days ${seed}`);
   let { faults } = scenario.days[0]!;
   const banks = faults.length;

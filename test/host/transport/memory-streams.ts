@@ -47,10 +47,13 @@ export function streamPair(createCarrier = direct): [Duplex, Duplex] {
 }
 
 /** Returns a function that creates a bank's transport. The transports reach each other by name. */
-export function memoryTransports(createCarrier = direct): (bank: string) => StreamTransport {
+export function memoryTransports(
+  createCarrier = direct,
+  createTransport = secureTransport,
+): (bank: string) => StreamTransport {
   const transports = new Map<string, StreamTransport>();
   return (bank) => {
-    const transport = secureTransport({
+    const transport = createTransport({
       connect(peer) {
         const acceptor = transports.get(peer);
         if (!acceptor) throw new Error(`${peer} has not started`);

@@ -148,10 +148,10 @@ export const freshness = [
   },
   {
     name: 'once-counts-a-missed-epoch',
-    fault: "gives a nightly program an earlier night's epoch, which it began only to get the rows",
+    fault: "gives a nightly program an earlier night's epoch, which it has missed",
     file: 'node/reconciliation/session.ts',
     find: '!begun || (begun.wasLate && this.#reads.stored !== undefined)',
-    replace: '!begun',
+    replace: 'false',
     // The age of the run rules out that epoch too.
     furtherEdits: [
       {
@@ -161,7 +161,7 @@ export const freshness = [
       },
     ],
     campaign: 'nodes',
-    attack: 'under protocol 12, a program does not get the epoch',
+    attack: 'a program that starts before the services',
     alarm: /^freshness: on night 2, the program of d gets epoch 1, which was sealed/,
   },
 ];

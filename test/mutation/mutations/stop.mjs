@@ -1,7 +1,7 @@
 // @ts-check
 
 /**
- * Faults in the eight rules by which banks stop for a successor manifest, in the order of "Stopping" in
+ * Faults in the nine rules by which banks stop for a successor manifest, in the order of "Stopping" in
  * docs/reference/protocol.md.
  *
  * @type {readonly import('../mutation.js').Mutation[]}
@@ -86,5 +86,35 @@ export const stop = [
     campaign: 'barrier',
     attack: 'an epoch is due while a quorum consents',
     alarm: /^termination: the bank says go first/,
+  },
+  {
+    name: 'older-protocol-begun',
+    fault: 'begins an epoch under an older protocol (rule 9)',
+    file: 'protocol/bank/barrier/start-barrier.ts',
+    find: ' || this.awaitsUpgrade;',
+    replace: ';',
+    campaign: 'migration',
+    attack: 'all banks have this release',
+    alarm: /^older protocol:/,
+  },
+  {
+    name: 'older-protocol-on-one-go',
+    fault: 'takes one bank’s word that an epoch of an older protocol has begun (rule 9)',
+    file: 'protocol/bank/barrier/epoch-gate.ts',
+    find: 'this.hasHonestGo ||= count > this.options.thresholds.faults',
+    replace: 'this.hasHonestGo ||= count > 0',
+    campaign: 'migration',
+    attack: 'a Byzantine bank says that it has begun',
+    alarm: /^older protocol:/,
+  },
+  {
+    name: 'older-protocol-on-any-consent',
+    fault: 'runs the first epoch of an older protocol for a change that keeps that protocol (rule 9)',
+    file: 'protocol/bank/barrier/start-barrier.ts',
+    find: '!pending || !this.isUpgrade',
+    replace: '!pending',
+    campaign: 'migration',
+    attack: 'a quorum consents to a change that keeps the protocol',
+    alarm: /^older protocol:/,
   },
 ];

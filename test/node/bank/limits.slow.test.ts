@@ -88,12 +88,12 @@ it('the disclosure rate limit withholds exactly the versions beyond it', async (
 });
 
 it('a bank whose disputed records are late is named', async () => {
-  const { cluster, request, notCompared } = await started('abcd', { delta: 1000, protocol: 14 });
+  const { cluster, request, notCompared } = await started('abcd', { delta: 1000 });
   const random = new Random(1);
   const disputed = () => toHex(random.bytes(120));
   await request(30, disputed);
   expect(await notCompared(0)).toEqual([]);
-  // Under that protocol, bank d leads this epoch. A leader with such a link would be replaced, and left out.
+  // Another bank leads this epoch. A leader with such a link would be replaced, and left out.
   cluster.network.setRate('c', { up: 1500, down: 1e9 });
   await request(30, disputed);
   expect(await notCompared(1)).toEqual([{ bank: 'c', keys: 30, cause: 'withheld' }]);

@@ -1,4 +1,5 @@
 // Changes of manifest that meet a halted epoch, an agreed one, or a Byzantine bank, among whole nodes.
+
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { decodeFrame, encodeFrame } from '../../../src/host/transport/channels.js';
 import {
@@ -12,6 +13,7 @@ import { createMessageReader } from '../../../src/sim/network/message-reader.js'
 import { rmSync } from '../../../src/system/files.js';
 import { createConsortium } from '../../../src/virtual/consortium.js';
 import { MACHINE, ReplicationClient } from '../../campaign/nodes/replication-client.js';
+import { withheldUntouched } from '../../campaign/nodes/restores.js';
 import { ServedCluster } from './served-cluster.js';
 import { BANKS, TableCluster } from './table-cluster.js';
 
@@ -329,7 +331,8 @@ it('an agreed epoch gets the later run that its seal needs, although all banks w
 });
 
 it('a bank that has lost its log consents as soon as its abstention has ended', async () => {
-  const cluster = await afterFirstEpoch({ protocol: 14 });
+  const cluster = await afterFirstEpoch();
+  cluster.node('d').adversary = withheldUntouched;
   cluster.node('c').replaceDisk(cluster.node('c').backUp());
   await cluster.start('c');
   cluster.propose('abc', {});

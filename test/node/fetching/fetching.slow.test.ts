@@ -4,15 +4,7 @@ import { decodeFrame, encodeFrame } from '../../../src/host/transport/channels.j
 import type { CompleteEpoch } from '../../../src/node/bank/types.js';
 import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/bank/barrier/status.js';
 import { lingerMs } from '../../../src/protocol/bank/sync/epoch-sync.js';
-import { PART_BYTES, STEP_HEIGHT } from '../../../src/protocol/wire/base-messages.js';
-import type { Message } from '../../../src/protocol/wire/messages.js';
-import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
-import {
-  count,
-  receivedDecision,
-  signMessage,
-  toOthers,
-} from '../../../src/sim/adversaries/toolkit/attack-steps.js';
+import { PART_BYTES } from '../../../src/protocol/wire/base-messages.js';
 import { rmSync } from '../../../src/system/files.js';
 import { DISPUTED_KEY, resolvedValueOf } from '../../campaign/nodes/tables.js';
 import { Mirror, trueTableOf } from './mirror.js';
@@ -295,58 +287,3 @@ it.each(['service', 'program'])(
       expect(await world.difference()).toBeNull();
     }),
 );
-
-describe('under protocol 12', () => {
-  it('a bank neither asks for a result nor gets one', () =>
-    run({ protocol: 12 }, async (world) => {
-      world.failing = 'd';
-      await world.night();
-      expect(await world.result('d', 0)).toMatchObject({ state: 'seal-only' });
-      expect(requestsIn(world)).toEqual([]);
-    }));
-
-  /** The times after the decision, in Δ, at which the rate limits allow further answers. */
-  const REFILLS = [2, 8, 16, 32, 64, 128, 256];
-  /** Asks for everything that a bank serves of a sealed epoch, until each allowance is used up. */
-  const insatiable = defineAdversary({
-    name: 'insatiable',
-    attack(outgoing, context) {
-      const { memory, bank, manifest } = context;
-      const certificate =
-        receivedDecision(context) ?? (memory.get('decision') as ReturnType<typeof receivedDecision>);
-      memory.set('decision', certificate);
-      const { base } = bank.next;
-      if (!certificate || !base || count(context, 'asked') > 0) return outgoing;
-      const { epoch, value } = certificate;
-      const requests: Message[] = [
-        signMessage({ type: 'want', epoch, value }, context),
-        { type: 'release-request', certificate, dealers: [...manifest.banks.keys()] },
-        { type: 'base-request', root: base.root, height: STEP_HEIGHT, subtrees: [0] },
-        { type: 'result-request', epoch, part: 1, isCertified: false },
-        { type: 'seal-request', epoch, count: 1 },
-      ];
-      const times = REFILLS.flatMap((deltas) =>
-        Array.from({ length: 20 }, (_, i) => deltas * DELTA + 20 * i),
-      );
-      const sends = requests.flatMap((request) => toOthers(request, context));
-      return [...outgoing, ...times.flatMap((after) => sends.map((send) => ({ ...send, after })))];
-    },
-  });
-
-  it('a Byzantine bank draws more after a seal than under protocol 13', async () => {
-    const rowsOf = (bank: string) =>
-      Array.from({ length: 300 }, (_, k) => ({ k, v: k < 100 ? bank.charCodeAt(0) : 0 }));
-    const drawnUnder = (protocol: number) =>
-      run({ protocol, rowsOf, profile: 'shared' }, async (world) => {
-        world.node('d').adversary = insatiable;
-        await world.start();
-        await world.seal(1);
-        world.sent.length = 0;
-        await world.wait(300);
-        const answers = world.sent.filter(({ to }) => to === 'd');
-        expect(answers.some(({ message }) => message.type === 'result-part')).toBe(protocol === 13);
-        return answers.reduce((sum, { bytes }) => sum + bytes, 0);
-      });
-    expect(await drawnUnder(13)).toBeLessThan(await drawnUnder(12));
-  });
-});

@@ -44,9 +44,9 @@ it('missed times make one notice, however their causes change', () => {
 it('a new session ends the states of the old one, but not those of the node', () => {
   const { notices, warn, lasting } = watched();
   warn('OPRF share missing', 'share');
-  warn('older protocol', 'protocol');
+  warn('days not selected', 'days');
   notices.onSession();
-  expect(lasting()).toEqual(['protocol']);
+  expect(lasting()).toEqual(['days']);
 });
 
 it('a working link ends only the notices about that bank', () => {
@@ -54,17 +54,17 @@ it('a working link ends only the notices about that bank', () => {
   notices.add({ level: 'warn', text: 'b is down', topic: 'link missing', peer: 'b' }, 0);
   notices.add({ level: 'warn', text: 'b was refused', topic: undefined, peer: 'b' }, 0);
   notices.add({ level: 'warn', text: 'c is down', topic: 'link missing', peer: 'c' }, 0);
-  warn('older protocol', 'protocol');
+  warn('days not selected', 'days');
   notices.onLinkWorking('b');
-  expect(lasting()).toEqual(['protocol', 'c is down']);
+  expect(lasting()).toEqual(['days', 'c is down']);
 });
 
 it('notices that have ended do not push out one that lasts', () => {
   const { notices, warn, lasting } = watched();
-  warn('older protocol', 'protocol');
+  warn('days not selected', 'days');
   for (let epoch = 0; epoch < 2 * MAX_NOTICES; epoch++) {
     warn('not compared', `epoch ${epoch}`, epoch);
     notices.onEpochFinished(epoch + 1);
   }
-  expect(lasting()).toEqual(['protocol']);
+  expect(lasting()).toEqual(['days']);
 });

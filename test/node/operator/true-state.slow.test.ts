@@ -13,28 +13,25 @@ const levelsOf = (markup: string, text: string) =>
     .filter((row) => row.includes(text))
     .map((row) => /<\/span>(\w+)<\/b>/.exec(row)![1]);
 
-it.each([12, 13])(
-  'names a bad export as the cause of an absence, also after a restart (protocol %i)',
-  async (protocol) => {
-    const cluster = new ServedCluster({ protocol });
-    await cluster.sealRows(['100,x', '100,x', '100,x', '100,x']);
-    await cluster.sealRows(['100,x', '100,x', '100,x', '1O0,x']);
-    expect(levelsOf(await cluster.page('d'), 'records unreadable')).toEqual(['error']);
+it('names a bad export as the cause of an absence, also after a restart', async () => {
+  const cluster = new ServedCluster();
+  await cluster.sealRows(['100,x', '100,x', '100,x', '100,x']);
+  await cluster.sealRows(['100,x', '100,x', '100,x', '1O0,x']);
+  expect(levelsOf(await cluster.page('d'), 'records unreadable')).toEqual(['error']);
 
-    cluster.kill('d');
-    await cluster.start('d');
-    const page = await cluster.page('d');
-    expect(topOf(page)).toMatch(/Epoch 1 .* without this bank.* invalid row/);
-    expect(topOf(page)).toContain('concordat node check');
-    expect(textOf(page).match(/node check for the details/g)).toHaveLength(1);
-    expect(page).not.toMatch(/offline|1O0/);
-    expect(topOf(await cluster.page('a'))).not.toContain('without this bank');
+  cluster.kill('d');
+  await cluster.start('d');
+  const page = await cluster.page('d');
+  expect(topOf(page)).toMatch(/Epoch 1 .* without this bank.* invalid row/);
+  expect(topOf(page)).toContain('concordat node check');
+  expect(textOf(page).match(/node check for the details/g)).toHaveLength(1);
+  expect(page).not.toMatch(/offline|1O0/);
+  expect(topOf(await cluster.page('a'))).not.toContain('without this bank');
 
-    await cluster.sealRows(['100,x', '100,x', '100,x', '100,x']);
-    expect(topOf(await cluster.page('d'))).not.toContain('invalid row');
-    expect(await cluster.page('d', '?breaks=1')).toContain('invalid row');
-  },
-);
+  await cluster.sealRows(['100,x', '100,x', '100,x', '100,x']);
+  expect(topOf(await cluster.page('d'))).not.toContain('invalid row');
+  expect(await cluster.page('d', '?breaks=1')).toContain('invalid row');
+});
 
 it('shows a halt and its cause as over once the epoch is sealed', async () => {
   const cluster = new ServedCluster();

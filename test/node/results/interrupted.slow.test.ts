@@ -84,7 +84,7 @@ describe('a nightly job loses nothing, although its peers have left,', () => {
   it.each<[string, WorldOptions]>([
     ['under the shared profile, with totals', { profile: 'shared', parameters: { statistics: 'on' } }],
     ['under the private profile', { profile: 'private' }],
-    ['in a partition under protocol 12', { protocol: 12, schema: partition(SCHEMA, 2, ['1000'])[0]! }],
+    ['in a partition', { schema: partition(SCHEMA, 2, ['1000'])[0]! }],
   ])('in an epoch with a base, %s', async (_, options) => {
     const expected = await undisturbed(options, 2);
     await inWorld(options, async (world) => {

@@ -39,7 +39,7 @@ describe('a restored bank', () => {
       }),
   );
 
-  it('follows two changes under protocol 12 with a replicated log, and abstains for three epochs', () =>
+  it('follows two changes with a replicated log', () =>
     LossWorld.run(
       async (world) => {
         const backup = world.node('d').backUp();
@@ -48,9 +48,9 @@ describe('a restored bank', () => {
         await world.start('d');
         await world.awaitEvent('d', 'recovered');
         expect(idAt(world, 'd')).toBe(latestId(world));
-        expect(world.logged('d', 'recovered')).toMatchObject([{ epoch: 3, through: 5 }]);
+        expect(world.logged('d', 'recovered')).toMatchObject([{ epoch: 3 }]);
       },
-      { protocol: 12, machine: MACHINE },
+      { machine: MACHINE },
     ));
 
   it('keeps its loss if it may have signed a change, and is given that one and the next at once', () =>

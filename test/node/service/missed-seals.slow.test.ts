@@ -9,8 +9,8 @@ function epochsAt(cluster: TableCluster, bank: string): number[] {
 }
 
 /** Returns four banks that have sealed epoch 0, of which d is down. */
-async function withoutD(protocol?: number): Promise<TableCluster> {
-  const cluster = new TableCluster({ protocol, config: { epochs: { gatherMs: 1000 } } });
+async function withoutD(): Promise<TableCluster> {
+  const cluster = new TableCluster({ config: { epochs: { gatherMs: 1000 } } });
   await cluster.start();
   await cluster.seal(0);
   cluster.kill('d');
@@ -26,28 +26,25 @@ async function restoreWithoutState(cluster: TableCluster, bank: string): Promise
 }
 
 it.each([
-  [1, 13, [0, 1]],
-  [3, 13, [0, 1, 2, 3]],
-  [3, 12, [0, 3]],
-])(
-  'a bank that is down up to epoch %i and during a change has, under protocol %i, %j',
-  async (last, protocol, epochs) => {
-    const cluster = await withoutD(protocol);
-    for (let epoch = 1; epoch <= last; epoch++) await cluster.seal(epoch, 'abc');
-    await cluster.change('abc', { rotate: ['a'] });
-    await cluster.scheduler.advance(20_000);
+  [1, [0, 1]],
+  [3, [0, 1, 2, 3]],
+])('a bank that is down up to epoch %i and during a change has %j', async (last, epochs) => {
+  const cluster = await withoutD();
+  for (let epoch = 1; epoch <= last; epoch++) await cluster.seal(epoch, 'abc');
+  await cluster.change('abc', { rotate: ['a'] });
+  await cluster.scheduler.advance(20_000);
 
-    await cluster.start('d');
-    await cluster.until('d', () => cluster.about('d', last));
-    expect(epochsAt(cluster, 'd')).toEqual(epochs);
-    expect(cluster.about('d', last)).toMatchObject({
-      ...(protocol === 12 ? { state: 'seal-only' } : { state: 'complete', isFetched: true }),
-      notCompared: [{ bank: 'd', cause: 'left-out' }],
-    });
-    const seal = `results/00000${last}/seal.json`;
-    expect(cluster.json('d', seal)).toEqual(cluster.json('a', seal));
-  },
-);
+  await cluster.start('d');
+  await cluster.until('d', () => cluster.about('d', last));
+  expect(epochsAt(cluster, 'd')).toEqual(epochs);
+  expect(cluster.about('d', last)).toMatchObject({
+    state: 'complete',
+    isFetched: true,
+    notCompared: [{ bank: 'd', cause: 'left-out' }],
+  });
+  const seal = `results/00000${last}/seal.json`;
+  expect(cluster.json('d', seal)).toEqual(cluster.json('a', seal));
+});
 
 it('a former member that rejoins gets no seal of its first membership, even after a restore', async () => {
   const cluster = await withoutD();
@@ -86,25 +83,22 @@ it('the request of a restored bank names no epoch whose result it has', async ()
   expect(await cluster.node('d').handle!.requestEpoch()).toBe(1);
 });
 
-it.each([
-  [13, [0, 1, 2], [true, true, true]],
-  [12, [0, 2], [false, true, true]],
-])(
-  '--until succeeds only for the epochs before a change that protocol %i gives the bank',
-  async (protocol, epochs, expected) => {
-    const cluster = await withoutD(protocol);
-    for (const epoch of [1, 2]) await cluster.seal(epoch, 'abc');
-    await cluster.change('abc', {});
-    cluster.node('d').copyReconfigurations(cluster.node('a'));
-    const outcomes = [];
-    for (const until of [1, 2, 0]) {
-      const bank = await cluster.node('d').start({ until });
-      await bank.closed;
-      outcomes.push(await cluster.node('d').outcome);
-    }
-    expect([epochsAt(cluster, 'd'), outcomes]).toEqual([epochs, expected]);
-  },
-);
+it('--until succeeds for the epochs before a change that the bank has missed', async () => {
+  const cluster = await withoutD();
+  for (const epoch of [1, 2]) await cluster.seal(epoch, 'abc');
+  await cluster.change('abc', {});
+  cluster.node('d').copyReconfigurations(cluster.node('a'));
+  const outcomes = [];
+  for (const until of [1, 2, 0]) {
+    const bank = await cluster.node('d').start({ until });
+    await bank.closed;
+    outcomes.push(await cluster.node('d').outcome);
+  }
+  expect([epochsAt(cluster, 'd'), outcomes]).toEqual([
+    [0, 1, 2],
+    [true, true, true],
+  ]);
+});
 
 it('a member gets the last seal before each of two changes, and a new bank gets neither', async () => {
   const cluster = await withoutD();

@@ -17,7 +17,6 @@ interface Setting {
   readonly observer?: string;
   readonly gatherMs?: number;
   readonly delta?: number;
-  readonly protocol?: number;
   readonly allowances?: number[];
   readonly records?: ClusterOptions['records'];
   /** Causes faults once the banks have started. */
@@ -34,7 +33,6 @@ async function run(setting: Setting) {
     terms: {
       schema: SCHEMA,
       parameters: { delta: setting.delta ?? 2000, statistics: 'none' },
-      ...(setting.protocol && { protocol: setting.protocol }),
       ...(allowances && { oprf: { allowances } }),
     },
     random: new Random(1),
@@ -128,16 +126,4 @@ it('names a bank that the barrier does not wait for, and the leader does', async
     records: (bank) => Array.from({ length: 5 }, (_, k) => ({ k, v: bank === 'd' ? 2 : 1 })),
   });
   expect(new Set(causes(warnings))).toEqual(new Set(['d has used up its OPRF budget']));
-});
-
-it('a bank that has fallen behind names its own obstacle, and not the banks that are ahead', async () => {
-  const { warnings } = await run({
-    // From protocol 13 on, the bank fetches the rows at once, and so does not fall behind.
-    protocol: 12,
-    gatherMs: 19_000,
-    allowances: [100, 100, 100, 1],
-    records: () => Array.from({ length: 5 }, (_, k) => ({ k, v: 1 })),
-    observer: 'd',
-  });
-  expect(causes(warnings)).toEqual(['d has used up its OPRF budget', 'd has used up its OPRF budget']);
 });

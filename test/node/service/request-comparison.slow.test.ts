@@ -11,7 +11,7 @@ const SEALED: Row[] = [0, 1, 2].map((k) => ({ k, v: 'old' }));
 const READ: Row[] = [SEALED[0]!, { k: 1, v: 'read' }];
 
 /** Returns four banks whose epoch 1 lost its links this long ago. `source` is what they would read now. */
-async function interrupted(ms: number, options: { protocol?: number; oprf?: { allowances: number[] } } = {}) {
+async function interrupted(ms: number, options: { oprf?: { allowances: number[] } } = {}) {
   const source = { read: (): Row[] | Promise<Row[]> => SEALED, reads: 0 };
   const begun = new Set<string>();
   const cluster = new TableCluster({
@@ -42,9 +42,9 @@ async function interrupted(ms: number, options: { protocol?: number; oprf?: { al
 
 const all = (epoch: number) => [...BANKS].map(() => epoch);
 
-describe.each([12, 13])('under protocol %i, a request', (protocol) => {
+describe('a request', () => {
   it('gets the present books, although an epoch with those of 50 minutes ago is unfinished', async () => {
-    const { cluster, source, request } = await interrupted(50 * MINUTE_MS, { protocol });
+    const { cluster, source, request } = await interrupted(50 * MINUTE_MS);
     source.read = () => [{ k: 1, v: 'present' }];
     cluster.network.heal();
     const [epoch] = await request();

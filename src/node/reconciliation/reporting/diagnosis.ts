@@ -162,6 +162,9 @@ export class HaltDetector {
     const barrier = parts.barrier!.core;
     const isStopped = barrier.isStopped && !barrier.status.consent?.done;
     const isStopping = barrier.isStopOverdue;
+    // A bank that has consented has done its part, and may only lack its links.
+    const isChanging = barrier.isStopped || this.isReplaced || (barrier.status.pending && isBlocking(absent));
+    if (barrier.awaitsUpgrade && !isChanging) return ['older-protocol', []];
     // If some banks are not executors, a quorum can remain although too few of the agreed executors do.
     const lacksExecutors = (...groups: number[][]): boolean =>
       outside.filter((bank) => groups.flat().includes(bank)).length > spareExecutors;

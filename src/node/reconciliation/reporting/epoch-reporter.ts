@@ -327,18 +327,6 @@ export class EpochReporter {
       case 'result-served':
         this.#logTransfer('result served', { peer: this.nameOf(event.to), epoch: event.epoch });
         return;
-      case 'skipped': {
-        if (this.consortium.manifest.rules.fetchesResults) return;
-        const { since } = event;
-        const next = event.chain.epoch;
-        log.write('warn', 'epochs skipped', { since, next });
-        monitor.notice(
-          'warn',
-          `the others have pruned epochs ${since} to ${next - 1}: this bank has no seals of them`,
-          'epochs skipped',
-        );
-        return;
-      }
       case 'view':
         log.write(event.view > 0 ? 'info' : 'debug', 'view', { epoch: event.epoch, view: event.view });
         return;

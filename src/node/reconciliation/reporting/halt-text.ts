@@ -1,6 +1,7 @@
 /** Puts a halt into words for an operator: the fact first, and then the action. */
 
 import { allInWords, counted, fewInWords } from '../../../report/text/numbers.js';
+import { OLDER_PROTOCOL, upgradeAction } from '../../service/older-protocol.js';
 
 /** The length that a halt's text never exceeds, so that it fits an alert. */
 const MAX_HALT_LENGTH = 400;
@@ -36,6 +37,7 @@ export const HALT_CAUSES = {
   'table-full': ['reduce-differences', 'the banks together differ on more keys than the manifest allows'],
   'not-requested': ['request', 'it has not been requested at BANKS'],
   outdated: ['upgrade', OUTDATED],
+  'older-protocol': ['change-protocol', OLDER_PROTOCOL],
   'not-switched': ['inspect', 'a new manifest is signed, but this node or its replicated log cannot switch'],
   unknown: ['inspect', 'this node cannot tell why'],
 } as const;
@@ -58,6 +60,7 @@ const ACTIONS = {
     'Correct any wrong export. If all are right, every operator runs `concordat node change --max-differences N`, with N well above the present LIMIT.',
   request: 'Request the epoch there with `POST /epochs`, or give all banks one schedule and correct clocks.',
   upgrade: `${UPGRADE}. See docs/guides/upgrade.md.`,
+  'change-protocol': `${upgradeAction()}.`,
   inspect: `Compare the problems and logged errors of all nodes. If they show no cause, see "An epoch is halted" in ${RUNBOOK}.`,
 };
 
