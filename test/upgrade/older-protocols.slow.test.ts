@@ -1,10 +1,11 @@
-// Four real nodes start on the folders that the releases with protocols 12 to 14 have recorded, and follow docs/guides/upgrade.md.
+// Real nodes start on the folders that the releases with protocols 12 to 14 have recorded, and follow docs/guides/upgrade.md.
 
-import { chmodSync, readFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { RunningBank } from '../../src/node/bank/running-bank.js';
 import { Api } from '../extensions/replication/node/ledger-api.js';
-import { unpackFolders } from '../formats/banks.js';
+import { PAIR, PASSWORD, unpackFolders } from '../formats/banks.js';
 import { OLDER_PROTOCOLS } from '../formats/releases.js';
 import { freeAddresses, until } from '../node/service/world.js';
 import {
@@ -93,3 +94,43 @@ describe.each(OLDER_PROTOCOLS)(
     });
   },
 );
+
+describe('the partitions of the oldest protocol', () => {
+  useStory();
+  const { protocol, folder: release } = OLDER_PROTOCOLS[0]!;
+  /** The first epoch that the recorded partitions have not sealed. */
+  const epoch = 3;
+  /** A worker may run a further partition before the first has switched. */
+  const order = [1, 0];
+
+  it('all move to protocol 15 by one command, before their next epoch', async () => {
+    unpackFolders(readFileSync(join(release, 'partitions.zip')), folder.path);
+    // A cut is a whole second, which must be later than the exports.
+    const cut = 1000 * Math.ceil(Date.now() / 1000);
+    // The archive lacks the empty folders that a setup creates.
+    for (const bank of PAIR) {
+      for (const index of order) mkdirSync(folder.at(`${bank}/partitions/${index}/successors`), 0o700);
+    }
+    const changes = PAIR.map((bank) => start(NEW, protocolLine!, `${bank}/partitions/0`));
+    await until(() => changes.every(({ output }) => output.includes('to withdraw, delete')));
+    await until(() => Date.now() > cut);
+
+    for (const index of order) {
+      const addresses = await freeAddresses(PAIR.length);
+      const peers = Object.fromEntries(PAIR.map((bank, i) => [bank, addresses[i]]));
+      const runPartition = async (bank: string) => {
+        const config = `${bank}/partitions/${index}/node.json`;
+        folder.alter(config, { listen: peers[bank], peers });
+        const options = { config: folder.at(config), password: PASSWORD };
+        await (await RunningBank.start(options, { until: epoch, cut, awaitsAll: true })).closed;
+      };
+      await Promise.all(PAIR.map(runPartition));
+      expect(await outputOf(start(NEW, historyLine!, `north/partitions/${index}`))).toContain(
+        `in epoch ${epoch}: protocol is 15, and was ${protocol}`,
+      );
+    }
+    await Promise.all(changes.map((change) => outputOf(change)));
+    await outputOf(start(NEW, `export --config north/partitions.json --epoch ${epoch} --out again`));
+    expect(folder.text('again/reconciled.csv')).toContain('1,12.50');
+  });
+});
