@@ -123,12 +123,27 @@ describe('a restored bank', () => {
       expect(await world.seal('abcd')).toBe('abcd');
     }));
 
-  it('abstains for three epochs if f peers are silent', () =>
+  it('is an input of the next epoch if a silent peer returns before it', () =>
     LossWorld.run(
       async (world) => {
         world.node('a').computer.crash('kill');
         world.node('d').replaceDisk();
         await world.start('d');
+        await world.wait(100);
+        await world.start('a');
+        await world.awaitEvent('d', 'recovered');
+        expect(await world.seal('abcde')).toBe('abcde');
+      },
+      { banks: 'abcde' },
+    ));
+
+  it('abstains for three epochs if f peers are still silent when the epoch begins', () =>
+    LossWorld.run(
+      async (world) => {
+        world.node('a').computer.crash('kill');
+        world.node('d').replaceDisk();
+        await world.start('d');
+        await world.request('bcde');
         await world.awaitEvent('d', 'recovered');
         expect(world.logged('d', 'recovered')).toMatchObject([{ epoch: 1, through: 3 }]);
       },
