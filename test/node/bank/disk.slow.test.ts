@@ -58,14 +58,15 @@ it('an unchanged epoch with 1,000 open breaks keeps at most 10 kB, and pruning k
 
   await open();
   await world.seal(0);
+  // A table's second epoch is the first in which a break has a past, so it stores each break once more.
+  await world.seal(1);
   await world.closeAll();
   const before = BANKS.map(keptBytes);
   await open();
-  await world.seal(1);
   expect((await world.seal(2)).map(({ breaks }) => breaks!.length)).toEqual(BANKS.map(() => BREAKS));
   await world.closeAll();
   for (const [i, bank] of BANKS.entries())
-    expect.soft((keptBytes(bank) - before[i]!) / 2).toBeLessThanOrEqual(10_000);
+    expect.soft(keptBytes(bank) - before[i]!).toBeLessThanOrEqual(10_000);
 
   const ledger = await ledgerAt(world.at('d/node.json'));
   const { id } = ledger.breaks().find(({ key }) => key === '0')!;
