@@ -176,10 +176,14 @@ function textWith({ owner, normalise }: Field, code: string): string {
 export const inheritedOwners = (owners: OwnerCodes, banks: readonly string[]): OwnerCodes =>
   Object.fromEntries(Object.entries(owners).filter(([bank]) => banks.includes(bank)));
 
+/** @internal Returns a bank's codes. Its name may be that of an inherited member, such as `constructor`. */
+export const codesOf = (owners: OwnerCodes | undefined, bank: string): readonly string[] =>
+  owners && Object.hasOwn(owners, bank) ? owners[bank]! : [];
+
 /** Returns whether some member has lost a code. */
 export function losesCode(before: OwnerCodes = {}, after: OwnerCodes = {}): boolean {
   return Object.entries(before).some(([bank, codes]) => {
-    const kept = new Set(Object.hasOwn(after, bank) ? after[bank] : []);
+    const kept = new Set(codesOf(after, bank));
     return codes.some((code) => !kept.has(code));
   });
 }

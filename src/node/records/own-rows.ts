@@ -1,6 +1,7 @@
 /** Applies a table's owners to what a bank has read: which rows it answers for, and which it only mirrors. */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { codesOf } from '../../consortium/manifest/owner-terms.js';
 import type { Base } from '../../data/base/base.js';
 import { type Claims, tableSize } from '../../data/base/claims.js';
 import { countOccurrences } from '../../data/maps.js';
@@ -16,14 +17,11 @@ interface OwnRowSettings {
   readonly ownRowsOnly?: boolean | undefined;
 }
 
-const codesOf = ({ parameters }: Manifest, bank: string): readonly string[] =>
-  Object.entries(parameters.owners ?? {}).find(([name]) => name === bank)?.[1] ?? [];
-
 /** Returns the codes that a bank has had ever since the table got owners, so that none has passed to it. */
 export function originalCodes(configuration: Configuration, bank: string): readonly string[] {
-  let codes = codesOf(configuration.manifest, bank);
+  let codes = codesOf(configuration.manifest.parameters.owners, bank);
   for (let { previous } = configuration; previous?.manifest.owners; previous = previous.previous) {
-    const earlier = new Set(codesOf(previous.manifest, bank));
+    const earlier = new Set(codesOf(previous.manifest.parameters.owners, bank));
     codes = codes.filter((code) => earlier.has(code));
   }
   return codes;
@@ -69,7 +67,7 @@ export function* countRead(
   const ownedIn = ({ owned }: Census): number => owned[self] ?? 0;
   const own = ownedIn(read) + read.unowned;
 
-  const codes = new Set(codesOf(manifest, bank));
+  const codes = new Set(codesOf(manifest.parameters.owners, bank));
   const removedCodes = yield* mapInSteps(removed, (number) => owners.codeOf(base.row(number)!.bytes)!);
   const ownRemovals = Array.from(removedCodes).filter((code) => codes.has(code));
   // The last export shows nothing about the rows that remain after a code has passed to another member.
