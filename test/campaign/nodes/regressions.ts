@@ -8,7 +8,7 @@ import type { Night } from './night.js';
 import { drawFullScenario, runNodes } from './run.js';
 import { DELTA, drawNodeScenario, type NodeScenario, PERIOD_MS } from './scenario.js';
 import { runWeek } from './week.js';
-import { type Incident, type Role, SPREAD_MS } from './week-scenario.js';
+import { type Incident, type Role, SPREAD_MS, type Week } from './week-scenario.js';
 
 const cryptography = once(loadCryptography);
 
@@ -117,16 +117,11 @@ const runNight = (night: Night): Promise<void> => runScenario({ ...calmScenario(
 /** Restores a job that needs the answers of all five others, of which one starts long after the rest. */
 async function runRestoreAmongJobs(): Promise<void> {
   const job = { role: 'job', startMs: -SPREAD_MS } as const;
-  const week = {
-    seed: 1,
-    profile: 'shared',
+  await runNights({
     banks: { a: job, b: job, c: job, d: job, e: job, f: { role: 'job', startMs: SPREAD_MS } },
-    hasCommonSchedule: false,
     victim: 'a',
     nights: (['none', 'none', 'snapshot', 'none', 'none'] as const).map((type) => ({ type })),
-  } as const;
-  const { violations } = await runWeek(week, await cryptography());
-  if (violations.length > 0) throw new Error(violations[0]);
+  });
 }
 
 /** Runs some nights of a bank that starts before the schedule of three services. */
@@ -136,14 +131,15 @@ async function runAmongServices(
   flaw?: 'collapsed' | 'stale' | 'late',
 ): Promise<void> {
   const service = { role: 'service', startMs: 0 } as const;
-  const week = {
-    seed: 1,
-    profile: 'shared',
+  await runNights({
     banks: { a: service, b: service, c: service, d: { role, startMs: -30_000 } },
-    hasCommonSchedule: false,
     victim: 'd',
     nights: nights.map((type) => ({ type, flaw })),
-  } as const;
+  });
+}
+
+async function runNights(plan: Pick<Week, 'banks' | 'victim' | 'nights'>): Promise<void> {
+  const week: Week = { seed: 1, profile: 'shared', hasCommonSchedule: false, ...plan };
   const { violations } = await runWeek(week, await cryptography());
   if (violations.length > 0) throw new Error(violations[0]);
 }
