@@ -3,6 +3,6 @@
  * the `browser` export condition.
  */
 
-export { defineDialect } from './dialects/dialect.js';
+export { defineDialect } from './dialects/define-dialect.js';
 export { bankStatementSchema } from './readers/bank-statements/schemas.js';
 export { readCsv } from './readers/csv/read-csv.js';

@@ -16,7 +16,8 @@
 
 // To add a format, create `readers/FORMAT/open.ts` and list it in `open.ts` and `locate.ts`. A binary format
 // gets a `decoder.ts` instead, which runs in the process that `readers/sandbox-process.ts` defines.
-export { type DebitMarks, type Dialect, defineDialect } from './dialects/dialect.js';
+export { defineDialect } from './dialects/define-dialect.js';
+export type { DebitMarks, Dialect } from './dialects/dialect.js';
 export type { Encoding } from './encodings/encodings.js';
 export type { Notice } from './notice.js';
 export { openSource } from './open.js';

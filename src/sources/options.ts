@@ -1,6 +1,7 @@
-import { expectApplicable, type SourceTrait } from './dialects/dialect.js';
+import { expectApplicable, type SourceTrait } from './dialects/define-dialect.js';
 import type { SourceOptions } from './source.js';
 import { throwSourceError } from './source-error.js';
+import { selectAll } from './sql-names.js';
 
 /**
  * Validates the time and memory limits for reading a source, and applies their defaults.
@@ -46,13 +47,6 @@ export function expectSupportedOptions(
   }
   if (options.dialect) expectApplicable(name, options.dialect, supported);
 }
-
-/** Quotes the parts of a qualified name for SQL. */
-export const quotedName = (parts: readonly string[]): string =>
-  parts.map((part) => `"${part.replaceAll('"', '""')}"`).join('.');
-
-/** Returns the SQL query that selects a whole table, given the parts of its qualified name. */
-export const selectAll = (parts: readonly string[]): string => `SELECT * FROM ${quotedName(parts)}`;
 
 /**
  * Returns the SQL query for the `table` or `query` option, or undefined if neither is set.

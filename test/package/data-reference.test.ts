@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { fieldShape, schemaShape } from '../../src/data/definition/schema-json.js';
 import { stepsShape } from '../../src/data/schema/normalise-json.js';
 import { DEFAULT_REASONS } from '../../src/data/schema/schema.js';
-import { PLAIN_DIALECT } from '../../src/sources/dialects/dialect.js';
+import { PLAIN_DIALECT } from '../../src/sources/dialects/define-dialect.js';
 import { encodingNamed } from '../../src/sources/encodings/encodings.js';
 import { textOf } from './documents.js';
 

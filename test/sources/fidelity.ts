@@ -1,7 +1,7 @@
 import { parseSchema } from '../../src/data/definition/schema-json.js';
 import { formatValue } from '../../src/data/schema/value.js';
 import { isConcordatError } from '../../src/errors/error.js';
-import { defineDialect } from '../../src/sources/dialects/dialect.js';
+import { defineDialect } from '../../src/sources/dialects/define-dialect.js';
 import type { SourceRow } from '../../src/sources/index.js';
 import { readCellAt } from '../../src/sources/table/cell.js';
 

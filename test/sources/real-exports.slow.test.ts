@@ -10,7 +10,7 @@ import { describe, expect, it } from 'vitest';
 import { parseSchema } from '../../src/data/definition/schema-json.js';
 import { formatValue } from '../../src/data/schema/value.js';
 import { parseCsv } from '../../src/sources/dialects/csv-parser.js';
-import { defineDialect } from '../../src/sources/dialects/dialect.js';
+import { defineDialect } from '../../src/sources/dialects/define-dialect.js';
 import { openSource } from '../../src/sources/open.js';
 import { readCsv } from '../../src/sources/readers/csv/read-csv.js';
 import { readSource } from '../../src/sources/source.js';

@@ -5,7 +5,7 @@ import { isConcordatError } from '../../errors/error.js';
 import { throwInputError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { dialectFileOf } from '../bank-tables.js';
-import { defineDialect, respellDialect } from '../dialects/dialect.js';
+import { defineDialect, respellDialect } from '../dialects/define-dialect.js';
 import { encodingSetting } from '../encoding-option.js';
 import type { Encoding } from '../encodings/encodings.js';
 import { hasNumber } from '../layout/header-row.js';

@@ -2,7 +2,7 @@
 import type { JSONPath, JSONVisitor } from 'jsonc-parser';
 import { unlessRefused } from '../../errors/error.js';
 import { loadParser } from '../../system/json-position.js';
-import { PLAIN_DIALECT } from '../dialects/dialect.js';
+import { PLAIN_DIALECT } from '../dialects/define-dialect.js';
 import { countNamed, expectedHeader } from '../layout/header-row.js';
 import type { SourceOptions } from '../source.js';
 import { type SourceBytes, textStart } from '../source-file.js';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { CHECK_HELP } from '../../../src/cli/commands/check.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
-import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
+import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/define-dialect.js';
 
 describe('the help of check', () => {
   const members = Object.keys(PLAIN_DIALECT);

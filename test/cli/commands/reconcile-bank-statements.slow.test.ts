@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { isConcordatError } from '../../../src/errors/error.js';
-import { defineDialect } from '../../../src/sources/dialects/dialect.js';
+import { defineDialect } from '../../../src/sources/dialects/define-dialect.js';
 import { bankStatementSchema, openSource, readSource } from '../../../src/sources/index.js';
 import { noticeText } from '../../../src/sources/notice.js';
 import { concordat, ROOT, refusal } from '../built.js';

@@ -3,7 +3,8 @@ import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { Field } from '../../../src/data/schema/field.js';
 import { formatValue } from '../../../src/data/schema/value.js';
 import { isConcordatError } from '../../../src/errors/error.js';
-import { type Dialect, defineDialect } from '../../../src/sources/dialects/dialect.js';
+import { defineDialect } from '../../../src/sources/dialects/define-dialect.js';
+import type { Dialect } from '../../../src/sources/dialects/dialect.js';
 import { readCell } from '../../../src/sources/table/cell.js';
 import { readSection, writeSection } from '../../sources/fidelity-page.js';
 

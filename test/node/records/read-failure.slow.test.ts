@@ -4,7 +4,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { checkLineEnd, readRecords } from '../../../src/node/records/data-source.js';
 import { describeReadFailure } from '../../../src/node/records/read-failure.js';
-import { defineDialect } from '../../../src/sources/dialects/dialect.js';
+import { defineDialect } from '../../../src/sources/dialects/define-dialect.js';
 import { Folder } from '../../cli/folder.js';
 import { expectedTable, OperatedWorld, SCHEMA } from '../setup/operated-world.js';
 

@@ -5,7 +5,7 @@ import { readNode } from '../../../src/node/jobs/read-node.js';
 import { readConfig } from '../../../src/node/service/config.js';
 import { dataInForce, declaredDialect } from '../../../src/node/service/node-dialect.js';
 import { prepareNextDialect } from '../../../src/node/setup/next-dialect.js';
-import { withoutFields } from '../../../src/sources/dialects/dialect.js';
+import { withoutFields } from '../../../src/sources/dialects/define-dialect.js';
 import {
   DIALECT,
   expectedTable,

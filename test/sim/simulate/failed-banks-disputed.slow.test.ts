@@ -8,7 +8,7 @@ import { explainFields } from '../../../src/protocol/model/outcome/explanations.
 import { sortedRows } from '../../../src/protocol/model/outcome/result.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
 import { datasetsOutcome } from '../../../src/sim/simulate/datasets-plan.js';
-import { defineDialect } from '../../../src/sources/dialects/dialect.js';
+import { defineDialect } from '../../../src/sources/dialects/define-dialect.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 import { describeWithExternalData, HAS_EXTERNAL_DATA } from '../../external-data.js';
 import { FAILED_BANKS_SCHEMA, readFailedBanks } from '../../fixtures/failed-banks.js';

@@ -4,7 +4,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { readerOfSimilarFiles } from '../../../src/sources/changes/similar-exports.js';
 import { readTableFiles, type TableReadResult } from '../../../src/sources/datasets/tables.js';
-import { defineDialect } from '../../../src/sources/dialects/dialect.js';
+import { defineDialect } from '../../../src/sources/dialects/define-dialect.js';
 import { RowLoader } from '../../../src/sources/table/row-loader.js';
 import { Thread } from '../../../src/system/thread.js';
 import { build, concordat, refusal } from '../../cli/built.js';

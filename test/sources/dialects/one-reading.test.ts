@@ -1,7 +1,7 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { formatValue } from '../../../src/data/schema/value.js';
-import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
+import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/define-dialect.js';
 import { readCell } from '../../../src/sources/table/cell.js';
 import { Folder } from '../../cli/folder.js';
 import { byInference, inferred } from '../layout/ways.js';

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { formatDecimal, formatValue } from '../../../src/data/schema/value.js';
-import { defineDialect } from '../../../src/sources/dialects/dialect.js';
+import { defineDialect } from '../../../src/sources/dialects/define-dialect.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 
 const AMOUNT = { type: 'decimal', scale: 2 };

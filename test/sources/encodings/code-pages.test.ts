@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import iconv from 'iconv-lite';
 import { afterAll, describe, expect, it } from 'vitest';
-import { defineDialect } from '../../../src/sources/dialects/dialect.js';
+import { defineDialect } from '../../../src/sources/dialects/define-dialect.js';
 import { decodeTable } from '../../../src/sources/encodings/decode-text.js';
 import { encodingNamed, isSingleByte } from '../../../src/sources/encodings/encodings.js';
 import { openSource } from '../../../src/sources/open.js';

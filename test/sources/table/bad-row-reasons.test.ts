@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
-import { defineDialect } from '../../../src/sources/dialects/dialect.js';
+import { defineDialect } from '../../../src/sources/dialects/define-dialect.js';
 import { inBatches, readSource, type Source } from '../../../src/sources/source.js';
 import type { SourceRow } from '../../../src/sources/source-row.js';
 

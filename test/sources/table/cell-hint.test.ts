@@ -3,7 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { formatValue } from '../../../src/data/schema/value.js';
 import { isConcordatError } from '../../../src/errors/error.js';
-import { type Dialect, defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
+import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/define-dialect.js';
+import type { Dialect } from '../../../src/sources/dialects/dialect.js';
 import { readCell } from '../../../src/sources/table/cell.js';
 
 const schema = defineSchema({

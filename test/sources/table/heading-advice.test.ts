@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
-import { defineDialect } from '../../../src/sources/dialects/dialect.js';
+import { defineDialect } from '../../../src/sources/dialects/define-dialect.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 
 const FIELDS = { ref: { type: 'string' }, state: { type: 'string' }, units: { type: 'integer' } };

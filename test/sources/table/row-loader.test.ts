@@ -4,7 +4,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { partition } from '../../../src/data/schema/partition.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { defineDialect } from '../../../src/sources/dialects/dialect.js';
+import { defineDialect } from '../../../src/sources/dialects/define-dialect.js';
 import { inBatches, readSource, type Source } from '../../../src/sources/source.js';
 import type { ReadTable } from '../../../src/sources/table/table-loader.js';
 

@@ -4,7 +4,7 @@
  */
 
 import type { Client } from 'pg';
-import { quotedName } from '../../../sources/options.js';
+import { quotedName } from '../../../sources/sql-names.js';
 
 /** A publication that the feed follows, or that includes the table. */
 export interface Publication {

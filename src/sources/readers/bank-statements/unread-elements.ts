@@ -1,5 +1,6 @@
 import { addToSum, Checksum } from '../../checksum.js';
-import { type Dialect, ignoresDetail, PLAIN_DIALECT } from '../../dialects/dialect.js';
+import { PLAIN_DIALECT } from '../../dialects/define-dialect.js';
+import { type Dialect, ignoresDetail } from '../../dialects/dialect.js';
 import type { Notice } from '../../notice.js';
 
 /** The limit on the names that are told apart. Further elements share the name {@link OTHERS}. */
