@@ -189,7 +189,7 @@ export const corrections = [
     replace: 'true ||',
     campaign: 'corrections',
     attack: 'an owner seals one key in two spellings',
-    alarm: /d insert applied,2/,
+    alarm: /d insert applied,3/,
   },
   {
     name: 'long-row-is-written',

@@ -159,7 +159,7 @@ export const retiredKeys = [
     find: 'retired + inForce.faults >=',
     replace: 'retired + sealer.faults >=',
     campaign: 'auditor',
-    attack: 'two founders of seven banks',
+    attack: 'two founders of seven banks and a retired key sign another root',
     alarm: /^verification: a forged root is confirmed/,
   },
   {
