@@ -30,6 +30,15 @@ const SITE_URL = `${pathToFileURL(SITE).href}/`;
 const open = (path) => page.goto(SITE_URL + path);
 const pageOf = (url) => url.slice(SITE_URL.length).split('#')[0];
 
+/** Shows a page's body in a tab of the site. All pages have the same style sheets, and this is far faster than loading one. */
+function showBody(tab, path) {
+  const [, body] = /<body>(.*)<\/body>/s.exec(readFileSync(resolve(SITE, path), 'utf8'));
+  return tab.evaluate((markup) => {
+    document.body.innerHTML = markup;
+    document.body.style.display = '';
+  }, body);
+}
+
 async function openSearch(path = 'index.html') {
   await open(path);
   await page.click('#tsd-search-trigger');
@@ -93,7 +102,7 @@ test('the tables of entry points list the first calls of a real bank, and no exp
   const names = links.map(({ name }) => name);
   for (const name of ['createConsortium', 'runOnce', 'openSource']) assert.ok(names.includes(name), name);
   for (const { name, href } of links) {
-    await page.goto(href);
+    await showBody(page, pageOf(href));
     assert.equal(await page.locator('.tsd-page-title .experimental').count(), 0, name);
   }
 });
@@ -348,18 +357,22 @@ test('no example wraps on the screen of a laptop or a wider one', async () => {
   const hasExample = (path) =>
     /<code class="(ts|js|typescript)">/.test(readFileSync(resolve(SITE, path), 'utf8'));
   const wrapped = [];
-  for (const path of ['index.html', ...paths.filter(hasExample)]) {
-    await open(path);
+  // These are the narrowest screens of the two layouts.
+  for (const width of [1280, 1520]) {
+    const laptop = await browser.newPage({ viewport: { width, height: 800 } });
+    await laptop.goto(`${SITE_URL}modules.html`);
     // Without wrapping, a line that is too long overflows its box.
-    await page.addStyleTag({ content: 'pre > code { white-space: pre !important }' });
-    // These are the narrowest screens of the two layouts.
-    for (const width of [1280, 1520]) {
-      await page.setViewportSize({ width, height: 800 });
-      const overflows = await page.$$eval('pre:has(> code:is(.ts, .js, .typescript))', (blocks) =>
-        blocks.some((block) => block.scrollWidth > block.clientWidth),
+    await laptop.addStyleTag({ content: 'pre > code { white-space: pre !important }' });
+    for (const path of ['index.html', ...paths.filter(hasExample)]) {
+      await showBody(laptop, path);
+      const overflows = await laptop.evaluate(() =>
+        [...document.querySelectorAll('pre:has(> code:is(.ts, .js, .typescript))')].some(
+          (block) => block.scrollWidth > block.clientWidth,
+        ),
       );
       if (overflows) wrapped.push(`${path} at ${width} pixels`);
     }
+    await laptop.close();
   }
   assert.deepEqual(wrapped, []);
 });
@@ -374,13 +387,8 @@ test('no page is wider than a phone', async () => {
   assert.ok(paths.length > 300);
   const wide = [];
   for (const path of paths) {
-    // All pages have the same style sheets, and replacing the body is several times faster than loading a page.
-    const [, body] = /<body>(.*)<\/body>/s.exec(readFileSync(resolve(SITE, path), 'utf8'));
-    const width = await phone.evaluate((markup) => {
-      document.body.innerHTML = markup;
-      document.body.style.display = '';
-      return document.documentElement.scrollWidth;
-    }, body);
+    await showBody(phone, path);
+    const width = await phone.evaluate(() => document.documentElement.scrollWidth);
     if (width > PHONE_WIDTH) wide.push(`${path}: ${width} pixels`);
   }
   await phone.close();
