@@ -12,7 +12,7 @@ const ROOT = resolve(import.meta.dirname, '..');
 /** The tests that show whether a change has altered the protocol's behaviour, its bytes or a generated page. */
 const ALWAYS_RUN = [
   'test/sim/simulate/golden.slow.test.ts',
-  'test/formats/encodings.test.ts',
+  'test/formats/encodings.slow.test.ts',
   'test/tools/generated-pages.slow.test.ts',
 ];
 

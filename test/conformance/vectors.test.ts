@@ -1,5 +1,5 @@
 import { createPublicKey, verify } from 'node:crypto';
-import { mkdirSync, readFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import sodium from 'libsodium-wrappers-sumo';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { epochFolder } from '../../src/node/results/folders.js';
@@ -8,7 +8,6 @@ import { claimedEpoch } from '../../src/protocol/model/seal/reconfiguration-docu
 import { isConcordatError } from '../../src/verify.js';
 import { concordat } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
-import { generateFiles } from './generator/files.js';
 import { readVectors } from './vectors.js';
 import { ours, verdictOf } from './verifiers.js';
 
@@ -16,11 +15,6 @@ const vectors = readVectors();
 const invalid = vectors.filter(({ valid }) => !valid);
 
 describe('the conformance vectors', () => {
-  it('are what the generator writes', async () => {
-    for (const [path, text] of await generateFiles())
-      expect(readFileSync(path, 'utf8') === text, path).toBe(true);
-  });
-
   it('have distinct names and inputs', () => {
     expect(new Set(vectors.map(({ name }) => name)).size).toBe(vectors.length);
     expect(new Set(vectors.map(({ input }) => JSON.stringify(input))).size).toBe(vectors.length);

@@ -28,11 +28,12 @@ describe.skipIf(LACKS_POSIX_SHELL)('the nightly run', () => {
     );
   });
 
-  it('gives the generated fast tests their full number of cases', () => {
-    expect(nightly('--list')).toContain('fast-samples');
-    const call = nightly('fast-samples').find((line) => line.startsWith('npm test -- --mode=long '));
-    expect(call).toContain(' test/sources/layout/moved-lines.test.ts ');
-    expect(call).not.toContain('.slow.');
+  it('gives the generated tests their full number of cases', () => {
+    expect(nightly('--list')).toContain('samples');
+    const call = nightly('samples').find((line) => line.startsWith('npm exec -- vitest run --mode=long '))!;
+    const files = call.match(/test\/\S+/g)!;
+    expect(files).toContain('test/sources/layout/saved-tables.test.ts');
+    for (const file of files) expect(textOf(file)).toContain('sweep(');
   });
 
   it('repeats for a release the seeds that CONTRIBUTING.md names', () => {
