@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { ROOT } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
 import { npmEnvironment } from '../runner/npm-environment.js';
@@ -49,5 +49,11 @@ it('a strict program compiles against an install from the archive', { timeout: 6
 it.skipIf(!existsSync(join(ROOT, '.git')))(
   'a strict program compiles against an install from a git URL',
   { timeout: 600_000 },
-  () => expectStrictProgramCompiles(`git+${pathToFileURL(ROOT).href}`),
+  async () => {
+    const repository = new Folder();
+    onTestFinished(() => repository.remove());
+    // From a folder, npm would clone the whole history, and do so twice.
+    await run('git', ['clone', '--bare', '--depth=1', pathToFileURL(ROOT).href, repository.path]);
+    await expectStrictProgramCompiles(`git+${pathToFileURL(repository.path).href}`);
+  },
 );
