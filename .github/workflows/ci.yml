@@ -14,6 +14,20 @@ concurrency:
   cancel-in-progress: true
 
 env:
+  # These slow tests read files or compare bytes, and need nothing that only Linux has.
+  PORTABLE_TESTS: >-
+    test/conformance/generator/files.slow.test.ts
+    test/formats/encodings.slow.test.ts
+    test/cli/history-account.slow.test.ts
+    test/cli/result-limits.slow.test.ts
+    test/cli/verify-retired-keys.slow.test.ts
+    test/node/records/unreadable-exports.slow.test.ts
+    test/sources/inference-advice.slow.test.ts
+    test/sources/layout/titles.slow.test.ts
+    test/sources/readers/bank-statements/lost-details.slow.test.ts
+    test/sources/table/group-watch.slow.test.ts
+    test/testing/handles.slow.test.ts
+    test/testing/key-cache.slow.test.ts
   # A test that lacks its vectors, a package or the previous release fails, instead of being skipped.
   # A release runs this workflow too.
   CONCORDAT_TEST_STRICT: 1
@@ -65,7 +79,7 @@ jobs:
       # Everything else runs on the image's own Node.js. The script fetches the vectors and installs tools/ci-packages.
       - run: PATH="/usr/local/bin:$PATH" .ci/run --tests-only
 
-  # .ci/run needs Debian, so these jobs run none of the slow tests.
+  # .ci/run needs Debian, so of the slow tests these jobs run only those of PORTABLE_TESTS.
   macos:
     name: macOS
     runs-on: macos-latest
@@ -77,7 +91,7 @@ jobs:
       - run: npm ci
       - run: npm start
       - run: node tools/vectors/fetch.mjs
-      - run: npm test
+      - run: npm test && npx vitest run $PORTABLE_TESTS
         env:
           # The default folder lies behind a symbolic link, so a path in it has two spellings.
           TMPDIR: ${{ runner.temp }}
@@ -95,7 +109,7 @@ jobs:
       - run: npm ci
       - run: npm start
       - run: node tools/vectors/fetch.mjs
-      - run: npm test
+      - run: npm test && npx vitest run $PORTABLE_TESTS
       - run: node tools/platforms/analyst-on-windows.mjs
       - run: node tools/platforms/two-nodes.mjs
       - run: npm run docs

@@ -32,7 +32,8 @@ describe.skipIf(LACKS_POSIX_SHELL)('the nightly run', () => {
     expect(nightly('--list')).toContain('samples');
     const call = nightly('samples').find((line) => line.startsWith('npm exec -- vitest run --mode=long '))!;
     const files = call.match(/test\/\S+/g)!;
-    expect(files).toContain('test/sources/layout/saved-tables.test.ts');
+    for (const name of ['saved-tables', 'moved-lines.slow', 'fuzz.slow'])
+      expect(call).toContain(`/${name}.test.ts`);
     for (const file of files) expect(textOf(file)).toContain('sweep(');
   });
 

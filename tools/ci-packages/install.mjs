@@ -4,7 +4,7 @@
 //
 // They are installed in a hidden folder of node_modules, and each direct package is linked into node_modules. Peer dependencies
 // such as vitest are not installed again: a package finds the project's copy above its folder. The options run the two steps
-// separately. The project sees no package before the second.
+// separately. The project sees none of the packages until they are linked.
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';

@@ -1,4 +1,4 @@
-/** Attacks on the resolution. `function-certifier.test.ts` runs them on the sources, and the mutation tests on mutated ones. */
+/** Attacks on the resolution. `function-certifier.slow.test.ts` runs them on the sources, and the mutation tests on mutated ones. */
 
 import { refusalOf, unlessRefused } from '../../../../src/errors/error.js';
 import { checkReceipt } from '../../../../src/protocol/model/seal/receipts/check-receipt.js';
