@@ -1,5 +1,5 @@
 // A worker's heap grows with every file that it runs, and each full collection marks all of it. Some files that allocate many byte
-// arrays take four times as long in an old worker as in a new one. A new worker must load and optimise the sources again, though.
+// arrays take over twice as long in an old worker as in a new one. A new worker must load and optimise the sources again, though.
 import { ForksPoolWorker, type PoolRunnerInitializer, type WorkerRequest } from 'vitest/node';
 
 const NAME = 'renewed-forks';
