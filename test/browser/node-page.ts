@@ -33,7 +33,8 @@ export const brokenWords = (page: Page, selector: string): Promise<string[]> =>
 export async function screenshots(page: Page, name: string, part = 'body'): Promise<void> {
   for (const width of [360, 1280]) {
     await page.setViewportSize({ width, height: 1100 });
-    expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(width);
+    // A chart follows the new width only in a later frame.
+    await expect.poll(() => page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(width);
     if (!process.env.SCREENSHOTS) continue;
     await page.evaluate(`document.querySelector('${part}').scrollIntoView()`);
     await page.screenshot({ path: join(process.env.SCREENSHOTS, `${name}-${width}.png`) });
