@@ -98,8 +98,11 @@ it('the example of the embedding tutorial creates four banks', async () => {
   const example = (name: string) => readFileSync(join(project.root, 'examples/embedded', name), 'utf8');
   const onFreePorts = `address: ${JSON.stringify(await freeAddresses(4))}[i],`;
   project.write('schema.json', example('schema.json'));
-  const setup = project.write('setup.mjs', example('setup.mjs').replace(/address: .*/, onFreePorts));
-  const first = await run(setup);
+  // Only the first bank keeps the default cost of a keystore, which takes seconds.
+  const setup = example('setup.mjs')
+    .replace(/address: .*/, onFreePorts)
+    .replace('createKeys(own(bank))', 'createKeys({ ...own(bank), ...(i > 0 && { kdfCost: 10 }) })');
+  const first = await run(project.write('setup.mjs', setup));
   const { consortiumId } = JSON.parse(readFileSync(join(project.directory, 'west/manifest.json'), 'utf8'));
   expect(first).toEqual({ stdout: `created the consortium ${consortiumId}\n`, stderr: '' });
 });
