@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
-import { importTypeScript } from '../../tools/import-typescript.mjs';
+import { V8_FLAGS } from '../runner/v8-flags.cjs';
 import { mutations } from './mutations.mjs';
 
 const RUN_BATCH = join(import.meta.dirname, 'run-batch.mjs');
@@ -19,7 +19,6 @@ const RUN_BATCH = join(import.meta.dirname, 'run-batch.mjs');
 const BATCH_SIZE = 25;
 /** The time limit for one mutation. */
 const TIMEOUT_MS = 20 * 60_000;
-const { V8_FLAGS } = await importTypeScript(join(import.meta.dirname, '../runner/v8-flags.ts'));
 
 function usage(reason) {
   console.error(`mutation: ${reason}`);

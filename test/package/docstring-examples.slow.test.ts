@@ -5,7 +5,6 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { namesNeedingExamples, promisedOutput, runnableExamples } from '../../tools/api/rules.js';
 import { readSurfaces } from '../../tools/api/surface.js';
 import { ROOT } from '../cli/built.js';
-import { childV8Flags } from '../runner/v8-flags.js';
 import { transpiled } from './consumer.js';
 import { docstringExamples } from './documents.js';
 import { FIXTURES } from './example-fixtures.js';
@@ -61,7 +60,7 @@ for (const path of process.argv.splice(2)) {
  * @param stopAfterLines the number of printed lines after which the process gets `SIGTERM`
  */
 async function outputsOf(paths: readonly string[], stopAfterLines = Infinity): Promise<string[]> {
-  const args = [...childV8Flags(), project.write('runner.mjs', RUNNER), ...paths];
+  const args = [project.write('runner.mjs', RUNNER), ...paths];
   const env = { ...process.env, FORCE_COLOR: '0' };
   // The limit kills an example that hangs, before the test's own limit abandons it.
   const running = run(process.execPath, args, { env, timeout: TIMEOUT_MS - 20_000, killSignal: 'SIGKILL' });

@@ -12,7 +12,6 @@ import * as thread from '../../src/system/thread.js';
 import { build, ROOT } from '../cli/built.js';
 import { PACKAGE } from '../package/installed.js';
 import { withCachedCrypto } from './cached-crypto.js';
-import { childV8Flags } from './v8-flags.js';
 
 const DIST = join(ROOT, 'dist', sep);
 const FOLDER = join(process.env.CONCORDAT_TEST_RUN!, 'cli');
@@ -100,14 +99,13 @@ async function writeScript(
   names: readonly Program[],
   variant: Variant,
 ): Promise<void> {
-  const flags = childV8Flags().join(' ');
   writeFileSync(join(outdir, file), await bundledScript(names, variant));
-  execFileSync(process.execPath, [LOADER, join(outdir, file), flags]);
+  execFileSync(process.execPath, [LOADER, join(outdir, file)]);
   for (const name of names) {
     const launcher = [
       "import { createRequire } from 'node:module';",
       `const { run } = createRequire(import.meta.url)(${JSON.stringify(LOADER)});`,
-      `await run(...${JSON.stringify([join(variant.folder, file), flags, name])});`,
+      `await run(...${JSON.stringify([join(variant.folder, file), name])});`,
     ];
     writeFileSync(join(outdir, `${name}.mjs`), launcher.join('\n'));
   }

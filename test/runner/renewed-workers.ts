@@ -3,7 +3,7 @@
 import { ForksPoolWorker, type PoolRunnerInitializer, type WorkerRequest } from 'vitest/node';
 
 const NAME = 'renewed-forks';
-const FILES_PER_WORKER = 40;
+const FILES_PER_WORKER = 60;
 
 class RenewedWorker extends ForksPoolWorker {
   override readonly name = NAME;

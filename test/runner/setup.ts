@@ -1,4 +1,5 @@
 // Runs before each test file.
+import { join } from 'node:path';
 import { afterAll, expect } from 'vitest';
 import { STOP_SIGNALS } from '../../src/system/signals.js';
 import { IS_UNCACHED_RUN } from './cached-crypto.js';
@@ -10,6 +11,10 @@ process.env.CONCORDAT_TEST_CACHE = isCryptoTest || IS_UNCACHED_RUN ? '' : proces
 
 // The processes that tests start can run on another Node.js than the tests do. .ci/run gives the reason.
 if (process.env.CONCORDAT_TEST_NODE) process.execPath = process.env.CONCORDAT_TEST_NODE;
+// Those processes get V8's settings for tests too.
+const preload = `--require ${JSON.stringify(join(import.meta.dirname, 'apply-v8-flags.cjs'))}`;
+const { NODE_OPTIONS = '' } = process.env;
+if (!NODE_OPTIONS.includes(preload)) process.env.NODE_OPTIONS = `${NODE_OPTIONS} ${preload}`;
 
 // A command that writes files handles stop signals until its process exits, and many tests run commands inside the worker.
 // Vitest ends a worker with SIGTERM, so a remaining handler would print "stopped by SIGTERM" for a command that finished long ago.

@@ -4,8 +4,7 @@ import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { sweep } from '../../../src/sim/index.js';
 import { planGrid } from '../../../src/sim/sweep/grid.js';
 import { blocksOf, textOf } from '../../package/documents.js';
-import { computeInChild } from '../../runner/v8-flags.js';
-import { build, concordat, ROOT, refusal } from '../built.js';
+import { build, concordat, refusal, spawned } from '../built.js';
 import { Folder } from '../folder.js';
 
 let folder: Folder;
@@ -39,23 +38,12 @@ describe('concordat sweep', () => {
 
   it('gives in two threads what the library gives in one, and writes its files', async () => {
     const files = ['--csv', 'rows.csv', '--report', 'page.html'];
-    const {
-      status: code,
-      stdout,
-      stderr,
-    } = computeInChild(
-      [
-        `${ROOT}/dist/cli/main.js`,
-        'sweep',
-        ...'funds.csv --schema schema.json'.split(' '),
-        ...GRID,
-        ...files,
-        ...'--adversary silent --network lossy --latency 20'.split(' '),
-        '--threads',
-        '2',
-        '--json',
-      ],
+    const { code, stdout, stderr } = spawned(
       folder.path,
+      ...'sweep funds.csv --schema schema.json'.split(' '),
+      ...GRID,
+      ...files,
+      ...'--adversary silent --network lossy --latency 20 --threads 2 --json'.split(' '),
     );
     expect([code, stderr]).toEqual([0, '']);
     const expected = await sweep({
