@@ -1,5 +1,6 @@
 /** Simulated nodes whose tables change every day, for tests and mutations of the fetching of results. */
 
+import { getOrInsert } from '../../../src/data/maps.js';
 import { decodeFrame } from '../../../src/host/transport/channels.js';
 import type { BankConfig } from '../../../src/node/bank/bank-config.js';
 import type { StartedBank } from '../../../src/node/bank/running-bank.js';
@@ -100,9 +101,11 @@ export class FetchingWorld {
       onLog: (bank, _, event, fields) => this.onLog(bank, event, fields),
       onError: (bank, error) => this.onError(bank, error),
     });
+    const readers = new Map<number, ReturnType<typeof createMessageReader>>();
     this.cluster.network.onSend = ({ manifest, from, to, bytes }) => {
       const frame = decodeFrame(bytes);
-      const message = frame.channel === 'epochs' && createMessageReader(manifest.size)(frame.message);
+      const read = getOrInsert(readers, manifest.size, () => createMessageReader(manifest.size));
+      const message = frame.channel === 'epochs' && read(frame.message);
       if (!message) return;
       const [sender, receiver] = [from, to].map((bank) => manifest.banks[bank]!.id) as [string, string];
       this.sent.push({ from: sender, to: receiver, message, bytes: bytes.length });
