@@ -1,7 +1,13 @@
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** Short files that run for a long time. If one started last, the other workers would be idle meanwhile. */
-export const LONGEST = ['test/upgrade/rolling-upgrade.slow.test.ts', 'test/package/figures.slow.test.ts'];
+export const LONGEST = [
+  'test/attacks/corrections.slow.test.ts',
+  'test/attacks/fetching.slow.test.ts',
+  'test/attacks/owned-tables.slow.test.ts',
+  'test/upgrade/rolling-upgrade.slow.test.ts',
+  'test/package/figures.slow.test.ts',
+];
 
 const rankOf = ({ moduleId }: TestSpecification): number =>
   LONGEST.some((file) => moduleId.endsWith(file)) ? 0 : 1;
