@@ -98,7 +98,7 @@ it('the example of the embedding tutorial creates four banks', async () => {
   const example = (name: string) => readFileSync(join(project.root, 'examples/embedded', name), 'utf8');
   const onFreePorts = `address: ${JSON.stringify(await freeAddresses(4))}[i],`;
   project.write('schema.json', example('schema.json'));
-  // Only the first bank keeps the default cost of a keystore, which takes seconds.
+  // Only the first bank derives its keystore's key at the default cost, because that takes seconds.
   const setup = example('setup.mjs')
     .replace(/address: .*/, onFreePorts)
     .replace('createKeys(own(bank))', 'createKeys({ ...own(bank), ...(i > 0 && { kdfCost: 10 }) })');

@@ -1,4 +1,4 @@
-// Gives a running process the settings of the tests. Through NODE_OPTIONS, every process that a test starts loads this file first.
+// Gives a running process the settings of the tests. A Node.js process that inherits a test's environment loads this file first.
 const { setFlagsFromString } = require('node:v8');
 const { isMainThread } = require('node:worker_threads');
 const { V8_FLAGS } = require('./v8-flags.cjs');
