@@ -129,9 +129,7 @@ export function decodeSignature(signature: Uint8Array): SignaturePoint | null {
  * Hashes a message to G2 with the domain separation tag `dst` (RFC 9380, BLS12381G2_XMD:SHA-256_SSWU_RO_).
  * @internal
  */
-export function hashToPoint(message: Uint8Array, dst: string): SignaturePoint {
-  return scheme.hash(message, dst);
-}
+export const hashToPoint = (message: Uint8Array, dst: string): SignaturePoint => scheme.hash(message, dst);
 
 /**
  * CoreSign (§2.6). Not constant-time, because it uses bigints: a bank whose votes can be timed should sign
