@@ -1,11 +1,9 @@
 // A worker's heap grows with every file that it runs, and each full collection marks all of it. Some files that allocate many byte
 // arrays take over twice as long in an old worker as in a new one. A new worker must load and optimise the sources again, though.
 import { ForksPoolWorker, type PoolRunnerInitializer, type WorkerRequest } from 'vitest/node';
-import { CAN_DEFER_COLLECTIONS } from './v8-flags.cjs';
 
 const NAME = 'renewed-forks';
-/** Where full collections are rare, a worker is kept. */
-const FILES_PER_WORKER = CAN_DEFER_COLLECTIONS ? Number.POSITIVE_INFINITY : 40;
+const FILES_PER_WORKER = 60;
 
 class RenewedWorker extends ForksPoolWorker {
   override readonly name = NAME;

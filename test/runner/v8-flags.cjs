@@ -10,13 +10,11 @@ exports.V8_FLAGS = [
   ...(process.version.startsWith('v20.') ? ['--interrupt-budget=400000'] : []),
 ];
 
-/** Whether V8 can be kept from collecting the whole heap after every 64 MB of new byte arrays. */
-exports.CAN_DEFER_COLLECTIONS = process.version.startsWith('v24.');
-
 /** The settings for long computations, which allocate many short-lived objects and byte arrays. V8 reads them only at its start. */
 exports.HEAP_FLAGS = [
   '--min-semi-space-size=64',
   '--max-semi-space-size=64',
   '--initial-old-space-size=512',
-  ...(exports.CAN_DEFER_COLLECTIONS ? ['--external-memory-accounted-in-global-limit'] : []),
+  // Otherwise every 64 MB of new byte arrays make V8 collect the whole heap, however large that is.
+  ...(process.version.startsWith('v24.') ? ['--external-memory-accounted-in-global-limit'] : []),
 ];
