@@ -10,8 +10,13 @@ const isCryptoTest = /test[\\/]crypto[\\/]/.test(expect.getState().testPath!);
 process.env.CONCORDAT_TEST_CACHE = isCryptoTest || IS_UNCACHED_RUN ? '' : process.env.CONCORDAT_TEST_RUN;
 
 // The processes that tests start can run on another Node.js than the tests do. .ci/run gives the reason.
-if (process.env.CONCORDAT_TEST_NODE) process.execPath = process.env.CONCORDAT_TEST_NODE;
-// Those processes get V8's settings for tests too.
+if (process.env.CONCORDAT_TEST_NODE) {
+  process.execPath = process.env.CONCORDAT_TEST_NODE;
+  // `fork` would pass on this worker's options, which that version may refuse.
+  process.execArgv = [];
+}
+
+// The processes that tests start get V8's settings for tests too.
 const preload = `--require ${JSON.stringify(join(import.meta.dirname, 'apply-v8-flags.cjs'))}`;
 const { NODE_OPTIONS = '' } = process.env;
 if (!NODE_OPTIONS.includes(preload)) process.env.NODE_OPTIONS = `${NODE_OPTIONS} ${preload}`;

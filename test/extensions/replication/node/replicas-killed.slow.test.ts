@@ -45,7 +45,7 @@ describe('replicas that are killed while operations flow', () => {
       const done = new Set<string>();
       const failures: string[] = [];
       const start = (run: string, names: readonly string[] | null) => {
-        const child = fork(join(folder, 'start.mjs'), { execArgv: [] });
+        const child = fork(join(folder, 'start.mjs'));
         onTestFinished(() => void child.kill('SIGKILL'));
         child.on('message', (said: ReplicasSaid) => {
           if (said.type === 'submitted') submitted.push(said.name);
